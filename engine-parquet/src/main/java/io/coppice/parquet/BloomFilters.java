@@ -110,6 +110,7 @@ final class BloomFilters {
           case BOOLEAN, INT96, BYTE_ARRAY -> 0;
         };
     if (width == 0
+        || LocalTimes.shifts(type)
         || !(values instanceof BaseFixedWidthVector fixed)
         || (type.isDecimal() ? width > fixed.getTypeWidth() : width != fixed.getTypeWidth())
         || (values instanceof FloatingPointVector floats && floats.getValueAsDouble(row) == 0)) {

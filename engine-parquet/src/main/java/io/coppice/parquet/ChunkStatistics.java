@@ -1,5 +1,7 @@
 package io.coppice.parquet;
 
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.language.type.DataType;
@@ -114,7 +116,12 @@ final class ChunkStatistics {
       return Optional.empty();
     }
     PlainDecoder decoder = new PlainDecoder(element, type, both.array(), 0, both.position());
-    return Optional.of(ScratchArrays.unlent(() -> decoder.read(2, false)));
+    try {
+      return Optional.of(ScratchArrays.unlent(() -> decoder.read(2, false)));
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return Optional.empty(); // a local time that its zone skips
+    }
   }
 
   /** Whether a bound is a value of an integer type of 8 or 16 bits. */

@@ -117,7 +117,11 @@ final class ColumnSchema {
               .named(name);
       case TUPLE -> tuple(name, (TupleType) type, repetition);
       case NULLABLE, LOW_CARDINALITY, ALIAS -> of(name, type);
-      case BFLOAT16, TIME, TIME64, NOTHING, AGGREGATE, OPAQUE -> throw unsupported(name, type);
+      case TIME, TIME64 ->
+          Types.primitive(PrimitiveTypeName.INT64, repetition)
+              .as(LogicalTypeAnnotation.timeType(false, unit(Math.max(6, type.scale()))))
+              .named(name);
+      case BFLOAT16, NOTHING, AGGREGATE, OPAQUE -> throw unsupported(name, type);
     };
   }
 

@@ -139,7 +139,9 @@ final class FileSchema {
       types.add(new Element(Optional.of(child.name()), child.type()));
     }
     return new Node(
-        Node.Kind.GROUP,
+        element.isSetLogicalType() && element.getLogicalType().isSetVARIANT()
+            ? Node.Kind.STORED_VARIANT
+            : Node.Kind.GROUP,
         name,
         new TupleType(types),
         optional,

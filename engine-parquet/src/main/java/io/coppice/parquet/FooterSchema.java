@@ -17,6 +17,7 @@ import org.apache.parquet.format.MilliSeconds;
 import org.apache.parquet.format.NanoSeconds;
 import org.apache.parquet.format.SchemaElement;
 import org.apache.parquet.format.StringType;
+import org.apache.parquet.format.TimeType;
 import org.apache.parquet.format.TimeUnit;
 import org.apache.parquet.format.TimestampType;
 import org.apache.parquet.format.UUIDType;
@@ -105,6 +106,14 @@ final class FooterSchema {
             case NANOS -> TimeUnit.NANOS(new NanoSeconds());
           };
       element.setLogicalType(LogicalType.TIMESTAMP(new TimestampType(true, unit)));
+    } else if (logical instanceof LogicalTypeAnnotation.TimeLogicalTypeAnnotation time) {
+      element.setLogicalType(
+          LogicalType.TIME(
+              new TimeType(
+                  false,
+                  time.getUnit() == LogicalTypeAnnotation.TimeUnit.NANOS
+                      ? TimeUnit.NANOS(new NanoSeconds())
+                      : TimeUnit.MICROS(new MicroSeconds()))));
     } else if (!(logical instanceof LogicalTypeAnnotation.MapKeyValueTypeAnnotation)) {
       throw new AssertionError("no form for " + logical);
     }

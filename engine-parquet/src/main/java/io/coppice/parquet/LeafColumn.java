@@ -20,17 +20,37 @@ final class LeafColumn {
   private final Node leaf;
   private final List<Node> lists;
   private final ColumnReader reader;
+  private final Runnable nullList;
   private long left;
 
   /**
    * @param lists around the values, the outermost first
    * @param count of values, and of what stands for lacking ones
    */
-  LeafColumn(Node leaf, List<Node> lists, ColumnReader reader, long count) {
+  LeafColumn(Node leaf, List<Node> lists, ColumnReader reader, long count, Runnable nullList) {
+    this.nullList = nullList;
     this.leaf = leaf;
     this.lists = lists;
     this.reader = reader;
     this.left = count;
+  }
+
+  /** The reader at the next value, for a caller that takes them one by one. */
+  ColumnReader peek() throws IOException {
+    if (left == 0) {
+      throw Damage.broken("column %s ends before its row group", leaf.name());
+    }
+    return reader;
+  }
+
+  void consume() throws IOException {
+    peek().consume();
+    left--;
+  }
+
+  /** Whether the next value begins another element of a list. */
+  boolean continues(Node list) {
+    return left > 0 && reader.getCurrentRepetitionLevel() == list.repetition();
   }
 
   /** Where the values of a batch go. */
@@ -90,6 +110,9 @@ final class LeafColumn {
       }
       end(to.lists().get(depth), counts[depth], counts[depth + 1]);
       if (!element) {
+        if (definition < lists.get(depth).definition()) {
+          nullList.run();
+        }
         break;
       }
     }

@@ -33,6 +33,11 @@ record Node(
     children = List.copyOf(children);
   }
 
+  /** Another reading of the same place in the file. */
+  Node with(Kind otherKind, DataType otherType, List<Node> below, Optional<Leaf> value) {
+    return new Node(otherKind, name, otherType, optional, definition, repetition, below, value);
+  }
+
   /** Whether the file marks this, or a value inside it, as JSON. */
   boolean hasJsonText() {
     return leaf.map(Leaf::element)
@@ -52,15 +57,21 @@ record Node(
           ? new DataType.NullableType(PlainType.NOTHING)
           : type;
     }
-    return type.withChildren(
-        kind == Kind.MAP
-            ? List.of(type.children().get(0), children.get(1).knownType())
-            : children.stream().map(Node::knownType).toList());
+    return kind == Kind.VARIANT
+        ? type
+        : type.withChildren(
+            kind == Kind.MAP
+                ? List.of(type.children().get(0), children.get(1).knownType())
+                : children.stream().map(Node::knownType).toList());
   }
 
   enum Kind {
     VALUE,
     GROUP,
+    /** A group that is marked as VARIANT, and is read as any other. */
+    STORED_VARIANT,
+    /** The same, read as its JSON text. */
+    VARIANT,
     LIST,
     MAP
   }

@@ -51,6 +51,10 @@ final class ParquetFile implements AutoCloseable {
     return ByteBuffer.wrap(read).order(ByteOrder.LITTLE_ENDIAN);
   }
 
+  int footerBytes() throws IOException {
+    return bytes(size - TAIL_BYTES, TAIL_BYTES).getInt();
+  }
+
   FileMetaData footer() throws IOException {
     if (size < MAGIC.length + TAIL_BYTES) {
       throw Damage.broken("it has %d bytes", size);

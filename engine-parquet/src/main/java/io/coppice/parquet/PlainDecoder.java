@@ -70,6 +70,12 @@ final class PlainDecoder {
         ByteBuffer from = take(count, Long.BYTES);
         NumberBuffer numbers = NumberBuffer.forResults(NumberBuffer.INT64, size);
         from.asLongBuffer().get(numbers.longs, 0, count);
+        if (LocalTimes.shifts(type)) {
+          LocalTimes times = new LocalTimes(element, type);
+          for (int i = 0; i < count; i++) {
+            numbers.longs[i] = times.instant(numbers.longs[i]);
+          }
+        }
         Arrays.fill(numbers.longs, count, size, 0);
         yield new Values.Longs(numbers, null);
       }

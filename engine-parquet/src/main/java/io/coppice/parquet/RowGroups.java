@@ -7,9 +7,12 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.stream.DirectMemory;
+import io.coppice.parts.text.FormatSetting;
+import io.coppice.parts.text.FormatSettings;
 import io.coppice.rowformat.columnar.ByteRanges;
 import io.coppice.rowformat.columnar.ColumnarFile;
 import java.io.IOException;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -17,6 +20,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
@@ -38,7 +44,19 @@ final class RowGroups implements ColumnarFile {
   private final FileMetaData footer;
   private final Map<String, Node> nodes = new LinkedHashMap<>();
 
+  /** Is told the column of each list or map that is NULL, which no type holds. */
+  private final Consumer<String> nullLists;
+
+  private RowGroups(RowGroups stored, List<Node> columns, Consumer<String> nullLists) {
+    this.file = stored.file;
+    this.name = stored.name;
+    this.footer = stored.footer;
+    this.nullLists = nullLists;
+    columns.forEach(node -> nodes.put(node.name(), node));
+  }
+
   private RowGroups(ParquetFile file, String name) throws IOException {
+    this.nullLists = column -> {};
     this.file = file;
     this.name = name;
     this.footer = file.footer();
@@ -93,6 +111,38 @@ final class RowGroups implements ColumnarFile {
   @Override
   public DataType givenType(String column, DataType wanted, boolean nullAsDefault) {
     return LeafTypes.given(nodes.get(column), wanted, nullAsDefault);
+  }
+
+  @Override
+  public ColumnarFile withLogicalTypes(ZoneId zone, FormatSettings settings) {
+    List<Node> stored = List.copyOf(nodes.values());
+    List<Node> logical = stored.stream().map(new LogicalColumns(footer, zone)::of).toList();
+    Set<String> noted = ConcurrentHashMap.newKeySet();
+    return new RowGroups(
+        this,
+        logical.equals(stored) || settings.infersNewTypes() ? logical : stored,
+        column -> {
+          if (!settings.is(FormatSetting.NULL_AS_DEFAULT) && settings.infersNewTypes()) {
+            throw EngineException.of(
+                ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+                "column %s has a list or map that is NULL; input_format_null_as_default = 1 reads it as empty",
+                column);
+          }
+          if (noted.add(column)) {
+            settings.note(
+                name,
+                "column " + column + " has a list or map that is NULL, which is read as empty");
+          }
+        });
+  }
+
+  @Override
+  public byte[] metadata() throws IOException {
+    return Damage.named(
+        name,
+        () ->
+            new FooterRow(footer, nodes.values().stream().flatMap(RowGroups::leaves).toList())
+                .text(file.footerBytes()));
   }
 
   @Override
@@ -258,7 +308,12 @@ final class RowGroups implements ColumnarFile {
         decoders.add(
             node.leaf().isPresent() && FlatColumn.reads(node, type, chunk(group, node))
                 ? new FlatColumn(node, type, pages.of(node))
-                : new VectorColumn(node, type, pages, footer.getCreated_by()));
+                : new VectorColumn(
+                    node,
+                    type,
+                    pages,
+                    footer.getCreated_by(),
+                    () -> nullLists.accept(node.name())));
       }
     }
 

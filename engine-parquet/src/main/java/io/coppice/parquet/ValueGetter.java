@@ -1,5 +1,7 @@
 package io.coppice.parquet;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
@@ -49,7 +51,8 @@ interface ValueGetter {
       case UUID ->
           (v, row, to, r, d) ->
               to.write(fixed(Uuids.swapped(((FixedSizeBinaryVector) v).get(row))), r, d);
-      case BFLOAT16, TIME, TIME64, NOTHING, AGGREGATE, OPAQUE ->
+      case TIME, TIME64 -> timeOfDay(type);
+      case BFLOAT16, NOTHING, AGGREGATE, OPAQUE ->
           throw new AssertionError("no Parquet column holds " + type.text());
       case NULLABLE, LOW_CARDINALITY, ARRAY, TUPLE, MAP, ALIAS ->
           throw new AssertionError(type.text() + " is not a leaf");
@@ -117,6 +120,21 @@ interface ValueGetter {
       long value =
           v instanceof TimeStampVector stamps ? stamps.get(row) : ((BigIntVector) v).get(row);
       to.write(value * ticks, r, d);
+    };
+  }
+
+  private static ValueGetter timeOfDay(DataType type) {
+    long factor = (long) Math.pow(10, (type.scale() <= 6 ? 6 : 9) - type.scale());
+    long day = 86_400 * (long) Math.pow(10, type.scale());
+    return (v, row, to, r, d) -> {
+      long ticks = ((BaseIntVector) v).getValueAsLong(row);
+      if (ticks < 0 || ticks > day) {
+        throw EngineException.of(
+            ErrorCode.UNKNOWN_TYPE,
+            "column %s has a time outside of a day, which has no form in Parquet; convert it",
+            v.getName());
+      }
+      to.write(ticks * factor, r, d);
     };
   }
 

@@ -58,6 +58,10 @@ interface ValueSetter {
     }
     if (type.isDateTime64()) {
       TimeStampVector v = (TimeStampVector) vector;
+      if (LocalTimes.shifts(type)) {
+        LocalTimes times = new LocalTimes(element, type);
+        return (row, from) -> v.setSafe(row, times.instant(from.getLong()));
+      }
       return element.getType() == Type.INT96
           ? (row, from) ->
               v.setSafe(row, ticks(element, from.getBinary(), type.scale() == 9 ? 1 : 1000))
@@ -65,6 +69,13 @@ interface ValueSetter {
     }
     if (element.getType() == Type.FIXED_LEN_BYTE_ARRAY && vector instanceof Float4Vector v) {
       return (row, from) -> v.setSafe(row, half(from.getBinary()));
+    }
+    if (element.getType() == Type.FIXED_LEN_BYTE_ARRAY && vector instanceof UInt4Vector v) {
+      int at = Integer.BYTES * LogicalColumns.INTERVAL_FIELDS.indexOf(element.getName());
+      return (row, from) ->
+          v.setSafe(
+              row,
+              from.getBinary().toByteBuffer().slice().order(ByteOrder.LITTLE_ENDIAN).getInt(at));
     }
     return number(element, vector);
   }

@@ -14,6 +14,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.VarCharVector;
 import org.apache.arrow.vector.complex.ListVector;
 import org.apache.parquet.VersionParser;
 import org.apache.parquet.VersionParser.ParsedVersion;
@@ -33,6 +34,7 @@ import org.apache.parquet.schema.Type.Repetition;
 final class VectorColumn implements ColumnDecoder {
   private final Node column;
   private final DataType type;
+  private final Runnable nullList;
   private final Map<Node, LeafColumn> leaves = new IdentityHashMap<>();
 
   /** The rows of the present batch, and the elements of each of its lists. */
@@ -47,8 +49,11 @@ final class VectorColumn implements ColumnDecoder {
 
   /**
    * @param writer the footer's {@code created_by}, or null
+   * @param nullList is run for each list or map that is NULL
    */
-  VectorColumn(Node column, DataType type, Pages pages, String writer) throws IOException {
+  VectorColumn(Node column, DataType type, Pages pages, String writer, Runnable nullList)
+      throws IOException {
+    this.nullList = nullList;
     this.column = column;
     this.type = type;
     begin(column, List.of(), pages, version(writer));
@@ -58,7 +63,7 @@ final class VectorColumn implements ColumnDecoder {
       throws IOException {
     if (node.leaf().isEmpty()) {
       List<Node> around = new ArrayList<>(lists);
-      if (node.kind() != Node.Kind.GROUP) {
+      if (node.kind() == Node.Kind.LIST || node.kind() == Node.Kind.MAP) {
         around.add(node);
       }
       for (Node child : node.children()) {
@@ -83,7 +88,8 @@ final class VectorColumn implements ColumnDecoder {
             node,
             lists,
             new ColumnReaderImpl(descriptor, chunk, new PrimitiveConverter() {}, version),
-            chunk.getTotalValueCount()));
+            chunk.getTotalValueCount(),
+            nullList));
   }
 
   private static PrimitiveTypeName physical(Type type) {
@@ -134,7 +140,8 @@ final class VectorColumn implements ColumnDecoder {
           }
         }
       }
-      case GROUP -> {
+      case VARIANT -> new VariantColumn(node, leaves).read(rows, (VarCharVector) vector);
+      case GROUP, STORED_VARIANT -> {
         for (int i = 0; i < node.children().size(); i++) {
           fill(
               node.children().get(i),

@@ -7,12 +7,16 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.compress.PageCompression;
+import io.coppice.parts.text.FormatSetting;
+import io.coppice.parts.text.FormatSettings;
+import io.coppice.rowformat.columnar.ByteRanges;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -32,6 +36,7 @@ import org.apache.parquet.format.DataPageHeader;
 import org.apache.parquet.format.Encoding;
 import org.apache.parquet.format.FieldRepetitionType;
 import org.apache.parquet.format.FileMetaData;
+import org.apache.parquet.format.KeyValue;
 import org.apache.parquet.format.PageHeader;
 import org.apache.parquet.format.PageType;
 import org.apache.parquet.format.RowGroup;
@@ -210,7 +215,21 @@ class ParquetReaderTest {
             footer -> {
               footer.getSchema().get(1).setType(Type.INT96);
               footer.getRow_groups().get(0).getColumns().get(0).getMeta_data().setType(Type.INT96);
+              footer
+                  .setCreated_by("parquet-mr version 1.13.1")
+                  .addToKey_value_metadata(new KeyValue("org.apache.spark.version"));
             });
+    try (RowGroups groups = RowGroups.open(ByteRanges.open(file), "x")) {
+      assertThat(
+              groups
+                  .withLogicalTypes(
+                      ZoneOffset.UTC,
+                      FormatSettings.DEFAULT.with(FormatSetting.FORMER_INFERENCE, "0"))
+                  .columns()
+                  .get("x")
+                  .text())
+          .isEqualTo("DateTime64(6)");
+    }
     try (BufferAllocator allocator = new RootAllocator();
         ParquetReader reader = ParquetReader.open(file, "x")) {
       reader.read(

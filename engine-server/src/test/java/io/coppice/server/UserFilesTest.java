@@ -143,6 +143,13 @@ class UserFilesTest {
               "links/out/secret.csv",
               "links/out/new/a.csv");
       for (String path : names) {
+        for (String source :
+            List.of(
+                "'%s'",
+                "file('%s', One)", "file('%s', ParquetMetadata)", "file('%s', LineAsString)")) {
+          refused(
+              ErrorCode.DATABASE_ACCESS_DENIED, client, "SELECT * FROM " + source.formatted(path));
+        }
         refused(ErrorCode.DATABASE_ACCESS_DENIED, client, "SELECT * FROM file('" + path + "')");
         refused(
             ErrorCode.DATABASE_ACCESS_DENIED,

@@ -169,7 +169,7 @@ alias
   ;
 
 source
-  : (tableName | tableFunction | '(' (selectUnion | explain) ')')
+  : (tableName | tableFunction | STRING | '(' (selectUnion | explain) ')')
     ((AS identifier | alias) columnAliases?)?
   ;
 
@@ -448,7 +448,7 @@ showStatement
 showFilter: (NOT? kind=(LIKE | ILIKE) STRING)? (WHERE expression)? (LIMIT NUMBER)?;
 
 describeStatement
-  : (DESCRIBE | DESC) TABLE? (tableName | tableFunction | '(' selectUnion ')')
+  : (DESCRIBE | DESC) TABLE? (tableName | tableFunction | STRING | '(' selectUnion ')')
     (SETTINGS setting (',' setting)*)? (FORMAT formatName)?                    # describeTable
   | EXISTS (tableKind | DATABASE)? tableName (FORMAT formatName)?              # existsTable
   ;

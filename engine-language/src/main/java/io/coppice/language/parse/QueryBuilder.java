@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.antlr.v4.runtime.Token;
+import org.antlr.v4.runtime.tree.TerminalNode;
 
 /** The trees of queries. */
 final class QueryBuilder {
@@ -311,12 +312,23 @@ final class QueryBuilder {
     if (node.tableName() != null) {
       return new Select.Source.Table(tableName(node.tableName()), alias);
     }
+    if (node.STRING() != null) {
+      return file(node.STRING(), alias);
+    }
     if (node.explain() != null) {
       return new Select.Source.Subquery(explained(node.explain()), alias);
     }
     return node.tableFunction() != null
         ? new Select.Source.Function(function(node.tableFunction()), alias)
         : new Select.Source.Subquery(union(node.selectUnion()), alias, names(node.columnAliases()));
+  }
+
+  /** A path in the place of a table stands for {@code file(path)}. */
+  static Select.Source file(TerminalNode path, Optional<String> alias) {
+    return new Select.Source.Function(
+        Expression.FunctionCall.of(
+            "file", new Literal.StringLiteral(TreeBuilder.string(path.getSymbol()))),
+        alias);
   }
 
   private static List<String> names(ClickHouseParser.ColumnAliasesContext node) {

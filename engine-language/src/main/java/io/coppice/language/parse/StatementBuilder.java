@@ -829,6 +829,8 @@ final class StatementBuilder {
     if (describe.tableName() != null) {
       source =
           new Select.Source.Table(QueryBuilder.tableName(describe.tableName()), Optional.empty());
+    } else if (describe.STRING() != null) {
+      source = QueryBuilder.file(describe.STRING(), Optional.empty());
     } else if (describe.tableFunction() != null) {
       source =
           new Select.Source.Function(queries.function(describe.tableFunction()), Optional.empty());

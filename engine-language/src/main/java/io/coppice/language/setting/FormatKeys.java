@@ -20,21 +20,6 @@ public final class FormatKeys {
               "zstd|none|snappy|lz4|gzip|brotli",
               "The codec of the pages of Parquet. A file with brotli is not written.")
           .with(ANY_CASE);
-  public static final SettingKey<Long> OUTPUT_FORMAT_PARQUET_DATA_PAGE_SIZE =
-      KEYS.count(
-          "output_format_parquet_data_page_size",
-          1048576,
-          "About how many bytes a page of Parquet has before compression. It has at most 20,000 rows.");
-
-  public static final SettingKey<Boolean> OUTPUT_FORMAT_PARQUET_WRITE_PAGE_INDEX =
-      KEYS.flag("output_format_parquet_write_page_index", true, "Parquet files get a page index.");
-
-  public static final SettingKey<Boolean> OUTPUT_FORMAT_PARQUET_WRITE_BLOOM_FILTER =
-      KEYS.flag(
-          "output_format_parquet_write_bloom_filter",
-          true,
-          "Only if it is set, Parquet files get Bloom filters, of up to 1 MiB for each column of a row group.");
-
   public static final SettingKey<Long> OUTPUT_FORMAT_PARQUET_ROW_GROUP_SIZE =
       KEYS.count(
           "output_format_parquet_row_group_size",
@@ -456,8 +441,23 @@ public final class FormatKeys {
       KEYS.flag(
               "coppice_former_schema_inference",
               false,
-              "Headers are guessed from the first file alone, strings of later files are parsed as its numbers, and a directory id=007 gives a number. It is on in a stored view that does not name it.")
+              "Headers are guessed from the first file alone, strings of later files are parsed as its numbers, a directory id=007 and Parquet's TIME give numbers, and NaN and 15.03.2024 give strings. It is on in a stored view that does not name it. An INSERT keeps such types unless it is set to 0.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
+
+  public static final SettingKey<Long> OUTPUT_FORMAT_PARQUET_DATA_PAGE_SIZE =
+      KEYS.count(
+          "output_format_parquet_data_page_size",
+          1048576,
+          "About how many bytes a page of Parquet has before compression. It has at most 20,000 rows.");
+
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_PARQUET_WRITE_PAGE_INDEX =
+      KEYS.flag("output_format_parquet_write_page_index", true, "Parquet files get a page index.");
+
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_PARQUET_WRITE_BLOOM_FILTER =
+      KEYS.flag(
+          "output_format_parquet_write_bloom_filter",
+          true,
+          "Only if it is set, Parquet files get Bloom filters, of up to 1 MiB for each column of a row group.");
 
   private FormatKeys() {}
 }

@@ -16,6 +16,7 @@ import io.coppice.rowformat.read.RowBinaryInput;
 import io.coppice.rowformat.read.SeparatedReader;
 import io.coppice.rowformat.read.ValuesReader;
 import io.coppice.rowformat.read.WholeFileInput;
+import io.coppice.rowformat.read.WholeLineReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.ZoneId;
@@ -212,6 +213,7 @@ public interface BatchReader extends AutoCloseable {
             options,
             allocator);
       }
+      case LINE_AS_STRING -> new WholeLineReader(in, name, table, options, allocator);
       case VALUES -> new ValuesReader(in, name, table, options, allocator);
       case NATIVE -> new NativeInput(in, name, table, options, allocator);
       case ROW_BINARY,

@@ -185,7 +185,7 @@ public interface BatchWriter extends AutoCloseable {
           PRETTY_SPACE,
           PRETTY_SPACE_MONO_BLOCK ->
           new PrettyWriter(format, out, schema, options);
-      case JSON_AS_OBJECT, JSON_AS_STRING ->
+      case JSON_AS_OBJECT, JSON_AS_STRING, LINE_AS_STRING ->
           throw EngineException.of(
               ErrorCode.FORMAT_IS_NOT_SUITABLE_FOR_OUTPUT,
               "format %s is for input; to write a document a line, use TSVRaw",

@@ -155,7 +155,9 @@ public enum DataFormat {
   CUSTOM_SEPARATED_WITH_NAMES(Family.OTHER, Head.NAMES, Use.BOTH, "CustomSeparatedWithNames"),
   /** CustomSeparated behind a row of column names and one of types. */
   CUSTOM_SEPARATED_WITH_NAMES_AND_TYPES(
-      Family.OTHER, Head.TYPES, Use.BOTH, "CustomSeparatedWithNamesAndTypes");
+      Family.OTHER, Head.TYPES, Use.BOTH, "CustomSeparatedWithNamesAndTypes"),
+  /** Each line is the value of a row's one column of the type String. */
+  LINE_AS_STRING(Family.OTHER, Head.NONE, Use.IN, "LineAsString");
 
   /** Formats that are handled alike. */
   @Internal
@@ -244,6 +246,7 @@ public enum DataFormat {
     return segmented()
         || custom()
         || this == VALUES
+        || this == LINE_AS_STRING
         || this == ROW_BINARY_WITH_DEFAULTS
         || this == ROW_BINARY
         || this == ROW_BINARY_WITH_NAMES

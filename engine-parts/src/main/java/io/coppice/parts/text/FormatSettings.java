@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.SettingType;
 import io.coppice.parts.expression.JsonOptions;
+import io.coppice.rowformat.read.FormerTypes;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
@@ -17,7 +18,8 @@ public final class FormatSettings {
 
   /** ClickHouse 26.7's defaults. */
   public static final FormatSettings DEFAULT =
-      new FormatSettings(new EnumMap<>(FormatSetting.class), Optional.empty(), false, Set.of());
+      new FormatSettings(
+          new EnumMap<>(FormatSetting.class), Optional.empty(), false, Set.of(), Optional.empty());
 
   private final Map<FormatSetting, String> values;
 
@@ -25,12 +27,15 @@ public final class FormatSettings {
 
   private final boolean inferred;
   private final Set<String> unread;
+  private final Optional<FormerTypes> former;
 
   private FormatSettings(
       Map<FormatSetting, String> values,
       Optional<Consumer<String>> notes,
       boolean inferred,
-      Set<String> unread) {
+      Set<String> unread,
+      Optional<FormerTypes> former) {
+    this.former = former;
     this.unread = unread;
     this.inferred = inferred;
     this.values = values;
@@ -42,7 +47,7 @@ public final class FormatSettings {
    * defaulted. It is called on the thread that reads.
    */
   public FormatSettings withNotes(Consumer<String> listener) {
-    return new FormatSettings(values, Optional.of(listener), inferred, unread);
+    return new FormatSettings(values, Optional.of(listener), inferred, unread, former);
   }
 
   /**
@@ -50,13 +55,13 @@ public final class FormatSettings {
    * that contradicts the sample, where it would convert one for a column that the user stated.
    */
   public FormatSettings withInferredColumns() {
-    return new FormatSettings(values, notes, true, unread);
+    return new FormatSettings(values, notes, true, unread, former);
   }
 
   /** These settings for a query that does not use some inferred columns. */
   @Internal
   public FormatSettings withUnread(Set<String> columns) {
-    return new FormatSettings(values, notes, inferred, Set.copyOf(columns));
+    return new FormatSettings(values, notes, inferred, Set.copyOf(columns), former);
   }
 
   /** The columns for which a reader may give any value. */
@@ -70,9 +75,33 @@ public final class FormatSettings {
     return inferred;
   }
 
+  /** These settings for a query whose rows are stored in columns that exist already. */
+  @Internal
+  public FormatSettings withFormerTypes(FormerTypes met) {
+    return new FormatSettings(values, notes, inferred, unread, Optional.of(met));
+  }
+
+  @Internal
+  public Optional<FormerTypes> formerTypes() {
+    return former;
+  }
+
+  /**
+   * Whether inference may give a column that earlier releases did not, which takes a stated 0 for
+   * the former inference. It is asked only where that makes a difference.
+   */
+  @Internal
+  public boolean infersNewTypes() {
+    if (stated(FormatSetting.FORMER_INFERENCE)) {
+      return !is(FormatSetting.FORMER_INFERENCE);
+    }
+    former.ifPresent(FormerTypes::markDifference);
+    return false;
+  }
+
   /** These settings with the listener of others. */
   public FormatSettings withNotesOf(FormatSettings other) {
-    return new FormatSettings(values, other.notes, inferred, unread);
+    return new FormatSettings(values, other.notes, inferred, unread, other.former);
   }
 
   /** Whether there is a listener. */
@@ -101,7 +130,7 @@ public final class FormatSettings {
     Map<FormatSetting, String> changed = new EnumMap<>(FormatSetting.class);
     changed.putAll(values);
     changed.put(setting, canonical(setting, value));
-    return new FormatSettings(changed, notes, inferred, unread);
+    return new FormatSettings(changed, notes, inferred, unread, former);
   }
 
   private static String canonical(FormatSetting setting, String given) {

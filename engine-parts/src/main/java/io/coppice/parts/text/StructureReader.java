@@ -97,6 +97,9 @@ public final class StructureReader {
     if (format.wholeFile()) {
       return wholeFile(format, in, name);
     }
+    if (format == DataFormat.LINE_AS_STRING) {
+      return "`line` String";
+    }
     if (format == DataFormat.JSON_AS_OBJECT || format == DataFormat.JSON_AS_STRING) {
       return format == DataFormat.JSON_AS_OBJECT ? "`json` JSON" : "`json` String";
     }

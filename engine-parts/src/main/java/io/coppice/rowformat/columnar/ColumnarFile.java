@@ -1,12 +1,16 @@
 package io.coppice.rowformat.columnar;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
+import io.coppice.parts.text.FormatSettings;
 import java.io.Closeable;
 import java.io.IOException;
+import java.time.ZoneId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +42,21 @@ public interface ColumnarFile extends Closeable {
                         && statistics(group, column)
                             .map(known -> known.extremes().isPresent())
                             .orElse(true));
+  }
+
+  /**
+   * This file with the types that inference gives, where earlier releases gave the stored numbers
+   * or bytes. Closing either closes both.
+   *
+   * @param zone of the times that have none
+   */
+  default ColumnarFile withLogicalTypes(ZoneId zone, FormatSettings settings) {
+    return this;
+  }
+
+  /** The row of the format ParquetMetadata, as JSONCompactEachRowWithNamesAndTypes. */
+  default byte[] metadata() throws IOException {
+    throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "the file has no metadata");
   }
 
   int groupCount();

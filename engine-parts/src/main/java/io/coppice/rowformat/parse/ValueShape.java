@@ -56,6 +56,22 @@ public enum ValueShape {
     return type;
   }
 
+  /** A field of CSV or TSV, with {@code NaN}, {@code Infinity} and {@code 15.03.2024} respelled. */
+  public static String respelled(String text, FormatSettings settings) {
+    if (text.length() == 10
+        && text.charAt(2) == '.'
+        && text.charAt(5) == '.'
+        && !settings.stated(FormatSetting.DATE_TIME_INPUT)) {
+      return text.substring(6) + "-" + text.substring(3, 5) + "-" + text.substring(0, 2);
+    }
+    return switch (text) {
+      case "NaN" -> "nan";
+      case "Infinity", "+Infinity", "Inf", "+Inf" -> "inf";
+      case "-Infinity", "-Inf" -> "-inf";
+      default -> text;
+    };
+  }
+
   /** Whether a text looks like a number, date or truth value, also one that is kept as a String. */
   public static boolean typed(String text) {
     return text.length() <= MAX_SHAPED_NUMBER_CHARS

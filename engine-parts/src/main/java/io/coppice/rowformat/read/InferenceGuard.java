@@ -45,14 +45,18 @@ final class InferenceGuard {
   private final Kind kind;
   private final Map<String, InferenceGuard> children = new HashMap<>();
 
-  private InferenceGuard(DataType type) {
+  private final FormatSettings settings;
+
+  private InferenceGuard(DataType type, FormatSettings settings) {
+    this.settings = settings;
     if (type instanceof ArrayType array) {
       kind = Kind.ARRAY;
-      children.put("", new InferenceGuard(array.element()));
+      children.put("", new InferenceGuard(array.element(), settings));
     } else if (type instanceof TupleType tuple) {
       kind = Kind.TUPLE;
       for (int i = 0; i < tuple.elements().size(); i++) {
-        children.put(tuple.elementName(i), new InferenceGuard(tuple.elements().get(i).type()));
+        children.put(
+            tuple.elementName(i), new InferenceGuard(tuple.elements().get(i).type(), settings));
       }
     } else {
       kind =
@@ -70,7 +74,8 @@ final class InferenceGuard {
   /** The guard of a column, if its type was inferred and can change a value. */
   static Optional<InferenceGuard> of(ColumnDefinition column, FormatSettings settings) {
     return settings.inferred() && !TextStructure.hints(settings).containsKey(column.name())
-        ? Optional.of(new InferenceGuard(column.type())).filter(guard -> guard.kind != Kind.NONE)
+        ? Optional.of(new InferenceGuard(column.type(), settings))
+            .filter(guard -> guard.kind != Kind.NONE)
         : Optional.empty();
   }
 
@@ -99,12 +104,13 @@ final class InferenceGuard {
   }
 
   private boolean changes(String text) {
-    ValueShape shape = ValueShape.of(text, true, true, FormatSettings.DEFAULT);
+    String standard = ValueShape.respelled(text, settings);
+    ValueShape shape = ValueShape.of(standard, true, true, FormatSettings.DEFAULT);
     return switch (kind) {
       case INTEGER -> shape == ValueShape.TEXT;
       case FLOAT ->
           shape == ValueShape.TEXT || shape != ValueShape.FLOAT && !ValueShape.survivesFloat(text);
-      case DATE -> true;
+      case DATE -> standard.equals(text) || shape == ValueShape.TEXT;
       case TIME -> shape != ValueShape.DATE;
       default -> shape == ValueShape.TEXT || shape.compareTo(ValueShape.DATE) < 0;
     };

@@ -45,14 +45,23 @@ public final class TextSamples {
   private final FormatSettings settings;
   private final List<Sample> undecided = new ArrayList<>();
   private final Map<String, InferredType> columns = new LinkedHashMap<>();
+
+  /** The values of each column in the first input where they are not texts. */
+  private final Map<String, InferredType> typed = new HashMap<>();
+
   private boolean objects;
   private boolean guessed;
   private boolean doubtful;
 
   private boolean conflicts;
 
-  /** Whether other inputs may turn a column of the first into a String. */
-  private boolean widensToString;
+  /**
+   * Whether other inputs may turn a column of the first into a String under the former types too.
+   */
+  private final boolean widensToString;
+
+  /** Whether an input lacks the header of the first, so that its texts may be another header. */
+  private boolean strayHeader;
 
   /** The first input, or null; and its own columns. */
   private Sample first;
@@ -81,6 +90,9 @@ public final class TextSamples {
 
   private void addColumn(Sample sample, String name, InferredType values) {
     columns.computeIfAbsent(name, any -> new InferredType(settings)).addAll(values);
+    if (!values.isText() && !values.isUnknown()) {
+      typed.putIfAbsent(name, values);
+    }
     if (isFirst(sample)) {
       firstColumns.put(name, values);
     }
@@ -147,8 +159,7 @@ public final class TextSamples {
         guessed = true;
       }
     }
-    // The texts of an input without the first one's header may be another header.
-    widensToString &= bare.isEmpty() || firstColumns.isEmpty();
+    strayHeader = !firstColumns.isEmpty() && !bare.isEmpty();
     List<String> names = List.copyOf(columns.keySet());
     boolean variable =
         settings.is(FormatSetting.CSV_VARIABLE_COLUMNS)
@@ -205,7 +216,16 @@ public final class TextSamples {
     columns.forEach(
         (column, type) -> {
           InferredType own = firstColumns.getOrDefault(column, type);
-          boolean kept = !widensToString && own.becomesStringIn(type);
+          boolean kept =
+              own.becomesStringIn(type)
+                  && (strayHeader || !(widensToString || settings.infersNewTypes()));
+          if (!kept && typed.containsKey(column) && typed.get(column).becomesStringIn(type)) {
+            settings.note(
+                name,
+                "column "
+                    + column
+                    + " has other values in some files and texts in others, so it is read as String; a structure gives another type");
+          }
           conflicts |= kept;
           types.put(column, (kept ? own : type).columnText());
         });

@@ -146,7 +146,11 @@ public final class TextStructure {
     }
     boolean header =
         format.names()
-            || detects && SeparatedLayout.namesAbove(first, rows.subList(1, rows.size()), settings);
+            || detects && SeparatedLayout.namesAbove(first, rows.subList(1, rows.size()), settings)
+            || (detects
+                && TextHeaders.isAboveStrings(rows)
+                && !repeatsFirstLine(rows)
+                && settings.infersNewTypes());
     List<List<Text>> data = rows.subList(header ? 1 : 0, rows.size());
     int count =
         header || !variable() ? first.size() : data.stream().mapToInt(List::size).max().orElse(0);
@@ -298,7 +302,11 @@ public final class TextStructure {
     List<String> sample = new ArrayList<>();
     for (int i = 0; i < count && !format.tabs() && opened.separator() != ','; i++) {
       List<String> values = opened.values(i, header ? 1 : 0);
-      if (values.stream().allMatch(LocalNumbers::number)) {
+      if (values.stream()
+          .allMatch(
+              text ->
+                  LocalNumbers.number(text)
+                      || (text.matches("NaN|[+-]?Inf(inity)?") && settings.infersNewTypes()))) {
         sample.addAll(values);
       }
     }
@@ -325,7 +333,11 @@ public final class TextStructure {
           }
           // A number with a comma needs its quotes where commas separate the fields.
           boolean number = !field.quoted() || quotedNumbers || !plain.get().equals(field.text());
-          type.add(ValueShape.of(plain.get(), number, false, settings));
+          String standard = ValueShape.respelled(plain.get(), settings);
+          ValueShape shape = ValueShape.of(standard, number, false, settings);
+          boolean known =
+              shape == ValueShape.TEXT || standard.equals(plain.get()) || settings.infersNewTypes();
+          type.add(known ? shape : ValueShape.TEXT);
           if (type.isText() && numbers == LocalNumbers.PLAIN) {
             break;
           }

@@ -68,12 +68,21 @@ public record ViewQuery(Context context, Query.Body body) {
    */
   public static Query.Body stored(
       Context author, Optional<CreateTable.Source.View> view, Query.Body query) {
+    return stored(author, view, query, false);
+  }
+
+  /** The same for a view whose columns may be declared. Its files then keep the former types. */
+  public static Query.Body stored(
+      Context author, Optional<CreateTable.Source.View> view, Query.Body query, boolean declared) {
     Map<String, Literal> unstated =
         view.filter(one -> !one.materialized()).isPresent()
             ? unstated(author.engine(), definer(author, view.get()))
             : Map.of();
     Map<String, Literal> stated = new TreeMap<>(FunctionRules.ofNewView(author, query));
-    stated.putAll(inference(query, false));
+    stated.putAll(
+        inference(
+            query,
+            FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.given(author.settings()).orElse(declared)));
     for (SettingKey<?> key : SettingsRegistry.queryKeys(SettingKey::isPartOfMeaning)) {
       boolean needed =
           !key.agrees(author.settings(), Map.of())

@@ -5,8 +5,10 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.search.TextIndex;
 import io.coppice.query.context.Context;
@@ -19,6 +21,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * A plain view. One that has the reader's rights and settings becomes a part of the reader's plan.
@@ -114,11 +117,20 @@ final class ViewSource extends QuerySource {
     String message =
         "column %s is %s in the files, and the view's %s would change a value; create the view again, or convert the column in its query"
             .formatted(column.name(), column.type().text(), declared.text());
+    // A date or a float has several spellings, so under the former types it only has to be parsed.
+    boolean parsed =
+        column.type().bare() == PlainType.STRING
+            && (declared.bare().isDateOrInstant() || declared.bare().isFloat())
+            && FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.in(query.context().settings());
+    UnaryOperator<Expression> compared =
+        one -> parsed ? Expression.FunctionCall.of("isNull", one) : printed(one);
     Expression check =
         Expression.FunctionCall.of(
             "throwIf",
             Expression.FunctionCall.of(
-                "notEquals", printed(ExpressionCompiler.stored(value, shown)), printed(back)),
+                "notEquals",
+                compared.apply(ExpressionCompiler.stored(value, shown)),
+                compared.apply(back)),
             new Literal.StringLiteral(message));
     return ExpressionCompiler.stored(
         Expression.FunctionCall.of(

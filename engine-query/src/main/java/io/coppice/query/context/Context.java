@@ -205,6 +205,25 @@ public record Context(
         onBehalfOf);
   }
 
+  /** This context with other settings of formats. */
+  public Context withFormats(FormatSettings other) {
+    return new Context(
+        engine,
+        database,
+        settings,
+        inputs,
+        surroundings,
+        other,
+        read,
+        allocator,
+        client,
+        distributedDepth,
+        scope,
+        login,
+        access,
+        onBehalfOf);
+  }
+
   /** This context with one more input. */
   public Context withInput(String name, InputTable input) {
     Map<String, InputTable> all = new HashMap<>(inputs);

@@ -59,9 +59,9 @@ public final class FileCall {
   private static final List<String> OF_ALL = List.of(FORMAT, STRUCTURE, COMPRESSION);
   private static final List<String> OF_WRITES = List.of(STRATEGY, KEEPS_COLUMNS);
 
-  /** ClickHouse's formats that are missing here. They must not be taken for keys. */
+  /** ClickHouse's formats that {@link DataFormat} lacks. They must not be taken for keys. */
   private static final Pattern OTHER_FORMATS =
-      Pattern.compile("(?i)auto|one|orc|avro|npy|rawblob|lineasstring|msgpack|parquetmetadata");
+      Pattern.compile("(?i)auto|one|orc|avro|npy|rawblob|msgpack|parquetmetadata");
 
   private final Kind kind;
   private final Constants constants;

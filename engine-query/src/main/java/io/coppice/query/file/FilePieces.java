@@ -129,7 +129,11 @@ final class FilePieces {
     this.table = table;
     this.inferred = inferred;
     this.fitting = fitting;
-    this.stored = columns.stream().filter(column -> !paths.has(column.name())).toList();
+    this.stored =
+        columns.stream()
+            .filter(
+                column -> !paths.has(column.name()) && !RowNumbers.isNamed(column.name(), table))
+            .toList();
     Set<String> unread = new HashSet<>();
     table.columns().forEach(column -> unread.add(column.name()));
     columns.forEach(column -> unread.remove(column.name()));
@@ -287,6 +291,8 @@ final class FilePieces {
               listed,
               alone ? ReaderRows.parsers(context) : Workers.NONE);
       return new PieceRows(own) {
+        private long rowCount;
+
         @Override
         protected ColumnBatch nextBatch() throws IOException {
           try {
@@ -309,7 +315,15 @@ final class FilePieces {
                 : e;
           }
           ColumnBatch batch = all.columnBatch(memory);
-          return counted(batch.rows(), all.batchBytes(), batch::column);
+          long first = rowCount;
+          rowCount += batch.rows();
+          return counted(
+              batch.rows(),
+              all.batchBytes(),
+              name ->
+                  RowNumbers.isNamed(name, table)
+                      ? RowNumbers.of(first, batch.rows(), memory)
+                      : batch.column(name));
         }
 
         @Override

@@ -114,7 +114,8 @@ final class FileRows implements Rows {
       OpenFile open =
           known != null
               ? known.retained()
-              : OpenFile.open(call, files.get(number), location.skipsEmptyFiles()).orElse(null);
+              : OpenFile.open(context, call, files.get(number), location.skipsEmptyFiles())
+                  .orElse(null);
       if (open == null) {
         return new Opened(null, new ArrayDeque<>());
       }

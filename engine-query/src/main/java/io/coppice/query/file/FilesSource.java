@@ -12,6 +12,8 @@ import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.parallel.OrderedTasks;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.text.DataFormat;
+import io.coppice.parts.text.FormatSetting;
+import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.text.StructureReader;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Context;
@@ -22,6 +24,7 @@ import io.coppice.query.exec.RunRows;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.Source;
 import io.coppice.query.source.ReaderRows;
+import io.coppice.rowformat.read.FormerTypes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -75,13 +78,19 @@ public final class FilesSource implements Source {
 
   /** Lists the files of a call, if the statement may read them. */
   public FilesSource(Context context, FileCall call, Optional<String> alias) throws IOException {
-    this.context = context;
+    this.context = withInference(context);
     this.call = call;
     this.alias = alias;
     this.location = FileLocation.of(context, call);
     try {
-      call.format().ifPresent(DataFormat::inputNamed);
+      call.format()
+          .filter(name -> FileSummary.named(name).isEmpty())
+          .ifPresent(DataFormat::inputNamed);
       this.files = location.list();
+      if (call.kind() == FileCall.Kind.FILE
+          && files.stream().anyMatch(one -> one.facts().sizeBytes().isEmpty())) {
+        context.formats().formerTypes().ifPresent(FormerTypes::markPipe);
+      }
       this.table =
           ReaderRows.table(call.structure().isPresent() ? call.structure().get() : infer());
       this.pathColumns = new PathColumns(context, files, table);
@@ -102,7 +111,20 @@ public final class FilesSource implements Source {
     visible.forEach(column -> all.put(column.name(), column.type()));
     all.putAll(pathColumns.partitions());
     all.putAll(pathColumns.virtual());
+    if (table.column(RowNumbers.NAME).isEmpty()) {
+      all.putIfAbsent(RowNumbers.NAME, RowNumbers.TYPE);
+    }
     this.types = Collections.unmodifiableMap(all);
+  }
+
+  /** Inserts and stored mutations keep the former types, unless the setting is stated. */
+  private static Context withInference(Context context) {
+    FormatSettings formats = context.formats();
+    return !formats.stated(FormatSetting.FORMER_INFERENCE)
+            && formats.formerTypes().isEmpty()
+            && (context.read().isOfSession() || context.read().checksView())
+        ? context.withFormats(formats.with(FormatSetting.FORMER_INFERENCE, "0"))
+        : context;
   }
 
   /** Whether the columns are those that the files show now. */
@@ -208,7 +230,7 @@ public final class FilesSource implements Source {
 
   private Optional<OpenFile> openToInfer(FileEntry entry) throws IOException {
     try {
-      return OpenFile.open(call, entry, location.skipsEmptyFiles());
+      return OpenFile.open(context, call, entry, location.skipsEmptyFiles());
     } catch (EngineException e) {
       throw e.code() == ErrorCode.INCORRECT_DATA
           ? StructureReader.unknown(OpenFile.format(call, entry), entry.name(), e.getMessage())

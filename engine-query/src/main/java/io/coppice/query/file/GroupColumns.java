@@ -35,6 +35,7 @@ import org.apache.arrow.vector.types.pojo.Schema;
  */
 final class GroupColumns {
   private final Context context;
+  private final TableDefinition table;
   private final ColumnarInput input;
   private final Map<String, Values> constants;
   private final List<OutputColumn> columns;
@@ -57,6 +58,7 @@ final class GroupColumns {
       Map<String, Values> constants,
       List<OutputColumn> columns) {
     this.context = context;
+    this.table = table;
     this.input = input;
     this.constants = constants;
     this.columns = columns;
@@ -73,14 +75,14 @@ final class GroupColumns {
         supply.randomColumns(
             columns.stream()
                 .map(OutputColumn::name)
-                .filter(name -> !constants.containsKey(name))
+                .filter(name -> !constants.containsKey(name) && !RowNumbers.isNamed(name, table))
                 .toList())) {
       drawn.put(column, supply.compile(context, column.name()));
       names.addAll(drawn.get(column).columns());
       supply = supply.with(column);
     }
     for (OutputColumn column : columns) {
-      if (constants.containsKey(column.name())) {
+      if (constants.containsKey(column.name()) || RowNumbers.isNamed(column.name(), table)) {
         continue;
       }
       if (given.containsKey(column.name())) {
@@ -119,16 +121,19 @@ final class GroupColumns {
    */
   Reader open(int group, long rowsBefore, List<RowRange> ranges) throws IOException {
     boolean byOffsets = FileKeys.INPUT_FORMAT_PARQUET_USE_OFFSET_INDEX.in(context.settings());
-    return new Reader(input.read(group, read, rowsBefore, byOffsets ? ranges : List.of()));
+    return new Reader(
+        input.read(group, read, rowsBefore, byOffsets ? ranges : List.of()), rowsBefore);
   }
 
   /** Confined to one thread. */
   final class Reader implements AutoCloseable {
     private final ColumnarFile.GroupReader reader;
     private final DictionaryResults results = new DictionaryResults();
+    private final long rowsBefore;
     private long position;
 
-    private Reader(ColumnarFile.GroupReader reader) {
+    private Reader(ColumnarFile.GroupReader reader, long rowsBefore) {
+      this.rowsBefore = rowsBefore;
       this.reader = reader;
     }
 
@@ -150,6 +155,10 @@ final class GroupColumns {
       List<BatchColumn> all = new ArrayList<>(columns.size());
       for (OutputColumn column : columns) {
         Values constant = constants.get(column.name());
+        if (constant == null && RowNumbers.isNamed(column.name(), table)) {
+          all.add(RowNumbers.of(rowsBefore + from, rows, memory));
+          continue;
+        }
         TypedExpression value = missing.get(column.name());
         all.add(
             constant != null

@@ -12,6 +12,7 @@ import io.coppice.rowformat.columnar.ByteRanges;
 import io.coppice.rowformat.columnar.ColumnarFile;
 import io.coppice.rowformat.read.TextSamples;
 import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -61,12 +62,38 @@ final class OpenFile implements AutoCloseable {
 
   static DataFormat format(FileCall call, FileEntry entry) {
     return call.format()
-        .map(DataFormat::inputNamed)
+        .map(
+            name ->
+                FileSummary.named(name)
+                    .map(FileSummary::openedAs)
+                    .orElseGet(() -> DataFormat.inputNamed(name)))
         .orElseGet(() -> DataFormat.ofFileName(entry.path()));
   }
 
   /** Opens a file; empty if it is to be passed over. */
-  static Optional<OpenFile> open(FileCall call, FileEntry entry, boolean skipsEmpty)
+  static Optional<OpenFile> open(
+      Context context, FileCall call, FileEntry entry, boolean skipsEmpty) throws IOException {
+    try (OpenFile file = open(call, entry, skipsEmpty).orElse(null)) {
+      if (file == null) {
+        return Optional.empty();
+      }
+      Optional<FileSummary> summary = call.format().flatMap(FileSummary::named);
+      if (summary.isPresent()) {
+        InputStream row = new ByteArrayInputStream(summary.get().row(file));
+        return Optional.of(
+            new OpenFile(entry, FileSummary.ROW_FORMAT, new BufferedInputStream(row), null, false));
+      }
+      if (file.columnar == null || call.structure().isPresent()) {
+        return Optional.of(file.retained());
+      }
+      ColumnarFile logical =
+          file.columnar.withLogicalTypes(context.surroundings().zone(), context.formats());
+      file.retained(); // the result closes it
+      return Optional.of(new OpenFile(entry, file.format, null, logical, false));
+    }
+  }
+
+  private static Optional<OpenFile> open(FileCall call, FileEntry entry, boolean skipsEmpty)
       throws IOException {
     if (skipsEmpty && isEmpty(entry)) {
       return Optional.empty();

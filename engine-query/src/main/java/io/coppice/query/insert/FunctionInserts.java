@@ -89,8 +89,9 @@ final class FunctionInserts {
     }
     try (SentRows sent =
         insert.takesData() ? SentRows.ofInput(context, insert, data, listed) : null) {
-      QueryPlanner planner = QueryPlanner.of(sent == null ? context : sent.readableIn(context));
-      Rows rows = planner.planResult(source.query().body());
+      Context reading = sent == null ? context : sent.readableIn(context);
+      QueryPlanner planner = QueryPlanner.of(reading);
+      Rows rows = InsertQuery.plan(reading, source.query().body(), listed.orElse(List.of()));
       try {
         if (table.isPresent()) {
           List<ColumnDefinition> given =

@@ -66,8 +66,18 @@ public final class Inserts {
 
   private final Context context;
 
+  private final boolean derived;
+
   public Inserts(Context context) {
+    this(context, false);
+  }
+
+  /**
+   * @param derived whether the table is new, and has its columns from the query
+   */
+  public Inserts(Context context, boolean derived) {
     this.context = context;
+    this.derived = derived;
   }
 
   /** Runs an INSERT, and returns what it wrote. */
@@ -300,7 +310,8 @@ public final class Inserts {
     List<OutputColumn> named =
         columns.stream().map(column -> new OutputColumn(column.name(), column.type())).toList();
     QueryPlanner planner = QueryPlanner.of(context);
-    Rows rows = planner.planResult(RandomTable.withStructure(query, named));
+    Query.Body whole = RandomTable.withStructure(query, named);
+    Rows rows = derived ? planner.planResult(whole) : InsertQuery.plan(context, whole, columns);
     try {
       check.accept(rows.columns());
       if (rows.columns().size() != columns.size()) {

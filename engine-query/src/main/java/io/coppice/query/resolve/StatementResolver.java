@@ -183,7 +183,13 @@ public final class StatementResolver {
             : given;
     if (create.view().isPresent()) {
       CreateTable.Source.View view = create.view().get();
-      Query.Body query = stored(create.name(), view, view.body(), entersHere && !create.attach());
+      Query.Body query =
+          stored(
+              create.name(),
+              view,
+              view.body(),
+              entersHere && !create.attach(),
+              !create.columns().isEmpty() || view.to().isPresent());
       return create.from(Optional.of(view.with(query, view.to())));
     }
     if (hosts.isPresent() && create.source().orElse(null) instanceof CreateTable.Source.Rows rows) {
@@ -213,7 +219,7 @@ public final class StatementResolver {
     if (command instanceof Alter.ModifyQuery modify) {
       CreateTable.Source.View view =
           context.find(table).flatMap(one -> one.create().view()).orElse(null);
-      return new Alter.ModifyQuery(stored(table, view, modify.query(), entersHere));
+      return new Alter.ModifyQuery(stored(table, view, modify.query(), entersHere, true));
     }
     return command;
   }
@@ -237,9 +243,14 @@ public final class StatementResolver {
    * A query as a view stores it.
    *
    * @param view null if only other servers have it
+   * @param declared whether its columns do not come from the query
    */
   private Query.Body stored(
-      TableName name, CreateTable.Source.View view, Query.Body query, boolean withSettings) {
+      TableName name,
+      CreateTable.Source.View view,
+      Query.Body query,
+      boolean withSettings,
+      boolean declared) {
     Context author = context.under(ViewQuery.withTrailingSettings(context, query));
     Query.Body qualified = query;
     if (!hosts.equals(Optional.of(QualifiedNames.Place.SERVERS_WITH_DATABASE))) {
@@ -255,7 +266,7 @@ public final class StatementResolver {
       }
     }
     return withSettings
-        ? ViewQuery.stored(author, Optional.ofNullable(view), qualified)
+        ? ViewQuery.stored(author, Optional.ofNullable(view), qualified, declared)
         : qualified;
   }
 

@@ -115,7 +115,7 @@ final class CatalogStatements {
           @Override
           public InsertResult insert(InsertRoute table) throws IOException {
             try {
-              return new Inserts(context)
+              return new Inserts(context, create.columns().isEmpty())
                   .insert(table, source.body(), found -> requireSame(create, columns, found));
             } finally {
               context.snapshot().release();

@@ -113,7 +113,8 @@ final class TemporaryStatements {
       StatementResult result =
           create.source().orElse(null) instanceof CreateTable.Source.Rows rows && !rows.empty()
               ? StatementResult.of(
-                  new Inserts(context).insert(context.engine().route(made.table()), rows.body()))
+                  new Inserts(context, create.columns().isEmpty())
+                      .insert(context.engine().route(made.table()), rows.body()))
               : StatementResult.DONE;
       tables.put(made);
       return result;

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Patterns, virtual columns, Hive partitions and the columns of several files. */
 class FileReadTest extends FileStatements {
@@ -316,5 +317,41 @@ class FileReadTest extends FileStatements {
     String call = "file('DIR/../data/coppice.lock', TSVRaw, 's String')";
     refuses(ErrorCode.DATABASE_ACCESS_DENIED, "SELECT * FROM " + call);
     refuses(ErrorCode.DATABASE_ACCESS_DENIED, "INSERT INTO FUNCTION " + call + " SELECT 'a'");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"parquet", "jsonl", "native"})
+  void rowsAreNumberedWithinTheirFile(String ending) throws IOException {
+    run(
+        "INSERT INTO FUNCTION file('DIR/{_partition_id}."
+            + ending
+            + "') PARTITION BY p SELECT intDiv(number, 70000) AS p, number % 70000 AS k FROM numbers(70003) SETTINGS output_format_parquet_row_group_size = 45000");
+    assertThat(rows("SELECT countIf(k = _row_number) FROM 'DIR/*'")).isEqualTo("70003");
+    assertThat(rows("SELECT f._row_number FROM 'DIR/*' f WHERE k IN (2, 44000, 69999)"))
+        .isEqualTo("2|44000|69999|2");
+    assertThat(rows("SELECT * FROM 'DIR/*' WHERE _row_number = 66000")).isEqualTo("0 66000");
+    assertThat(rows("SELECT max(_row_number) FROM 'DIR/*'")).isEqualTo("69999");
+    run("INSERT INTO FUNCTION file('DIR/own." + ending + "') SELECT 'x' AS _row_number");
+    assertThat(rows("SELECT _row_number FROM 'DIR/own.*'")).isEqualTo("x");
+  }
+
+  @Test
+  void linesAndSummariesOfFilesAreRows() throws IOException {
+    write("a.txt", "a\r\n\nb,\\N");
+    run(
+        "INSERT INTO FUNCTION file('DIR/b.parquet') SELECT number AS k, ['x'] AS a FROM numbers(3) SETTINGS output_format_parquet_row_group_size = 2");
+    assertThat(rows("SELECT line FROM file('DIR/a.txt', LineAsString)")).isEqualTo("a\\r||b,\\\\N");
+    refuses(ErrorCode.INCORRECT_QUERY, "SELECT * FROM file('DIR/a.txt', LineAsString, 'n Int8')");
+    assertThat(rows("SELECT *, _file FROM file('DIR/*', One)")).isEqualTo("0 a.txt|0 b.parquet");
+    refuses(ErrorCode.FILE_DOESNT_EXIST, "SELECT * FROM file('DIR/none', One)");
+    assertThat(rows("DESCRIBE 'DIR/b.parquet'")).startsWith("k UInt64");
+    assertThat(
+            rows(
+                "SELECT num_rows, num_row_groups, columns.path, columns.logical_type, row_groups[1].columns[1].statistics FROM file('DIR/b.parquet', ParquetMetadata)"))
+        .isEqualTo(
+            "3 2 ['k','a.list.element'] ['Int(bitWidth=64, isSigned=false)','String'] (2,0,NULL,'0','1')");
+    refuses(
+        ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE,
+        "SELECT * FROM file('DIR/a.txt', ParquetMetadata)");
   }
 }

@@ -87,12 +87,7 @@ class FolderPropertyTest extends FileStatements {
         for (int i = 0; i < 4; i++) {
           Collections.shuffle(files, random);
           String from = i == 0 ? whole : "file(" + files + ", " + input + ")";
-          // The first file may have only strings that look like numbers or dates.
-          run(
-              pick(
-                  List.of(
-                      "SET schema_inference_mode = 'default', schema_inference_hints = 's Nullable(String)'",
-                      "SET schema_inference_mode = 'union', schema_inference_hints = ''")));
+          run("SET schema_inference_mode = '" + pick(List.of("default", "union")) + "'");
           assertThat(rows(SELECT.formatted(from)).replace("\\'", "'"))
               .as("seed %d", seed)
               .isEqualTo(expected);
@@ -196,8 +191,8 @@ class FolderPropertyTest extends FileStatements {
       duck.execute(
           filled("COPY (SELECT NULL::TIME AS t, 'x' AS s, ['y'] AS a) TO 'DIR/2.parquet'"));
     }
-    assertThat(rows("SELECT * FROM file('DIR')")).isEqualTo("37230000000 \\N []|\\N x ['y']");
-    assertThat(rows("SELECT * FROM file('DIR/1.parquet')")).isEqualTo("37230000000 \\N []");
+    assertThat(rows("SELECT * FROM file('DIR')")).isEqualTo("10:20:30.000000 \\N []|\\N x ['y']");
+    assertThat(rows("SELECT * FROM file('DIR/1.parquet')")).isEqualTo("10:20:30.000000 \\N []");
     assertThat(rows("SELECT * FROM file('DIR', Parquet, 't Int64') WHERE t > 0"))
         .isEqualTo("37230000000");
     assertThat(rows("SELECT * FROM file('DIR/1.parquet', Parquet, 't Time64(6)')"))

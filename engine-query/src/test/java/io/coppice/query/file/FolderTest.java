@@ -111,12 +111,18 @@ class FolderTest extends FileStatements {
     gives("1", "count()", "CSV", "k,n/a,1", "k,x,y,z");
     gives("3", "sum(a)", "Parquet", "SELECT true AS a", "SELECT 2 AS a");
     gives("4", "count()", "CSV", "ann,,/bob,,/cy,oslo,unknown/di,rome,4");
-    gives("1.50|NaN|Infinity", "x", "CSV", "k,x/1,1.50/2,NaN/3,Infinity");
-    gives(
-        "2024-11-02",
-        "toDate(max(parseDateTime(d, '%d.%m.%Y')))",
-        "CSV",
-        "d/15.03.2024/02.11.2024");
+    gives("9.5", "min(x)", "CSV", "k,x/1,9.5/2,NaN/3,10.5");
+    gives("1.5|nan|inf|-inf|inf", "x", "CSV", "k,x/1,1.50/2,NaN/3,Infinity/4,-Infinity/5,+Inf");
+    gives("2024-11-02", "max(d)", "CSV", "d/15.03.2024/02.11.2024");
+    gives("2024-11-02 1.5", "max(d), min(x)", "CSV", "d;x/15.03.2024;1,5/02.11.2024;NaN");
+    gives("03.15.2024", "max(d)", "CSV", "d/03.15.2024/02.11.2024");
+    gives("ann oslo", "name, city", "CSV", "name,city/ann,oslo");
+    gives("3", "count(sku)", "CSV", "sku,buyer/A1,a@x/B2,b@x/C3,c@x");
+    gives("2", "count(c1)", "CSV", "ann,oslo/bob,rome");
+    gives("2", "count(c1)", "CSV", "name,text/city,text");
+    gives("x 3", "max(a), count()", "CSV", "a,b/10,4/9,1", "a,b/x,y");
+    gives("x 3", "max(c1), count()", "CSV", "10,4/9,1", "x,2");
+    gives("007", "min(a)", "CSVWithNames", "a/10", "a/007", "a/2024-01-02");
     gives("2 NA", "count(), max(b)", "CSV", "a,b/x,1/y,NA");
   }
 
@@ -311,7 +317,8 @@ class FolderTest extends FileStatements {
   }
 
   @Test
-  void laterTextsDoNotTurnNumbersIntoStrings() throws IOException {
+  void formerlyLaterTextsDoNotTurnNumbersIntoStrings() throws IOException {
+    run("SET coppice_former_schema_inference = 1");
     write("0.csv", "a,b\n10,4\n9,1\n");
     write("1.csv", "a,b\nx,y\n");
     String select = "SELECT max(a) FROM file('DIR/*.csv')";

@@ -1,0 +1,176 @@
+package io.coppice.query.insert;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.setting.FormatKeys;
+import io.coppice.language.statement.Query;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.analyze.QueryPlanner;
+import io.coppice.query.context.Context;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.exec.Rows;
+import io.coppice.rowformat.read.FormerTypes;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Plans a query whose rows go into existing columns. Its files get the types that earlier releases
+ * inferred, so that a program stores the same values as before. They get the present types if the
+ * query or the columns fit only those. Stateless.
+ */
+final class InsertQuery {
+  private static final String WAY_OUT =
+      "a structure, or "
+          + FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name()
+          + " = 0 or 1, decides it";
+
+  /** The errors of a query that was written for other columns. */
+  private static final Set<ErrorCode> MISMATCHES =
+      Set.of(
+          ErrorCode.UNKNOWN_IDENTIFIER,
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+          ErrorCode.TYPE_MISMATCH,
+          ErrorCode.NO_COMMON_TYPE);
+
+  private InsertQuery() {}
+
+  /**
+   * The rows of the query, which the caller closes.
+   *
+   * @param target none for a file that takes the query's columns
+   */
+  static Rows plan(Context context, Query.Body query, List<ColumnDefinition> target)
+      throws IOException {
+    FormerTypes met = new FormerTypes();
+    Rows former;
+    try {
+      former =
+          QueryPlanner.of(context.withFormats(context.formats().withFormerTypes(met)))
+              .planResult(query);
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      if (!met.differs() || !isRepeatable(context, query, met) || !MISMATCHES.contains(e.code())) {
+        throw e;
+      }
+      return QueryPlanner.of(context).planResult(query);
+    }
+    if (!met.differs()) {
+      return former;
+    }
+    try {
+      if (former.columns().size() != target.size()
+          || !mayNeedOthers(former.columns(), target)
+          || !isRepeatable(context, query, met)
+          || !needs(target, former.columns(), presentColumns(context, query))) {
+        context
+            .formats()
+            .note("INSERT", "files are read in the types of earlier releases; " + WAY_OUT);
+        return former;
+      }
+    } catch (IOException | RuntimeException | Error e) {
+      former.close();
+      throw e;
+    }
+    former.close();
+    context
+        .formats()
+        .note("INSERT", "files are read as by a SELECT, since the columns fit that; " + WAY_OUT);
+    return QueryPlanner.of(context).planResult(query);
+  }
+
+  private static boolean isRepeatable(Context context, Query.Body query, FormerTypes met) {
+    String text = query.text(0);
+    return !met.readsPipe()
+        && Stream.concat(Stream.of("input"), context.inputs().keySet().stream())
+            .noneMatch(
+                name ->
+                    Pattern.compile(
+                            "(?i)(FROM|JOIN|IN|,)[\\s(`]+" + Pattern.quote(name) + "(?!\\w)")
+                        .matcher(text)
+                        .find());
+  }
+
+  /** None if the query is valid only with the former types. */
+  private static List<OutputColumn> presentColumns(Context context, Query.Body query)
+      throws IOException {
+    try (Rows rows =
+        QueryPlanner.of(context.withFormats(context.formats().withNotes(note -> {})))
+            .planResult(query)) {
+      return rows.columns();
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return List.of();
+    }
+  }
+
+  private static boolean mayNeedOthers(List<OutputColumn> former, List<ColumnDefinition> target) {
+    return IntStream.range(0, target.size())
+        .anyMatch(
+            i ->
+                !former.get(i).name().equals(target.get(i).name())
+                    || !isAlike(former.get(i).type(), target.get(i).type()));
+  }
+
+  /**
+   * Whether the target has the present type wherever it differs, and that changes what is stored.
+   */
+  private static boolean needs(
+      List<ColumnDefinition> target, List<OutputColumn> former, List<OutputColumn> present) {
+    if (present.size() != target.size()) {
+      return false;
+    }
+    Optional<String> needing = Optional.empty();
+    Optional<String> keeping = Optional.empty();
+    boolean instants = false; // they convert from either type
+
+    for (int i = 0; i < target.size(); i++) {
+      DataType before = former.get(i).type();
+      DataType now = present.get(i).type();
+      if (!before.equals(now) && !isAlike(now, target.get(i).type())) {
+        keeping = Optional.of(target.get(i).name());
+      } else if (!before.equals(now) && before.contains(DataType::isDateTime64)) {
+        instants = true;
+      } else if (!before.equals(now) && before.bare() != PlainType.STRING) {
+        needing = Optional.of(target.get(i).name());
+      }
+    }
+    if (needing.isPresent() && keeping.isPresent()) {
+      throw EngineException.of(
+          ErrorCode.TYPE_MISMATCH,
+          "column %s has the type that is now inferred from the files, and column %s has not; %s",
+          needing.get(),
+          keeping.get(),
+          WAY_OUT);
+    }
+    return keeping.isEmpty()
+        && (needing.isPresent()
+            || instants
+            || (hasNames(present, target) && !hasNames(former, target)));
+  }
+
+  private static boolean hasNames(List<OutputColumn> given, List<ColumnDefinition> target) {
+    return IntStream.range(0, target.size())
+        .allMatch(i -> given.get(i).name().equalsIgnoreCase(target.get(i).name()));
+  }
+
+  private static boolean isAlike(DataType given, DataType target) {
+    DataType a = given.bare();
+    DataType b = target.bare();
+    return a.isContainer()
+        ? a.kind() == b.kind()
+            && a.children().size() == b.children().size()
+            && IntStream.range(0, a.children().size())
+                .allMatch(i -> isAlike(a.children().get(i), b.children().get(i)))
+        : a.equals(b)
+            || (a.isTimeOrTime64() && b.isTimeOrTime64())
+            || (a == PlainType.STRING && b.isJson());
+  }
+}
