@@ -21,6 +21,7 @@ import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -146,6 +147,32 @@ class GuestTest {
   @Tag("slow")
   void backgroundWorkOutlivesAFullHeap() throws Exception {
     fork(FullHeap.class);
+  }
+
+  /** Keeps closed results whose hash tables would not fit in the heap together. */
+  static final class KeptResults {
+    private KeptResults() {}
+
+    public static void main(String[] arguments) throws Exception {
+      List<ResultSet> kept = new ArrayList<>();
+      try (Connection connection = DriverManager.getConnection("jdbc:coppice:");
+          Statement sql = connection.createStatement()) {
+        while (kept.size() < 40) {
+          try (ResultSet rows =
+              sql.executeQuery(
+                  "SELECT count() FROM (SELECT hex(MD5(toString(number))) AS s FROM numbers(50000) LIMIT 1 BY s)")) {
+            assertThat(rows.next()).isTrue();
+            assertThat(rows.getInt(1)).isEqualTo(50000);
+            kept.add(rows);
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void aClosedResultKeepsNoOperatorAlive() throws Exception {
+    fork(KeptResults.class);
   }
 
   @Test

@@ -49,7 +49,7 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  * <p>Confined to one thread. The caller closes it; closing early is fine, and twice is harmless.
  */
 public final class QueryResult implements AutoCloseable {
-  private final Rows rows;
+  private Rows rows;
   private final Context context;
   private final Optional<String> format;
   private final long writtenRows;
@@ -57,6 +57,7 @@ public final class QueryResult implements AutoCloseable {
   private final NamedBatch named = new NamedBatch();
   private final BatchMemory memory;
   private ColumnBatch columns;
+  private VectorSchemaRoot given;
   private long batchBytes;
   private Optional<Rows> totals = Optional.empty();
   private Optional<Extremes> extremes = Optional.empty();
@@ -196,7 +197,8 @@ public final class QueryResult implements AutoCloseable {
     try {
       while (rows != null && advance()) {
         columns = asColumns ? rows.columnBatch(memory) : null;
-        int count = asColumns ? columns.rows() : rows.batch().getRowCount();
+        given = asColumns ? null : rows.batch();
+        int count = asColumns ? columns.rows() : given.getRowCount();
         if (count > 0) {
           batchBytes = asColumns ? prepare(columns) : Batches.sizeBytes(rows.batch());
           charge.ifPresent(quotas -> quotas.gave(count, batchBytes));
@@ -328,14 +330,33 @@ public final class QueryResult implements AutoCloseable {
     }
     closed = true;
     if (rows != null) {
+      OptionalLong beforeLimit = ended ? rows.rowsBeforeLimit() : OptionalLong.empty();
       try (StatementSnapshot snapshot = context.snapshot()) {
         release();
         extremes.ifPresent(Extremes::close);
         Closing.all(Stream.concat(totals.stream(), Stream.of(rows)).toList());
       } finally {
+        rows = new ClosedRows(rows.columns(), given, beforeLimit);
+        totals = Optional.empty();
+        columns = null;
         running.orElseThrow().close();
         charge.ifPresent(QuotaCharge::end);
       }
     }
+  }
+
+  /**
+   * Replaces the operators, whose hash tables a program would keep alive with its closed result.
+   */
+  private record ClosedRows(
+      List<OutputColumn> columns, VectorSchemaRoot batch, OptionalLong rowsBeforeLimit)
+      implements Rows {
+    @Override
+    public boolean next() {
+      return false;
+    }
+
+    @Override
+    public void close() {}
   }
 }

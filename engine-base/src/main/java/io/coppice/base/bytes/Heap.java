@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -63,7 +64,23 @@ public final class Heap {
   private static final List<Long> CEILINGS = new ArrayList<>();
   private static volatile long ceilingBytes = budgetBytes();
 
+  /** Null outside tests. It is set before the work that it concerns begins. */
+  private static BooleanSupplier refusing;
+
   private Heap() {}
+
+  /** For tests: refuses each request for memory at which a supplier says so. Null ends that. */
+  @Internal
+  public static void refuseWhen(BooleanSupplier refused) {
+    refusing = refused;
+  }
+
+  private static void injectRefusal(long sizeBytes) {
+    BooleanSupplier refused = refusing;
+    if (refused != null && refused.getAsBoolean()) {
+      throw noRoom(sizeBytes);
+    }
+  }
 
   /** Loaded by the first use, which a program that owns its JVM never makes. */
   private static final class Shared {
@@ -222,9 +239,12 @@ public final class Heap {
    * @throws EngineException MEMORY_LIMIT_EXCEEDED; nothing is added then
    */
   public static void reserve(long moreBytes, long totalBytes, String what) {
+    injectRefusal(moreBytes);
     boolean large = totalBytes >= SMALL_BYTES;
     refresh();
-    if (large && !hasRoom(0, HOLDING_LEVEL)) {
+    if (!large) {
+      taking(moreBytes); // a statement may have thousands of them
+    } else if (!hasRoom(0, HOLDING_LEVEL)) {
       throw full(what + ": the heap is too full for its " + totalBytes + " bytes");
     }
     long all = RESERVED.addAndGet(moreBytes);
@@ -267,6 +287,7 @@ public final class Heap {
    * @throws EngineException MEMORY_LIMIT_EXCEEDED
    */
   public static void taking(long sizeBytes) {
+    injectRefusal(sizeBytes);
     long[] unchecked = UNCHECKED.get();
     unchecked[0] += sizeBytes;
     if (unchecked[0] >= SMALL_BYTES) {
@@ -348,6 +369,22 @@ public final class Heap {
     return takesSmallArray(length, 1)
         ? new byte[length]
         : largeArray(length, () -> new byte[length]);
+  }
+
+  /** A new array, announced by {@link #taking}. */
+  @Internal
+  public static boolean[] booleans(int length) {
+    return takesSmallArray(length, 1)
+        ? new boolean[length]
+        : largeArray(length, () -> new boolean[length]);
+  }
+
+  /** A new array, announced by {@link #taking}. */
+  @Internal
+  public static short[] shorts(int length) {
+    return takesSmallArray(length, 2)
+        ? new short[length]
+        : largeArray(2L * length, () -> new short[length]);
   }
 
   /** A new array, announced by {@link #taking}. */

@@ -180,7 +180,7 @@ public final class LongSet {
   public Bitmap dense() {
     long limit = Threshold.SET_BITMAP_BITS.cap(Math.max(1 << 16, 64L * numbers.length));
     if (dense == null && min <= max && Long.compareUnsigned(max - min, limit) < 0) {
-      long[] bits = new long[(int) ((max - min + 1) >>> 6) + 1];
+      long[] bits = Heap.longs((int) ((max - min + 1) >>> 6) + 1);
       for (long key : numbers) {
         if (key != 0) {
           bits[(int) ((key - min) >>> 6)] |= 1L << (key - min);
@@ -217,7 +217,7 @@ public final class LongSet {
   public boolean[] containsEach(long[] keys, int keyCount) {
     long zero = hasZero ? 1 : 0;
     int[] first = new int[AHEAD];
-    boolean[] found = new boolean[keyCount];
+    boolean[] found = Heap.booleans(keyCount);
     for (int from = 0; from < keyCount; from += AHEAD) {
       int size = touch(keys, from, keyCount, first);
       for (int i = 0; i < size; i++) {

@@ -1,6 +1,7 @@
 package io.coppice.parts.compress;
 
 import com.github.luben.zstd.Zstd;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.ByteArrayOutputStream;
@@ -63,7 +64,7 @@ public final class ArrowCompression implements CompressionCodec.Factory {
 
   private static byte[] body(ArrowBuf compressed) {
     byte[] bytes =
-        new byte[(int) (compressed.writerIndex() - CompressionUtil.SIZE_OF_UNCOMPRESSED_LENGTH)];
+        Heap.bytes((int) (compressed.writerIndex() - CompressionUtil.SIZE_OF_UNCOMPRESSED_LENGTH));
     compressed.getBytes(CompressionUtil.SIZE_OF_UNCOMPRESSED_LENGTH, bytes);
     return bytes;
   }
@@ -85,7 +86,7 @@ public final class ArrowCompression implements CompressionCodec.Factory {
   private static final class Lz4Codec extends AbstractCompressionCodec {
     @Override
     protected ArrowBuf doCompress(BufferAllocator allocator, ArrowBuf plain) {
-      byte[] bytes = new byte[(int) plain.writerIndex()];
+      byte[] bytes = Heap.bytes((int) plain.writerIndex());
       plain.getBytes(0, bytes);
       ByteArrayOutputStream frames = new ByteArrayOutputStream();
       try (LZ4FrameOutputStream out = new LZ4FrameOutputStream(frames)) {
@@ -119,7 +120,7 @@ public final class ArrowCompression implements CompressionCodec.Factory {
   private static final class ZstdFrames extends AbstractCompressionCodec {
     @Override
     protected ArrowBuf doCompress(BufferAllocator allocator, ArrowBuf plain) {
-      byte[] bytes = new byte[(int) plain.writerIndex()];
+      byte[] bytes = Heap.bytes((int) plain.writerIndex());
       plain.getBytes(0, bytes);
       return withSize(allocator, bytes.length, Zstd.compress(bytes));
     }
@@ -136,18 +137,19 @@ public final class ArrowCompression implements CompressionCodec.Factory {
             said,
             size);
       }
+      byte[] bytes = Heap.bytes(size);
       try {
-        byte[] bytes = Zstd.decompress(body, size);
-        if (bytes.length != size) {
-          throw new IllegalArgumentException(bytes.length + " bytes, expected " + size);
+        long found = Zstd.decompress(bytes, body);
+        if (found != size) {
+          throw new IllegalArgumentException(found + " bytes, expected " + size);
         }
-        ArrowBuf plain = allocator.buffer(size);
-        plain.setBytes(0, bytes);
-        plain.writerIndex(size);
-        return plain;
       } catch (RuntimeException e) {
         throw broken(e);
       }
+      ArrowBuf plain = allocator.buffer(size);
+      plain.setBytes(0, bytes);
+      plain.writerIndex(size);
+      return plain;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.coppice.parts.compress;
 
+import io.coppice.base.bytes.Heap;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -36,7 +37,7 @@ final class Lz4Frames {
 
   private Lz4Frames(byte[] compressed, int size) {
     this.in = ByteBuffer.wrap(compressed).order(ByteOrder.LITTLE_ENDIAN);
-    this.out = new byte[size];
+    this.out = Heap.bytes(size);
   }
 
   /**

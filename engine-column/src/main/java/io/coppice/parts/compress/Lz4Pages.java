@@ -1,5 +1,6 @@
 package io.coppice.parts.compress;
 
+import io.coppice.base.bytes.Heap;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -36,7 +37,7 @@ final class Lz4Pages {
   /** Empty if the bytes are not in Hadoop's framing, which has no mark. */
   private static Optional<byte[]> hadoop(byte[] compressed, int size) {
     ByteBuffer in = ByteBuffer.wrap(compressed);
-    byte[] out = new byte[size];
+    byte[] out = Heap.bytes(size);
     int written = 0;
     while (in.remaining() >= 4) {
       int group = in.getInt();

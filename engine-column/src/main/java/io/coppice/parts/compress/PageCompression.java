@@ -2,6 +2,7 @@ package io.coppice.parts.compress;
 
 import com.github.luben.zstd.Zstd;
 import io.airlift.compress.snappy.SnappyCompressor;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -44,9 +45,9 @@ public enum PageCompression {
       case LZ4_HADOOP, BROTLI -> throw new IOException(this + " is read, not written");
       case SNAPPY -> {
         SnappyCompressor snappy = new SnappyCompressor();
-        byte[] to = new byte[snappy.maxCompressedLength(plain.length)];
+        byte[] to = Heap.bytes(snappy.maxCompressedLength(plain.length));
         int size = snappy.compress(plain, 0, plain.length, to, 0, to.length);
-        yield Arrays.copyOf(to, size);
+        yield Heap.copyOf(to, size);
       }
       case ZSTD -> Zstd.compress(plain, ZSTD_LEVEL);
       case LZ4_RAW -> LZ4Factory.fastestInstance().fastCompressor().compress(plain);
@@ -76,7 +77,7 @@ public enum PageCompression {
    */
   public byte[] decompress(byte[] compressed, int size) throws IOException {
     requireRoom(compressed.length, size);
-    byte[] plain = new byte[size];
+    byte[] plain = Heap.bytes(size);
     decompress(compressed, 0, compressed.length, plain, size);
     return plain;
   }

@@ -127,7 +127,7 @@ final class SpilledKeys {
   private static BytesTable distinct(Partition partition, ValueSet.TemporaryFile pieces) {
     BytesTable keys = new BytesTable();
     for (Extent piece : partition.pieces) {
-      byte[] bytes = new byte[piece.sizeBytes()];
+      byte[] bytes = Heap.bytes(piece.sizeBytes());
       for (ByteReader reader = read(pieces, piece.offset(), bytes); !reader.atEnd(); ) {
         int length = (int) reader.varUInt();
         int from = (int) reader.offset();
@@ -184,7 +184,7 @@ final class SpilledKeys {
       return false;
     }
     int page = among(hash, partition.ends.length - 1);
-    byte[] bytes = new byte[partition.ends[page + 1] - partition.ends[page]];
+    byte[] bytes = Heap.bytes(partition.ends[page + 1] - partition.ends[page]);
     ByteReader reader = read(file, partition.offset + partition.ends[page], bytes);
     while (!reader.atEnd()) {
       int length = (int) reader.varUInt();

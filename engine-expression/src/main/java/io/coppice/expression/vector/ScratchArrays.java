@@ -32,7 +32,7 @@ public final class ScratchArrays {
   private static final int MAX_FREE = 64;
 
   private static final Kind<byte[]> BYTES = new Kind<>(0, byte[].class, 1, Heap::bytes);
-  private static final Kind<short[]> SHORTS = new Kind<>(1, short[].class, 2, short[]::new);
+  private static final Kind<short[]> SHORTS = new Kind<>(1, short[].class, 2, Heap::shorts);
   private static final Kind<int[]> INTS = new Kind<>(2, int[].class, 4, Heap::ints);
   private static final Kind<long[]> LONGS = new Kind<>(3, long[].class, 8, Heap::longs);
   private static final Kind<double[]> DOUBLES = new Kind<>(4, double[].class, 8, Heap::doubles);

@@ -154,7 +154,7 @@ final class HashCounts extends Aggregator {
     long[] from = longs;
     long[] keys = grouped;
     int[] next =
-        new int[groupCount + 2]; // by group plus one; the rows that are left out come first
+        Heap.ints(groupCount + 2); // by group plus one; the rows that are left out come first
     for (int row = first; row < count; row++) {
       next[groups[row] + 2]++;
     }

@@ -70,7 +70,7 @@ final class Retention extends BlockAggregator {
   @Override
   Values results(int groups) {
     int[] offsets = Offsets.even(groups, conditionCount);
-    boolean[] flags = new boolean[offsets[groups]];
+    boolean[] flags = Heap.booleans(offsets[groups]);
     for (int group = 0, at = 0; group < groups; group++) {
       for (int i = 0; i < conditionCount; i++) {
         flags[at++] = (held[group] & held[group] >>> i & 1) != 0;

@@ -1,5 +1,6 @@
 package io.coppice.merge.run;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
@@ -79,7 +80,7 @@ final class AggregatedColumn implements FoldedColumn {
   /** The states behind those of the first groups, in {@code fresh}; {@code states} are closed. */
   static Aggregator moved(Aggregator states, Aggregator fresh, int gone, int groupCount) {
     if (gone < groupCount) {
-      int[] places = new int[groupCount];
+      int[] places = Heap.ints(groupCount);
       for (int group = 0; group < groupCount; group++) {
         places[group] = Math.max(-1, group - gone);
       }

@@ -25,7 +25,7 @@ final class FloatSums implements Sums {
   @Override
   public void grow(int groupCount) {
     if (groupCount > sums.length) {
-      sums = Arrays.copyOf(sums, Math.max(groupCount, 2 * sums.length));
+      sums = Heap.copyOf(sums, Math.max(groupCount, 2 * sums.length));
     }
   }
 

@@ -34,7 +34,7 @@ final class IntegerSums implements Sums {
   @Override
   public void grow(int groupCount) {
     if (groupCount > sums.length) {
-      sums = Arrays.copyOf(sums, Math.max(groupCount, 2 * sums.length));
+      sums = Heap.copyOf(sums, Math.max(groupCount, 2 * sums.length));
     }
   }
 
@@ -58,7 +58,7 @@ final class IntegerSums implements Sums {
   @Override
   public Values results(int[] groups) {
     if (bits) {
-      boolean[] flags = new boolean[groups.length];
+      boolean[] flags = Heap.booleans(groups.length);
       for (int i = 0; i < flags.length; i++) {
         flags[i] = !isZero(groups[i]);
       }

@@ -1,5 +1,6 @@
 package io.coppice.merge.run;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable.Assignment;
@@ -163,9 +164,9 @@ final class RolledUpExpiry implements ExpiryRule {
         keysHere.add(key.evaluate(rows, allocator));
       }
       int count = block.rows();
-      int[] groups = new int[count];
+      int[] groups = Heap.ints(count);
       Arrays.fill(groups, -1);
-      int[] order = new int[count + 1];
+      int[] order = Heap.ints(count + 1);
       int left = 0;
       boolean open = groupCount > 0;
       int given = 0;
@@ -199,7 +200,7 @@ final class RolledUpExpiry implements ExpiryRule {
       MergedBlock result =
           places != null
               ? placed(block, groups, given)
-              : assembled(block, Arrays.copyOf(order, left), given);
+              : assembled(block, Heap.copyOf(order, left), given);
       if (any) {
         see(result);
       }

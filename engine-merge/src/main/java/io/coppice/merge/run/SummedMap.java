@@ -1,5 +1,6 @@
 package io.coppice.merge.run;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
@@ -94,7 +95,7 @@ final class SummedMap implements FoldedColumn {
         Gather.appendRange(list.getDataVector(), first, end - first, entries.get(c), size);
       }
       if (groups.length < size + end - first) {
-        groups = Arrays.copyOf(groups, Math.max(size + end - first, 2 * groups.length));
+        groups = Heap.copyOf(groups, Math.max(size + end - first, 2 * groups.length));
       }
       for (int row = start; row < start + count; row++) {
         int group = rows.groups()[n++];
@@ -117,8 +118,8 @@ final class SummedMap implements FoldedColumn {
   /** Makes one entry of those of a group with equal keys. */
   private void sum() {
     entries.forEach(vector -> Vectors.finish(vector, size));
-    int[] numbers = new int[size];
-    int[] firsts = new int[size];
+    int[] numbers = Heap.ints(size);
+    int[] firsts = Heap.ints(size);
     int count = number(numbers, firsts);
     List<Sums> sums = new ArrayList<>();
     for (DataType type : types.subList(keyCount, types.size())) {
@@ -134,7 +135,7 @@ final class SummedMap implements FoldedColumn {
         keyCount > 1 ? inTurn(sums, summands, numbers) : atOnce(sums, summands, numbers, count);
     List<FieldVector> before = entries;
     entries = empty();
-    int[] all = new int[count];
+    int[] all = Heap.ints(count);
     for (int i = 0; i < count; i++) {
       all[i] = i;
     }
@@ -249,7 +250,7 @@ final class SummedMap implements FoldedColumn {
       if (order.isPresent()) {
         return order.get();
       }
-      int[] same = new int[size];
+      int[] same = Heap.ints(size);
       for (int i = 0; i < size; i++) {
         same[i] = i;
       }
@@ -265,9 +266,9 @@ final class SummedMap implements FoldedColumn {
   @Override
   public List<BatchColumn> results(int[] whole, IntPredicate wanted, BatchMemory memory) {
     int count = whole.length;
-    int[] kept = new int[size];
+    int[] kept = Heap.ints(size);
     int keptCount = 0;
-    int[] offsets = new int[count + 1];
+    int[] offsets = Heap.ints(count + 1);
     int entry = 0;
     for (int i = 0; i < count; i++) {
       for (; entry < size && groups[entry] <= whole[i]; entry++) {

@@ -22,7 +22,7 @@ final class WideIntegerSums implements Sums {
   @Override
   public void grow(int groupCount) {
     if (groupCount * words > sums.length) {
-      sums = Arrays.copyOf(sums, Math.max(groupCount * words, 2 * sums.length));
+      sums = Heap.copyOf(sums, Math.max(groupCount * words, 2 * sums.length));
     }
   }
 

@@ -58,7 +58,7 @@ final class PlainVectors {
           MAX_ELEMENTS);
     }
     Heap.taking(4 * count);
-    return new int[(int) count];
+    return Heap.ints((int) count);
   }
 
   /** Copies rows; {@code rows} is overwritten. */

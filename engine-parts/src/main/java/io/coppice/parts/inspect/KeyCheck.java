@@ -1,5 +1,6 @@
 package io.coppice.parts.inspect;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -264,6 +265,7 @@ final class KeyCheck implements AutoCloseable {
         index = Optional.of(new Index(file, vectors, granules + extra));
         return;
       } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
         failed = failed == null ? e : failed;
         vectors.forEach(FieldVector::reset);
       }

@@ -24,6 +24,8 @@ import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.format.MarkFile;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +67,7 @@ final class PartCursor implements AutoCloseable {
   private final FrameSource.Counters counters;
   private final Map<String, Column> columns = new HashMap<>();
   private final Map<String, Column> sizes = new HashMap<>();
+  private final List<Column> failed = new ArrayList<>();
   private Optional<FrameSource> compactSource = Optional.empty();
   private Map<String, ColumnPlan> plans = Map.of();
 
@@ -351,8 +354,12 @@ final class PartCursor implements AutoCloseable {
         reading.run(part.rowsIn(granule), row);
         row += part.rowsIn(granule);
       }
-    } catch (EngineException e) {
-      throw part.unreadable(column, e);
+    } catch (RuntimeException e) {
+      // A read is tried again after a lack of memory, which may leave buffers half grown.
+      if (columns.remove(column, opened)) {
+        failed.add(opened);
+      }
+      throw e instanceof EngineException known ? part.unreadable(column, known) : e;
     }
   }
 
@@ -600,8 +607,8 @@ final class PartCursor implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    for (Map<String, Column> opened : List.of(columns, sizes)) {
-      for (Column column : opened.values()) {
+    for (Collection<Column> opened : List.of(columns.values(), sizes.values(), failed)) {
+      for (Column column : opened) {
         if (column.reader.isPresent()) {
           column.reader.get().close();
         }

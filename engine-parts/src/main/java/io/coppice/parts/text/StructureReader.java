@@ -137,6 +137,7 @@ public final class StructureReader {
         default -> TextStructure.of(format, head, head.length < most, name, settings, samples);
       };
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       throw e.code() == ErrorCode.CANNOT_EXTRACT_TABLE_STRUCTURE
           ? e
           : unknown(format, name, e.getMessage());

@@ -1,5 +1,6 @@
 package io.coppice.parts.write;
 
+import io.coppice.base.bytes.Heap;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -23,7 +24,7 @@ final class Candidates {
   Candidates(int rows, int limit) {
     this.rows = rows;
     this.limit = limit;
-    this.chosen = new int[limit];
+    this.chosen = Heap.ints(limit);
     this.equal = IntStream.range(0, rows).toArray();
     this.equalCount = rows;
   }
@@ -35,7 +36,7 @@ final class Candidates {
    * @return whether another level is worth the while
    */
   boolean narrow(long[] values) {
-    long[] among = new long[equalCount];
+    long[] among = Heap.longs(equalCount);
     for (int i = 0; i < equalCount; i++) {
       among[i] = values[equal[i]];
     }
@@ -59,7 +60,7 @@ final class Candidates {
     if (count > rows / 2) {
       return Optional.empty();
     }
-    int[] found = Arrays.copyOf(chosen, count);
+    int[] found = Heap.copyOf(chosen, count);
     System.arraycopy(equal, 0, found, chosenCount, equalCount);
     Arrays.sort(found);
     return Optional.of(found);

@@ -53,7 +53,7 @@ final class PartitionSplitter {
   private static int number(List<FieldVector> key, int rows, int[] partitionOf) {
     BytesTable table = new BytesTable();
     RowBytes bytes = new RowBytes();
-    boolean[] changes = new boolean[rows];
+    boolean[] changes = Heap.booleans(rows);
     changes[0] = true;
     key.forEach(vector -> markChanges(vector, changes));
     for (int row = 0; row < rows; row++) {

@@ -1,5 +1,6 @@
 package io.coppice.rowformat.read;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.parse.TextCursor;
@@ -156,6 +157,7 @@ public final class JsonWhole {
         cursor.skipSpace();
       }
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       if (columns.isEmpty() || e.getMessage().startsWith(name)) {
         throw e;
       }

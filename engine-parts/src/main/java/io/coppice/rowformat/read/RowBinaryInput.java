@@ -1,5 +1,6 @@
 package io.coppice.rowformat.read;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Parser;
@@ -68,7 +69,7 @@ public final class RowBinaryInput implements BatchReader {
   }
 
   private String text() throws IOException {
-    byte[] bytes = new byte[source.readCount(MAX_TEXT_BYTES, "bytes of a name or type")];
+    byte[] bytes = Heap.bytes(source.readCount(MAX_TEXT_BYTES, "bytes of a name or type"));
     source.read(bytes, 0, bytes.length);
     return ByteText.of(bytes);
   }

@@ -1,5 +1,6 @@
 package io.coppice.rowformat.read;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.parts.table.InputNames;
 import io.coppice.parts.text.DataFormat;
@@ -291,6 +292,7 @@ final class SeparatedLayout {
         input.consume(fields.next);
         lines.add(blank ? List.of() : line);
       } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
         // Quotes that do not fit speak against this separator. Reading reports them.
         input.consumeLine(0);
         lines.add(List.of(new Text("?", "?", false)));

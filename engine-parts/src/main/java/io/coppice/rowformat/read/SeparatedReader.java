@@ -1,5 +1,6 @@
 package io.coppice.rowformat.read;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.parse.TextCursor;
@@ -269,6 +270,7 @@ public final class SeparatedReader implements BatchReader {
     try {
       return input.available(0) ? line() : List.of();
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return List.of();
     }
   }

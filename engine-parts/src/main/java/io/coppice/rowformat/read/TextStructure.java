@@ -1,5 +1,6 @@
 package io.coppice.rowformat.read;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.parse.TextCursor;
@@ -279,6 +280,7 @@ public final class TextStructure {
         }
         input.consume(fields.next);
       } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
         boolean open = e.getMessage().endsWith("found the end");
         if (open && !whole && !rows.isEmpty()) {
           break;

@@ -1,5 +1,6 @@
 package io.coppice.rowformat.read;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.InsertingUser;
@@ -196,6 +197,7 @@ public final class ValuesReader extends RowReader {
       try {
         parsers.get(column).inner(cursor, batch.vector(column), row);
       } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
         return false; // the expression tells what is wrong
       }
     }

@@ -51,7 +51,7 @@ public final class DistinctRows extends ColumnRows {
   /** Values, and the account of their memory. */
   private final class Seen implements AutoCloseable {
     final BufferAllocator own = allocator.newChildAllocator("distinct", 0, Long.MAX_VALUE);
-    final GroupKeys groups = new GroupKeys(types);
+    GroupKeys groups = new GroupKeys(types);
     final Reserved reserved = new Reserved(own, "DISTINCT");
 
     /** Adds values; how many are new, whose rows are then in {@link #fresh}. */
@@ -79,6 +79,7 @@ public final class DistinctRows extends ColumnRows {
     @Override
     public void close() {
 
+      groups = null; // the query may go on, and these no longer count
       reserved.close();
       own.close();
     }
@@ -180,6 +181,7 @@ public final class DistinctRows extends ColumnRows {
   public void close() throws IOException {
     memory.close();
     dropTaken();
+    seenKeys = null;
     Closing.all(partitions == null ? List.of(seen, from) : List.of(partitions, seen, from));
   }
 }

@@ -189,7 +189,7 @@ final class JoinIndex {
 
   private void buildTable(int number, long[] words) {
     long[] hashes = new long[Math.min(words.length, JoinKeys.BLOCK)];
-    int[] rows = new int[hashes.length];
+    int[] rows = Heap.ints(hashes.length);
     int rowCount = 0;
     for (int end = words.length; end > 0; end -= JoinKeys.BLOCK) {
       int count = select(number, words, end, hashes, rows);

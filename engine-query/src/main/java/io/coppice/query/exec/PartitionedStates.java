@@ -35,6 +35,9 @@ final class PartitionedStates implements AutoCloseable {
   /** What the functions of one partition may hold for work that they put off. */
   private static final long LOOSE_BYTES = 64 << 10;
 
+  /** About the buffers of one function. Those of the keys are twice as large. */
+  private static final long BUFFER_BYTES = 12 << 10;
+
   private final Grouping grouping;
   private final GroupResources resources;
   private final long limitBytes;
@@ -45,6 +48,7 @@ final class PartitionedStates implements AutoCloseable {
 
   private final AtomicLong stateBytes = new AtomicLong();
   private final AtomicLong heapBytes = new AtomicLong();
+  private final AtomicLong bufferBytes = new AtomicLong();
 
   /** The states of the first rows, from before there were partitions; may be null. */
   private GroupStates head;
@@ -129,6 +133,7 @@ final class PartitionedStates implements AutoCloseable {
     long before = into == null ? 0 : into.sizeBytes();
     long heapBefore = into == null ? 0 : into.heapBytes();
     if (into == null) {
+      reserveBuffers();
       into = new GroupStates(grouping, resources.allocator());
       states[partition] = into;
       into.use(resources, LOOSE_BYTES);
@@ -137,6 +142,14 @@ final class PartitionedStates implements AutoCloseable {
     partitions.read(partition, into::addInputs);
     stateBytes.addAndGet(into.sizeBytes() - before);
     heapBytes.addAndGet(into.heapBytes() - heapBefore);
+  }
+
+  /** The buffers of a partition's states matter only here, where up to 1,024 are held at once. */
+  private void reserveBuffers() {
+    long sizeBytes = BUFFER_BYTES * (2 + grouping.aggregates().size());
+    Heap.reserve(sizeBytes, bufferBytes.get() + sizeBytes, "GROUP BY");
+    bufferBytes.addAndGet(sizeBytes);
+    heapBytes.addAndGet(sizeBytes);
   }
 
   private void addHead(int partition, GroupStates into) {
@@ -254,6 +267,7 @@ final class PartitionedStates implements AutoCloseable {
     }
     Optional.ofNullable(head).ifPresent(GroupStates::close);
     head = null;
+    Heap.release(bufferBytes.getAndSet(0));
     partitions.close();
   }
 }

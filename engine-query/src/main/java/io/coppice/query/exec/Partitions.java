@@ -117,6 +117,10 @@ final class Partitions implements AutoCloseable {
             stripe -> {
               for (int p = stripe; p < count(); p += stripes.length) {
                 int partition = p;
+                if (chunks.stream()
+                    .allMatch(chunk -> chunk.start(partition) == chunk.start(partition + 1))) {
+                  continue;
+                }
                 if (!spilled(p) && keeping.test(p)) {
                   drain.take(p);
                 } else {

@@ -70,7 +70,7 @@ final class WindowFrames {
     piece = next;
     count = next.block().rows();
     bounds.clear();
-    boolean[] changes = new boolean[count];
+    boolean[] changes = Heap.booleans(count);
     new RowKeys(next.block(), partition).markChanges(changes);
     partitionStarts = starts(changes, 0, 0);
     partitionEnds = ends(partitionStarts, input.rowCount());

@@ -30,7 +30,10 @@ final class DeclaredCalls implements AutoCloseable {
   final Session session;
 
   DeclaredCalls() throws IOException {
-    EngineConfig config = EngineConfig.on(new SimDisk(1));
+    this(EngineConfig.on(new SimDisk(1)));
+  }
+
+  DeclaredCalls(EngineConfig config) throws IOException {
     engine =
         Engine.open(
             config.withDistribution(config.distribution().withMacros(Map.of("shard", "01"))));

@@ -1,5 +1,6 @@
 package io.coppice.engine.producer;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.ProducerSequence;
@@ -74,7 +75,7 @@ final class SequenceNumbers {
     if (!(vector instanceof BaseIntVector integers)) {
       throw wrong("the insert must give each row an integer in the column " + column);
     }
-    long[] listed = new long[rows];
+    long[] listed = Heap.longs(rows);
     for (int row = 0; row < rows; row++) {
       listed[row] = vector.isNull(row) ? -1 : integers.getValueAsLong(row);
       if (listed[row] < next || listed[row] == Long.MAX_VALUE) {

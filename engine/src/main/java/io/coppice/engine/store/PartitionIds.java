@@ -1,5 +1,6 @@
 package io.coppice.engine.store;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.PinnedSettings;
@@ -93,6 +94,7 @@ public final class PartitionIds {
               types, vectors, table.settings().profile() == Profile.CLASSIC)
           .of(0);
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       throw new EngineException(
           ErrorCode.TYPE_MISMATCH,
           "partition "

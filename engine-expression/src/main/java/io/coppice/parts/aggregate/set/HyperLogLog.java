@@ -69,7 +69,7 @@ final class HyperLogLog {
       tallies[4 * ranks[i + 2] + 2]++;
       tallies[4 * ranks[i + 3] + 3]++;
     }
-    int[] counts = new int[size];
+    int[] counts = Heap.ints(size);
     for (int i = 0; i < tallies.length; i++) {
       counts[i / 4] += tallies[i];
     }

@@ -63,7 +63,7 @@ public final class NumberSets {
     this.words = (width + 7) / 8;
     this.firstSlots = firstSlots;
     this.slow = slow;
-    this.key = new long[words];
+    this.key = Heap.longs(words);
   }
 
   /** The slots of a table that is made for so many keys. */
