@@ -62,6 +62,7 @@ class UpgradeTest {
           "log (k) SETTINGS async_insert = 1, async_insert_deduplicate = 1 VALUES (%d), (%d), (%d)",
           "entry (k) VALUES (%d), (%d), (%d)",
           "logs (k) VALUES (%d), (%d), (%d)",
+          "logs (k) SETTINGS insert_deduplication_token = 'split %d' VALUES (%<d), (%d), (%d)",
           "logs SETTINGS distributed_foreground_insert = 1 VALUES (%d, 0, ''), (%d, 0, ''), (%d, 0, '')",
           "logs SETTINGS distributed_foreground_insert = 1 FORMAT JSONEachRow {\"k\":%d,\"at\":1} {\"k\":%d,\"at\":1} {\"k\":%d,\"at\":1}");
 

@@ -8,6 +8,11 @@ import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.view.RunningInserts;
 import io.coppice.engine.view.ViewFeed;
+import io.coppice.parts.sent.BlockContents;
+import io.coppice.parts.sent.SentValues;
+import io.coppice.parts.sent.SplitClaim;
+import io.coppice.parts.sent.Variation;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.PassedRows;
 import java.io.IOException;
@@ -40,6 +45,10 @@ public abstract class FeedingInsert implements StorageInsert {
   private boolean ofSomeRows;
   private boolean unordered;
   private boolean guardsOrder;
+  private Set<String> computed = Set.of();
+  private final List<SplitClaim> claims = new ArrayList<>();
+  private final BlockContents contents = new BlockContents();
+  private boolean hasOrderedBlocks;
   private Optional<String> identity = Optional.empty();
 
   /** What becomes of a block that is inserted again. */
@@ -88,13 +97,14 @@ public abstract class FeedingInsert implements StorageInsert {
   }
 
   @Override
-  public void inAnyOrder() {
+  public void inAnyOrder(Set<String> columns) {
+    computed = columns;
     unordered = true;
     guardsOrder = true;
   }
 
-  /** As {@link #inAnyOrder}, but never refused: a client cannot order the results of a view. */
-  public final void ofUnorderedView() {
+  /** As {@link #inAnyOrder}, for the results of a view. */
+  public void ofUnorderedView() {
     unordered = true;
   }
 
@@ -103,8 +113,47 @@ public abstract class FeedingInsert implements StorageInsert {
   }
 
   /** Whether the insert is refused where rows in another order would count wrongly. */
-  public final boolean guardsOrder() {
+  final boolean guardsOrder() {
     return guardsOrder;
+  }
+
+  /** Adds how the rows were split before they came here. Before the commit. */
+  public void claim(List<SplitClaim> more) {
+    claims.addAll(more);
+  }
+
+  /** Notes a block that the targets of views know by a token and its number. */
+  public final void noteNumbered(GatheredBlock block, TableDefinition table) {
+    if (!unordered) {
+      hasOrderedBlocks = block.number() > 0;
+      return;
+    }
+    SentValues sent = block.origin().orElseThrow().sent();
+    Set<String> others = Variation.varyingColumns(table, sent, varying);
+    contents.add(
+        block.number(),
+        block.rows(),
+        name -> sent.hasAny(name) && !others.contains(name) && !computed.contains(name));
+  }
+
+  /** The claims that were given, and those of the numbered blocks. At the commit. */
+  protected final List<SplitClaim> claims(Map<String, String> sourceHolders) {
+    List<SplitClaim> all = new ArrayList<>(claims);
+    for (String key :
+        sourceKeys.isEmpty()
+            ? token().map(text -> text + sourceHolders).stream().toList()
+            : sourceKeys) {
+      contents.claim(0, key).ifPresent(all::add);
+      if (hasOrderedBlocks) {
+        all.add(BlockContents.ordered(0, key));
+      }
+    }
+    return all;
+  }
+
+  /** The claims that the targets of views must check, because this table does not. */
+  public List<SplitClaim> uncheckedClaims() {
+    return List.of();
   }
 
   /** Adds columns to which a retry may give other values. Before the first batch. */

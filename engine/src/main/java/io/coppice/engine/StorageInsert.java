@@ -4,6 +4,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.distributed.insert.InsertOptions;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -38,11 +39,13 @@ public interface StorageInsert extends AutoCloseable {
   }
 
   /**
-   * Says that a retry with the token may bring the rows in another order. The insert is refused
+   * Says that a retry with the token may bring the rows in another order. The retry is refused
    * where that can lose or double rows. Call it before the first batch.
+   *
+   * @param computed the columns that get other values in each attempt
    */
   @Internal
-  default void inAnyOrder() {}
+  default void inAnyOrder(Set<String> computed) {}
 
   /** Commits all rows. */
   InsertResult finish() throws IOException;

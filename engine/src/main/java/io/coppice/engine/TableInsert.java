@@ -17,6 +17,7 @@ import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.BlockIdentity;
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PartIdentity;
@@ -149,7 +150,8 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       Optional<String> token,
       boolean ownFiles,
       Optional<PositionChange> position,
-      List<PartIds> parts) {
+      List<PartIds> parts,
+      List<SplitClaim> claims) {
     /** Those of parts that have at most a token. */
     public Blocks(
         List<String> ids,
@@ -157,7 +159,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
         Optional<String> token,
         boolean ownFiles,
         Optional<PositionChange> position) {
-      this(ids, blocks, token, ownFiles, position, List.of());
+      this(ids, blocks, token, ownFiles, position, List.of(), List.of());
     }
 
     /** The ids of each part; none if they are not deduplicated. */
@@ -269,7 +271,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Override
   public InsertResult finish() throws IOException {
     Check.argument(!grouped, "the insert is finished already");
-    if (built || views().isPresent()) {
+    if (built || views().isPresent() || !claims(sourceHolders).isEmpty()) {
       return finishAlone();
     }
     grouped = true;
@@ -485,7 +487,8 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                 token.map(text -> sourceHolders.isEmpty() ? text : text + sourceHolders),
                 !builder.reuses(),
                 position,
-                ids));
+                ids,
+                deduplicated ? claims(sourceHolders) : List.of()));
     InsertResult result = committed.counted(written, statistics);
     if (result.duplicateRows() > 0 && mayConflict()) {
       if (guarded) {

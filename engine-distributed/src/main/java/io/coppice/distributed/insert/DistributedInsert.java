@@ -2,6 +2,7 @@ package io.coppice.distributed.insert;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.NameRules;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -13,6 +14,7 @@ import io.coppice.distributed.cluster.ShardSelector;
 import io.coppice.distributed.send.Spool;
 import io.coppice.distributed.spool.Destination;
 import io.coppice.distributed.spool.EncodedBlock;
+import io.coppice.distributed.spool.HeaderChange;
 import io.coppice.distributed.spool.SpoolDirectory;
 import io.coppice.distributed.spool.SpoolHeader;
 import io.coppice.language.expression.Expression;
@@ -22,11 +24,11 @@ import io.coppice.parts.column.InMemorySize;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.expression.TypedExpression;
-import io.coppice.parts.sent.BlockIdentity;
 import io.coppice.parts.sent.ColumnHashes;
 import io.coppice.parts.sent.InsertIdentity;
 import io.coppice.parts.sent.SentBatch;
 import io.coppice.parts.sent.SentValues;
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.sent.Variation;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ColumnDefinition;
@@ -80,6 +82,8 @@ public final class DistributedInsert implements AutoCloseable {
   private final FileHeaders headers;
   private final ShardBlocks blocks;
   private final DirectSends direct;
+  private final InsertClaims claims;
+  private final List<Staging> stagings = new ArrayList<>();
   private final List<Spool.Staged> queued = new ArrayList<>();
   private final List<String> temporary = new ArrayList<>();
   private final long firstFileNumber;
@@ -98,7 +102,7 @@ public final class DistributedInsert implements AutoCloseable {
   private final Set<String> varying = new TreeSet<>();
 
   private boolean keepsDefaults;
-  private boolean guardsOrder;
+
   private List<ColumnDefinition> ownDefaults = List.of();
   private long blockNumber;
   private long blockRows;
@@ -108,6 +112,11 @@ public final class DistributedInsert implements AutoCloseable {
   private long heldBytes;
 
   private record Sharding(TypedExpression key, ShardSelector selector) {}
+
+  /** Gives a written block its last claims, and lists it for its destinations. */
+  private interface Staging {
+    void run(List<SplitClaim> more) throws IOException;
+  }
 
   /** What an insert has queued or sent; the size is that of its files. */
   public record Result(long rows, long sizeBytes) {}
@@ -158,6 +167,7 @@ public final class DistributedInsert implements AutoCloseable {
     blocks = new ShardBlocks(sent, cluster.shards().size(), allocator);
     direct = new DirectSends(spool, cluster, options.foreground());
     table = target.columns();
+    claims = new InsertClaims(target, options, byKey);
     repeatable =
         byKey && RepeatableSplit.isNeeded(target, options)
             ? Optional.of(new RepeatableSplit(target, options, surroundings, allocator))
@@ -221,9 +231,14 @@ public final class DistributedInsert implements AutoCloseable {
     ownDefaults = columns;
   }
 
-  /** Refuses a second block, because a retry may bring the rows in another order. */
-  public void guardOrder() {
-    guardsOrder = options.deduplicates();
+  /** Says that a retry may bring the rows in another order, and other values in some columns. */
+  public void inAnyOrder(Set<String> computed) {
+    claims.inAnyOrder(computed);
+  }
+
+  /** Adds claims of the table that the rows have come from. Before {@link #finish}. */
+  public void claim(List<SplitClaim> more) {
+    claims.addLate(more);
   }
 
   /** Sends the defaults that the batches have, even if the sharding key needs others. */
@@ -245,7 +260,7 @@ public final class DistributedInsert implements AutoCloseable {
         complete.pass(batch, this::split);
       }
       if (blockBytes >= MAX_BLOCK_BYTES || (ends && options.enough(blockRows, blockBytes))) {
-        writeBlock();
+        writeBlock(false);
       }
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "splitting rows by shard");
@@ -259,6 +274,7 @@ public final class DistributedInsert implements AutoCloseable {
           Variation.varyingColumns(
               table, SentBatch.sentOf(stored).orElseThrow(), options.varying()));
     }
+    claims.addRows(blockNumber, stored, varying);
     if (repeatable.isPresent()) {
       repeatable.get().add(stored);
     } else if (sharding.isEmpty()) {
@@ -275,13 +291,11 @@ public final class DistributedInsert implements AutoCloseable {
     }
   }
 
-  private void writeBlock() throws IOException {
+  private void writeBlock(boolean last) throws IOException {
     if (blockRows == 0) {
       return;
     }
-    if (guardsOrder && blockNumber > 0) {
-      throw BlockIdentity.unordered();
-    }
+
     String placement =
         repeatable.isPresent() ? repeatable.get().split(blockNumber, keepsDefaults, blocks) : "";
     varying.retainAll(sent.stream().map(ColumnDefinition::name).toList());
@@ -300,21 +314,29 @@ public final class DistributedInsert implements AutoCloseable {
           identity.updateU32(index).update(hashes.identity().orElse(former).toBytes());
         }
       }
+      List<SplitClaim> known =
+          claims.ofBlock(
+              blockNumber,
+              last && blockNumber == 0,
+              byShard.size() > 1,
+              placement.startsWith(RepeatableSplit.SEEDED));
       Hash128 blockHash = whole.hash128();
       Hash128 identityHash = identity.hash128();
       for (Map.Entry<Integer, EncodedBlock> piece : byShard.entrySet()) {
         writeFile(
             piece.getKey(),
             piece.getValue(),
-            headers.of(
-                piece.getValue(),
-                piece.getKey(),
-                blockNumber,
-                blockHash,
-                identityHash,
-                placement,
-                byShard.size() > 1,
-                varying));
+            headers
+                .of(
+                    piece.getValue(),
+                    piece.getKey(),
+                    blockNumber,
+                    blockHash,
+                    identityHash,
+                    placement,
+                    byShard.size() > 1,
+                    varying)
+                .claiming(known));
       }
     } finally {
       Closing.all(List.copyOf(byShard.values()));
@@ -387,18 +409,30 @@ public final class DistributedInsert implements AutoCloseable {
     if (later.isEmpty() && hold(block, header, now)) {
       return;
     }
-    String path =
-        spool.prepare((later.isEmpty() ? now : later).get(0))
-            + "/"
-            + SpoolDirectory.fileName(firstFileNumber + temporary.size());
+    String directory = spool.prepare((later.isEmpty() ? now : later).get(0));
+    String path = temporaryIn(directory);
+    boolean sync = !later.isEmpty() && spool.settings().syncFiles();
+    long writtenBytes = block.write(spool.disk(), path, header, sync);
+    stagings.add(
+        more -> {
+          long fileBytes =
+              more.isEmpty()
+                  ? writtenBytes
+                  : new HeaderChange(header, header.claiming(more))
+                      .apply(spool.disk(), path, temporaryIn(directory), sync);
+          sizeBytes += fileBytes;
+          now.forEach(
+              destination -> direct.add(destination, reader -> reader.open(spool.disk(), path)));
+          if (!later.isEmpty()) {
+            queued.add(new Spool.Staged(path, fileBytes, later));
+          }
+        });
+  }
+
+  private String temporaryIn(String directory) {
+    String path = directory + "/" + SpoolDirectory.fileName(firstFileNumber + temporary.size());
     temporary.add(path);
-    long fileBytes =
-        block.write(spool.disk(), path, header, !later.isEmpty() && spool.settings().syncFiles());
-    sizeBytes += fileBytes;
-    now.forEach(destination -> direct.add(destination, reader -> reader.open(spool.disk(), path)));
-    if (!later.isEmpty()) {
-      queued.add(new Spool.Staged(path, fileBytes, later));
-    }
+    return path;
   }
 
   /** Keeps a block in memory for its direct sends; false if there is no room. */
@@ -416,9 +450,15 @@ public final class DistributedInsert implements AutoCloseable {
     }
     heldBytes += content.length;
     sizeBytes += content.length;
-    for (Destination destination : destinations) {
-      direct.add(destination, reader -> reader.open(spool.disk(), destination.name(), content));
-    }
+    stagings.add(
+        more -> {
+          HeaderChange change = new HeaderChange(header, header.claiming(more));
+          for (Destination destination : destinations) {
+            direct.add(
+                destination,
+                reader -> reader.open(spool.disk(), destination.name(), change.apply(content)));
+          }
+        });
     return true;
   }
 
@@ -450,10 +490,16 @@ public final class DistributedInsert implements AutoCloseable {
    */
   public Result finish() throws IOException {
     try {
-      writeBlock();
+      writeBlock(true);
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "splitting rows by shard");
     }
+    List<SplitClaim> more = claims.ofAllBlocks();
+    for (Staging staging : stagings) {
+      Cancellation.current().check();
+      staging.run(more);
+    }
+    stagings.clear();
     // First what can refuse rows, so that a refusal leaves nothing queued.
     direct.run(options.foreground() ? options.timeout() : Optional.empty());
     spool.publish(queued, cluster);

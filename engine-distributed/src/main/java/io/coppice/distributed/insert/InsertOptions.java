@@ -1,10 +1,12 @@
 package io.coppice.distributed.insert;
 
+import io.coppice.distributed.link.BlockClaims;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.send.RemoteSettings;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.setting.InsertKeys;
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.SettingsRegistry;
@@ -127,6 +129,22 @@ public record InsertOptions(Map<String, Literal> settings, String user, long dep
         new Literal.StringLiteral(new BlockIds(List.of(token)).text()));
   }
 
+  /** How the rows of each block were split before they came here. */
+  public BlockClaims claims() {
+    return BlockClaims.parse(InsertKeys.COPPICE_BLOCK_CLAIMS.in(settings));
+  }
+
+  /** These for one block that has some claims. */
+  public InsertOptions withClaims(List<SplitClaim> claims) {
+    return with(
+        BlockClaims.SETTING, new Literal.StringLiteral(new BlockClaims(List.of(claims)).text()));
+  }
+
+  /** Whether a retry must have the same rows in each block. */
+  public boolean checksBlocks() {
+    return !InsertKeys.DEDUPLICATE_INSERT_SELECT.in(settings).equals("enable_even_for_bad_queries");
+  }
+
   /** Whether the token is the client's, and not made by a view or another Distributed table. */
   boolean hasTokenOfClient() {
     return token().isPresent()
@@ -141,6 +159,7 @@ public record InsertOptions(Map<String, Literal> settings, String user, long dep
     remote.remove(RemoteSettings.TOKEN);
     remote.remove(RemoteSettings.DEDUPLICATE);
     remote.remove(BlockIds.SETTING);
+    remote.remove(BlockClaims.SETTING);
     remote.remove(InsertKeys.COPPICE_BLOCK_IDENTITIES.name());
     remote.remove(InsertKeys.COPPICE_VARYING_COLUMNS.name());
     return remote;

@@ -30,6 +30,9 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * client's values. Confined to one thread; the owner closes it.
  */
 final class RepeatableSplit implements AutoCloseable {
+  /** Begins what a token gets if the seed has chosen the shards. */
+  static final String SEEDED = ":seeded-";
+
   /** So many rows of a block without a token make its seed. */
   private static final int SEED_ROWS = 1024;
 
@@ -121,7 +124,7 @@ final class RepeatableSplit implements AutoCloseable {
     } else if (options.token().isPresent() && variation.isRandom()) {
       // Other weights choose other shards, and so does a server that has no seed.
       placement =
-          ":seeded-"
+          SEEDED
               + target.cluster().shards().stream().map(Cluster.Shard::weight).toList().hashCode();
     }
     to.add(rows, shards);

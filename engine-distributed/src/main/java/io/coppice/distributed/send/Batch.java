@@ -1,15 +1,18 @@
 package io.coppice.distributed.send;
 
+import io.coppice.distributed.link.BlockClaims;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.link.ShardConnection;
 import io.coppice.distributed.spool.SpoolFile;
 import io.coppice.distributed.spool.SpoolHeader;
 import io.coppice.language.setting.InsertKeys;
+import io.coppice.parts.sent.SplitClaim;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** Files that can be sent as one INSERT. Confined to one thread. */
 final class Batch {
@@ -114,8 +117,20 @@ final class Batch {
       settings.put(
           InsertKeys.COPPICE_BLOCK_IDENTITIES.name(),
           new BlockIds(files.stream().map(file -> identity(file.header())).toList()).text());
+      List<List<SplitClaim>> claims =
+          files.stream().map(file -> BlockClaims.ofFile(file.header().settings())).toList();
+      if (!claims.stream().allMatch(List::isEmpty)) {
+        settings.put(BlockClaims.SETTING, new BlockClaims(claims).text());
+      }
     } else if (!coppice && key.hasToken()) {
-      settings.put(RemoteSettings.TOKEN, token(first));
+      // ClickHouse would drop other rows that another server sends under a block's number.
+      settings.put(
+          RemoteSettings.TOKEN,
+          token(first)
+              + firstClaims().stream()
+                  .filter(claim -> claim.kind() == SplitClaim.Kind.BLOCKS && claim.binds())
+                  .map(claim -> ":rows-" + claim.note())
+                  .collect(Collectors.joining()));
     }
     if (!coppice) {
       settings.remove(InsertKeys.COPPICE_VARYING_COLUMNS.name());
@@ -129,6 +144,11 @@ final class Batch {
   /** The settings of the inserts that travel with the rows. */
   Map<String, String> settings() {
     return key.settings();
+  }
+
+  /** A file with claims has a token, and so goes to ClickHouse alone. */
+  List<SplitClaim> firstClaims() {
+    return BlockClaims.ofFile(files.get(0).header().settings());
   }
 
   private static String token(SpoolHeader header) {

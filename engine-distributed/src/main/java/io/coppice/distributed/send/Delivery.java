@@ -75,6 +75,9 @@ public final class Delivery {
         }
         List<ShardConnection.Column> wanted = connection.begin(batch.request(coppice, overrides));
         writing = true;
+        if (!coppice) {
+          route.claims().take(batch.firstClaims());
+        }
         write(reader, batch, wanted, connection);
         connection.finish();
         return true;

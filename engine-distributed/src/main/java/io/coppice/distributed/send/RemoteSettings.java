@@ -1,5 +1,6 @@
 package io.coppice.distributed.send;
 
+import io.coppice.distributed.link.BlockClaims;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.language.setting.InsertKeys;
 import io.coppice.language.setting.SettingKey.Trait;
@@ -55,6 +56,7 @@ public final class RemoteSettings {
         (name, value) -> {
           if (travels(name)
               && !name.equals(TOKEN)
+              && !name.equals(BlockClaims.SETTING)
               && !name.equals(BlockIds.SETTING)
               && !name.equals(InsertKeys.COPPICE_BLOCK_IDENTITIES.name())) {
             shared.put(name, value);

@@ -18,6 +18,7 @@ public final class Route {
 
   private final Supplier<List<Replica>> replicas;
   private final TimeSource time;
+  private final SentClaims claims;
 
   private final Map<Replica, Long> failedNanos;
 
@@ -27,10 +28,19 @@ public final class Route {
    * @param replicas asked at each send; what it throws fails that send
    */
   public Route(Supplier<List<Replica>> replicas, TimeSource time) {
-    this(replicas, time, new ConcurrentHashMap<>());
+    this(replicas, time, new SentClaims(time));
   }
 
-  private Route(Supplier<List<Replica>> replicas, TimeSource time, Map<Replica, Long> failedNanos) {
+  Route(Supplier<List<Replica>> replicas, TimeSource time, SentClaims claims) {
+    this(replicas, time, claims, new ConcurrentHashMap<>());
+  }
+
+  private Route(
+      Supplier<List<Replica>> replicas,
+      TimeSource time,
+      SentClaims claims,
+      Map<Replica, Long> failedNanos) {
+    this.claims = claims;
     this.failedNanos = failedNanos;
     this.replicas = replicas;
     this.time = time;
@@ -38,7 +48,11 @@ public final class Route {
 
   /** A route to other replicas, which shares the failures of this one. */
   Route to(List<Replica> others) {
-    return new Route(() -> others, time, failedNanos);
+    return new Route(() -> others, time, claims, failedNanos);
+  }
+
+  SentClaims claims() {
+    return claims;
   }
 
   List<Replica> candidates() {

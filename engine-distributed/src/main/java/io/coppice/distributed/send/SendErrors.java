@@ -17,6 +17,7 @@ public final class SendErrors {
   private static final Set<ErrorCode> REFUSED_ROWS =
       EnumSet.of(
           ErrorCode.VIOLATED_CONSTRAINT,
+          ErrorCode.DUPLICATE_DATA_PART,
           ErrorCode.INCORRECT_DATA,
           ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
           ErrorCode.ILLEGAL_DIVISION,
@@ -118,6 +119,7 @@ public final class SendErrors {
   public static boolean leavesNoRows(EngineException error) {
     return (refusesRows(error) || refusesHeader(error))
         && error.code() != ErrorCode.TOO_LARGE_DISTRIBUTED_DEPTH
+        && error.code() != ErrorCode.DUPLICATE_DATA_PART
         && !LEAVES_ROWS.matcher(error.getMessage()).find();
   }
 

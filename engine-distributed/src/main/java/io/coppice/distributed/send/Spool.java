@@ -41,6 +41,7 @@ public final class Spool {
   private final Supplier<Cluster> cluster;
   private final Supplier<SpoolSettings> settings;
   private final SpoolServices services;
+  private final SentClaims claims;
   private final Signal changed;
   private final ShardDirectories directories;
   private final AtomicBoolean ownsRecords = new AtomicBoolean();
@@ -88,6 +89,7 @@ public final class Spool {
     this.cluster = cluster;
     this.settings = settings;
     this.services = services;
+    this.claims = new SentClaims(services.time());
     this.changed = services.scheduler().signal();
   }
 
@@ -107,6 +109,7 @@ public final class Spool {
       throws IOException {
     Spool spool = new Spool(disk, cluster, settings, services);
     if (writing) {
+      spool.claims.load(disk);
       spool.deleteUnusedRecords();
       spool.ownsRecords.set(true);
     }
@@ -164,7 +167,7 @@ public final class Spool {
           new Sender(
               new SpoolDirectory(
                   disk.within(destination.name()), () -> settings.get().syncDirectories()),
-              new Route(() -> replicas(destination), services.time()),
+              new Route(() -> replicas(destination), services.time(), claims),
               settings,
               services,
               changed);
@@ -553,6 +556,11 @@ public final class Spool {
     }
     if (ownsRecords.getAndSet(false)) {
       deleteUnusedRecords();
+      try {
+        claims.save(disk);
+      } catch (IOException | EngineException e) {
+        LOG.log(System.Logger.Level.WARNING, "can't save the claims of sent tokens: {0}", e);
+      }
     }
   }
 

@@ -6,8 +6,10 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.CityHash;
 import io.coppice.base.hash.Hash128;
+import io.coppice.distributed.link.BlockClaims;
 import io.coppice.distributed.link.ShardConnection.Column;
 import io.coppice.language.text.ByteText;
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.stream.Source;
 import io.coppice.protocol.ClientInfo;
 import io.coppice.protocol.Revision;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The start of a spool file. Compressed frames follow it, which hold one block in the Native format
@@ -79,6 +82,18 @@ public record SpoolHeader(
   private static SpoolHeader old(String query, Map<String, String> settings) {
     return new SpoolHeader(
         Revision.OLDEST, query, settings, "", 1, 0, 0, Optional.empty(), Optional.empty());
+  }
+
+  /** This header with more claims. */
+  public SpoolHeader claiming(List<SplitClaim> more) {
+    if (more.isEmpty()) {
+      return this;
+    }
+    Map<String, String> all = new LinkedHashMap<>(settings);
+    List<SplitClaim> claims =
+        Stream.concat(BlockClaims.ofFile(settings).stream(), more.stream()).distinct().toList();
+    all.put(BlockClaims.SETTING, new BlockClaims(List.of(claims)).text());
+    return new SpoolHeader(revision, query, all, user, depth, rows, bytes, columns, origin);
   }
 
   /** The revision by which the block is decoded: one newer than ours is tried as ours. */

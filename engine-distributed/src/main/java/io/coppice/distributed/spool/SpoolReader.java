@@ -7,6 +7,7 @@ import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.Hash128Slot;
+import io.coppice.distributed.link.BlockClaims;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.link.ShardConnection;
 import io.coppice.language.setting.InsertKeys;
@@ -87,6 +88,7 @@ public final class SpoolReader implements AutoCloseable {
       Optional.ofNullable(header.settings().get(BlockIds.SETTING)).ifPresent(BlockIds::parse);
       Optional.ofNullable(header.settings().get(InsertKeys.COPPICE_BLOCK_IDENTITIES.name()))
           .ifPresent(BlockIds::parse);
+      BlockClaims.ofFile(header.settings());
       long dataOffset = in.offset();
       long uncompressedBytes = 0;
       do {

@@ -737,6 +737,25 @@ class SenderTest {
   }
 
   @Test
+  void theSenderRefusesATokenWithOtherWeightsForClickHouse() throws IOException {
+    a = shard("a", Kind.CLICKHOUSE_REPLICATED);
+    FakeShard other = shard("b", Kind.CLICKHOUSE_REPLICATED);
+    Shard first = Shard.of(Replica.at("a", 1));
+    Shard second = Shard.of(Replica.at("b", 1));
+    String token = "insert_deduplication_token = 'x'";
+    for (int weight : List.of(1, 2, 1)) {
+      start(Cluster.of("c", first.withWeight(weight), second), "");
+      front.insert(token, new long[] {0, 1, 2});
+      front.scheduler.run(Duration.ofMinutes(1));
+      front.spool.close();
+      front.spool.awaitClosed(Duration.ZERO);
+    }
+    assertThat(a.rows).containsExactly(0L, 2L);
+    assertThat(other.rows).containsExactly(1L);
+    assertThat(files(QUEUE + "broken")).filteredOn(name -> name.endsWith(".bin")).hasSize(1);
+  }
+
+  @Test
   void insertsThatDifferOnlyForAnotherShardAreBothKept() throws IOException {
     a = shard("a", Kind.COPPICE_REPLICATED);
     start(Cluster.of("c", Shard.of(Replica.at("a", 1)), Shard.of(Replica.at("b", 1))), "");

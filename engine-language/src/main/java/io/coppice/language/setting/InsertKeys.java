@@ -186,6 +186,12 @@ public final class InsertKeys {
               "",
               "The ids that a shard prefers to those of coppice_block_ids. Only servers set it.")
           .with(SENT_WITH_ROWS, OWN);
+  public static final SettingKey<String> COPPICE_BLOCK_CLAIMS =
+      KEYS.text(
+              "coppice_block_claims",
+              "",
+              "How the rows of each block that a spool sends were split. Only servers set it.")
+          .with(SENT_WITH_ROWS, OWN);
   public static final SettingKey<String> COPPICE_VARYING_COLUMNS =
       KEYS.text(
               "coppice_varying_columns",

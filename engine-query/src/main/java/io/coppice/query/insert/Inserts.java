@@ -317,6 +317,7 @@ public final class Inserts {
       if (rows.columns().size() != columns.size()) {
         throw mismatch(table.table().name().text(), rows.columns().size(), columns.size());
       }
+      List<OutputColumn> results = rows.columns();
       rows = InsertedRows.of(context, planner, rows, named, table.definition(context.settings()));
       rows.markAsOutput();
       boolean deduplicated =
@@ -328,7 +329,7 @@ public final class Inserts {
             && !InsertKeys.DEDUPLICATE_INSERT_SELECT
                 .in(context.settings())
                 .equals("enable_even_for_bad_queries")) {
-          into.inAnyOrder();
+          into.inAnyOrder(ResultOrder.computed(query, results, named));
         }
         while (rows.next()) {
           add(rows, named, deduplicated ? even::add : into::add);

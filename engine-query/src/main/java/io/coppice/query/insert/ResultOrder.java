@@ -1,11 +1,16 @@
 package io.coppice.query.insert;
 
+import io.coppice.engine.view.VaryingResults;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
+import io.coppice.query.exec.OutputColumn;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Tells whether every run of a query gives its rows in the same order. Stateless. */
 final class ResultOrder {
@@ -37,6 +42,16 @@ final class ResultOrder {
         ? isFixed(inner.body())
         : source instanceof Select.Source.Function function
             && ORDERED.contains(function.call().name().toLowerCase(Locale.ROOT));
+  }
+
+  /** The table's columns whose values cannot show the order, because each run computes others. */
+  static Set<String> computed(
+      Query.Body query, List<OutputColumn> results, List<OutputColumn> table) {
+    Set<String> varying = VaryingResults.ofResults(query);
+    return IntStream.range(0, results.size())
+        .filter(i -> varying.contains(results.get(i).name()))
+        .mapToObj(i -> table.get(i).name())
+        .collect(Collectors.toSet());
   }
 
   private static boolean keepsOrder(Select select) {

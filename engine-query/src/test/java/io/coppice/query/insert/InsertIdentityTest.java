@@ -617,12 +617,24 @@ class InsertIdentityTest {
     expect(6, "after it");
   }
 
-  @Test
-  void noRowIsLostIfAnEarlierAttemptHasChosenOtherShards() throws IOException {
-    create(Route.FOREGROUND, "k UInt8", "tuple()", "rand()");
-    String rows = " SETTINGS insert_deduplication_token = 'a' SELECT number FROM numbers(100)";
-    run("INSERT INTO s1.t" + rows + " WHERE number < 50", "INSERT INTO every" + rows);
-    assertThat(value("SELECT uniqExact(k) FROM every")).isEqualTo("100");
+  @ParameterizedTest
+  @CsvSource({"FOREGROUND, false", "FOREGROUND, true", "PLAIN_SPOOLED, false"})
+  void aRetryIsRefusedIfOnlyOneAttemptHasSeededItsShards(Route chosen, boolean withViews)
+      throws IOException {
+    views = withViews;
+    create(chosen, "k UInt8", "tuple()", "rand()");
+    String earlier =
+        "INSERT INTO s%d.t SETTINGS coppice_block_ids = '1:%s' SELECT number * 2 + %1$d - 1 FROM numbers(50)";
+    run(earlier.formatted(1, "a"), earlier.formatted(2, "a"));
+    refused(", insert_deduplication_token = 'a'" + sparse(1), "random shards");
+    insertTwice("", ", insert_deduplication_token = 'b' SELECT number FROM numbers(100, 100)");
+    assertThatThrownBy(() -> run(earlier.formatted(1, "b"))).hasMessageContaining("random shards");
+    expect(200, "refused");
+  }
+
+  private void refused(String data, String reason) {
+    assertThatThrownBy(() -> insertTwice("", ", distributed_foreground_insert = 1" + data))
+        .hasMessageContaining(reason);
   }
 
   @Test
@@ -695,14 +707,14 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"PLAIN", "REPLICATED", "THROUGH_NULL", "SPOOLED"})
-  void blocksInNoFixedOrderAreRefusedBeforeViewsAndShards(Route chosen) throws IOException {
+  @EnumSource(names = {"PLAIN", "REPLICATED"})
+  void blocksInNoFixedOrderAreNotRepeatedBeforeViews(Route chosen) throws IOException {
     views = true;
     create(chosen, "k UInt8", "intDiv(k, 50)", "k");
     String rows = SMALL_BLOCKS + sparse(1) + " ORDER BY k";
     assertThatThrownBy(() -> insertTwice("", rows)).hasMessageContaining("ORDER BY ALL");
     assertThatThrownBy(() -> insertTwice("", rows + " DESC")).hasMessageContaining("ORDER BY ALL");
-    expect(route.table.equals("s1.t") ? 100 : 0, "refused");
+    expect(100, "refused");
     insertTwice("", ", deduplicate_insert_select = 'enable_even_for_bad_queries'" + rows);
     expect(100, "forced");
   }
@@ -723,18 +735,105 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"FOREGROUND", "PLAIN_SPOOLED"})
-  void aTokenLosesNoRowAfterTheWeightsHaveChanged(Route chosen) throws IOException {
-    create(chosen, "k UInt8", "tuple()", "k");
-    insertTwice("", SMALL_BLOCKS + sparse(1));
-    run("TRUNCATE TABLE s2.t");
+  @CsvSource({
+    "THROUGH_NULL, k, true",
+    "FOREGROUND, k, false",
+    "FOREGROUND, rand(), true",
+    "SPOOLED, k, true",
+    "PLAIN_SPOOLED, k, false"
+  })
+  void blocksInNoFixedOrderAreRefusedOnlyIfTheyHaveOtherRows(
+      Route chosen, String key, boolean withViews) throws IOException {
+    views = withViews;
+    create(chosen, "k UInt8, d UInt64", "intDiv(k, 50)", key);
+    String rows = SMALL_BLOCKS + " SELECT number AS k, rand64() FROM numbers(100) ORDER BY ";
+    insertTwice("", rows + "k");
+    expect(100, "repeated");
+    run("DETACH TABLE s1.t", "ATTACH TABLE s1.t");
+    if (!views) {
+      run("ALTER TABLE s1.t DROP PARTITION 0");
+    }
+    refused(rows + "k DESC", "other rows in its blocks");
+    refused(rows + "ALL DESC", "other rows in its blocks");
+    insertTwice("", rows + "intDiv(k, 40), k DESC");
+    insertTwice("", ", deduplicate_insert_select = 'enable_even_for_bad_queries'" + rows + "ALL");
+    expect(100, "the same blocks");
+    for (String shard : shards()) {
+      run("TRUNCATE TABLE " + shard + ".t");
+    }
+    insertTwice("", rows + "k DESC");
+    views = false;
+    expect(100, "truncated");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REPLICATED", "THROUGH_NULL", "FOREGROUND"})
+  void aViewMustRepeatItsBlocksForShardsAndFurtherViews(Route chosen) throws IOException {
+    views = true;
+    create(chosen, "k UInt32", "intDiv(k, 35000)", "k");
+    String query = " SELECT arrayJoin(range(n)) AS k FROM default.origin ORDER BY k";
+    String insert =
+        "INSERT INTO origin SETTINGS min_insert_block_size_rows = 1 VALUES (70000), (0)";
+    run(
+        table("origin", "n UInt32", "n").replace("ORDER BY k", "ORDER BY n"),
+        "CREATE MATERIALIZED VIEW v TO " + route.table + " AS" + query,
+        "DETACH TABLE s1.copying",
+        insert,
+        "ATTACH TABLE s1.copying",
+        "ALTER TABLE v MODIFY QUERY" + query + " DESC");
+    assertThatThrownBy(() -> run(insert)).hasMessageContaining("other rows in its blocks");
+    run("ALTER TABLE v MODIFY QUERY" + query, insert);
+    expect(70000, "completed");
+  }
+
+  private void weighFirstShard(int weight) {
     Cluster cluster = engine.distribution().clusters().require("c");
     engine
         .distribution()
         .replaceClusters(
-            Clusters.of(Cluster.of("c", cluster.shard(1).withWeight(2), cluster.shard(2))));
-    insertTwice("", SMALL_BLOCKS + sparse(1));
+            Clusters.of(Cluster.of("c", cluster.shard(1).withWeight(weight), cluster.shard(2))));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "FOREGROUND, k, false",
+    "FOREGROUND, k, true",
+    "SPOOLED, rand(), false",
+    "PLAIN_SPOOLED, k, false",
+    "PLAIN_SPOOLED, k, true"
+  })
+  void aTokenIsRefusedAfterTheWeightsHaveChanged(Route chosen, String key, boolean upgrading)
+      throws IOException {
+    create(chosen, "k UInt8", "tuple()", key);
+    if (upgrading) {
+      run(
+          "INSERT INTO s1.t SETTINGS coppice_block_ids = '1:earlier' VALUES (0)",
+          "TRUNCATE TABLE s1.t");
+    }
+    String rows = SMALL_BLOCKS + sparse(1);
+    insertTwice("", rows);
+    weighFirstShard(2);
+    refused(rows, "weights");
+    expect(100, "refused");
+    run("TRUNCATE TABLE s2.t");
+    weighFirstShard(1);
+    insertTwice("", rows);
+    expect(100, "completed");
+    run("TRUNCATE TABLE s2.t");
+    weighFirstShard(2);
+    refused(rows, "weights");
+    insertTwice("", ", deduplicate_insert = 'disable'" + rows);
     assertThat(value("SELECT uniqExact(k) FROM every")).isEqualTo("100");
+  }
+
+  @Test
+  void aBlockThatStaysWholeOnItsShardIsKnownUnderOtherWeights() throws IOException {
+    create(Route.FOREGROUND, "k UInt8", "tuple()", "k");
+    for (int weight : List.of(1, 2)) {
+      weighFirstShard(weight);
+      insertTwice("", ", insert_deduplication_token = 'a' VALUES (0), (6)");
+    }
+    expect(2, "the same shard");
   }
 
   @Test
@@ -760,14 +859,16 @@ class InsertIdentityTest {
     expect(3, "a new column");
   }
 
-  @Test
-  void aTokenWithOtherPartitionsIsRefusedBeforeAViewOfWholeBlocks() throws IOException {
-    create(Route.REPLICATED, "k UInt8", "k", "k");
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REPLICATED"})
+  void aTokenWithOtherPartitionsIsRefusedBeforeAViewOfWholeBlocks(Route chosen) throws IOException {
+    create(chosen, "k UInt8", "k", "k");
     run("CREATE MATERIALIZED VIEW u ENGINE = MergeTree ORDER BY k AS SELECT k FROM s1.t LIMIT 9");
     String token = ", insert_deduplication_token = ";
     insertTwice("", token + "'a' VALUES (1), (2)");
     insertTwice("", token + "'a' VALUES (2), (1)");
     insertTwice("", token + "'b' VALUES (4)");
+    run("DETACH TABLE s1.t", "ATTACH TABLE s1.t");
     for (String rows : List.of("'a' VALUES (1)", "'a' VALUES (1), (3)", "'b' VALUES (4), (5)")) {
       assertThatThrownBy(() -> insertTwice("", token + rows)).hasMessageContaining("whole blocks");
     }

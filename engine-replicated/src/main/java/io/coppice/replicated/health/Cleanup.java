@@ -56,7 +56,7 @@ public final class Cleanup {
     this.replica = tenure.replica();
     this.paths = tenure.paths();
     this.windows =
-        TablePaths.ID_DIRECTORIES.stream().map(one -> new IdWindow(tenure, one)).toList();
+        TablePaths.WINDOW_DIRECTORIES.stream().map(one -> new IdWindow(tenure, one)).toList();
     this.duty = tenure.duty("clean up", Lane.COORDINATION, this::run);
     Duty trimming = tenure.duty("trim the log", Lane.COORDINATION, this::trimLongLog);
     tenure.onChange(

@@ -30,9 +30,13 @@ final class IdWindow {
    */
   private static final long IDS_BESIDE_SERVERS = 100_000;
 
+  /** An insert with a random sharding key has so many. */
+  private static final int CLAIMS_PER_ID = 2;
+
   private final Tenure tenure;
   private final String path;
   private final boolean gathered;
+  private final boolean claims;
 
   /** The last listing, oldest first. Others may have deleted any of them. */
   private final Deque<Id> listed = new ArrayDeque<>();
@@ -41,18 +45,22 @@ final class IdWindow {
 
   IdWindow(Tenure tenure, String directory) {
     this.tenure = tenure;
+    this.claims = directory.equals(TablePaths.CLAIMS);
     this.path = tenure.paths().of(directory);
     this.gathered = directory.equals("async_blocks");
   }
 
   /** Deletes what is beyond the window, by a clock that is the coordinator's. */
-  void trim(boolean besideServers, LongSupplier nowMillis) {
+  void trim(boolean hasServers, LongSupplier nowMillis) {
+    boolean besideServers = hasServers && !claims;
     ReplicaSettings settings = tenure.replica().settings();
     long window =
         Math.max(
             besideServers ? IDS_BESIDE_SERVERS : 0,
-            settings.number(
-                gathered ? ReplicaSettings.ASYNC_DEDUP_WINDOW : ReplicaSettings.DEDUP_WINDOW));
+            limit(
+                    settings.number(ReplicaSettings.DEDUP_WINDOW),
+                    settings.number(ReplicaSettings.ASYNC_DEDUP_WINDOW))
+                * (claims ? CLAIMS_PER_ID : 1));
     int count = count();
     if (count == 0 || (besideServers && count - window <= window / 10)) {
       return;
@@ -61,12 +69,9 @@ final class IdWindow {
         besideServers
             ? 0
             : nowMillis.getAsLong()
-                - settings
-                    .time(
-                        gathered
-                            ? ReplicaSettings.ASYNC_DEDUP_SECONDS
-                            : ReplicaSettings.DEDUP_SECONDS)
-                    .toMillis();
+                - limit(
+                    settings.time(ReplicaSettings.DEDUP_SECONDS).toMillis(),
+                    settings.time(ReplicaSettings.ASYNC_DEDUP_SECONDS).toMillis());
     if (deleteListed(window, sinceMillis)) {
       Znodes.data(tenure.session(), path).entrySet().stream()
           .map(
@@ -75,6 +80,11 @@ final class IdWindow {
           .forEach(listed::add);
       deleteListed(window, sinceMillis);
     }
+  }
+
+  /** A claim guards ids of both windows. */
+  private long limit(long usual, long ofGathered) {
+    return claims ? Math.max(usual, ofGathered) : gathered ? ofGathered : usual;
   }
 
   private int count() {

@@ -280,10 +280,11 @@ public final class DedupIds {
             .toList();
     Iterator<Optional<Znode>> listed =
         session
-            .read(TablePaths.ID_DIRECTORIES.stream().map(table::of).map(Read::children).toList())
+            .read(
+                TablePaths.WINDOW_DIRECTORIES.stream().map(table::of).map(Read::children).toList())
             .iterator();
     List<String> ids = new ArrayList<>();
-    for (String directory : TablePaths.ID_DIRECTORIES) {
+    for (String directory : TablePaths.WINDOW_DIRECTORIES) {
       Znodes.names(listed.next()).stream()
           .filter(id -> prefixes.stream().anyMatch(id::startsWith))
           .forEach(id -> ids.add(directory + "/" + id));

@@ -4,6 +4,7 @@ import io.coppice.coordination.SequentialName;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.shared.SharedPaths;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The znodes of a table, which are ClickHouse's. All go with the table's last replica.
@@ -26,6 +27,13 @@ public record TablePaths(String root) {
   /** Where the ids of blocks are kept: those by files, of gathered inserts, and by rows. */
   public static final List<String> ID_DIRECTORIES =
       List.of("blocks", "async_blocks", "deduplication_hashes");
+
+  /** The directory of the claims of tokens. The first claim creates it. */
+  public static final String CLAIMS = "temp/coppice_claims";
+
+  /** The directories whose znodes leave with the window, or with their rows. */
+  public static final List<String> WINDOW_DIRECTORIES =
+      Stream.concat(ID_DIRECTORIES.stream(), Stream.of(CLAIMS)).toList();
 
   /** The last name of a path. */
   public static String name(String path) {

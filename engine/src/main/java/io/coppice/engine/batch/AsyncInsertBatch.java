@@ -12,6 +12,7 @@ import io.coppice.engine.WaitingInserts;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.view.RunningInserts;
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.replicated.insert.InsertCommit;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -51,14 +52,15 @@ public final class AsyncInsertBatch {
       long sizeBytes,
       Optional<String> token,
       CompletableFuture<InsertResult> result,
-      Optional<String> alias) {
+      Optional<String> alias,
+      List<SplitClaim> claims) {
     /** An insert without an alias. */
     public Entry(
         List<VectorSchemaRoot> batches,
         long sizeBytes,
         Optional<String> token,
         CompletableFuture<InsertResult> result) {
-      this(batches, sizeBytes, token, result, Optional.empty());
+      this(batches, sizeBytes, token, result, Optional.empty(), List.of());
     }
 
     long rows() {
@@ -271,6 +273,7 @@ public final class AsyncInsertBatch {
       into.withoutDeduplication();
     } else {
       into.vary(varying);
+      into.claim(first.claims());
       first.token().ifPresent(into::withToken);
       first.alias().ifPresent(into::orToken);
     }

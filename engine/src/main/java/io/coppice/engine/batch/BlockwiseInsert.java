@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.TimeSource;
 import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.distributed.link.BlockClaims;
 import io.coppice.distributed.link.BlockIds;
 import io.coppice.distributed.send.RemoteSettings;
 import io.coppice.engine.DistributedTable;
@@ -23,6 +24,7 @@ import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.language.expression.Literal;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.table.SettingValue;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -55,6 +57,7 @@ public final class BlockwiseInsert implements StorageInsert {
   private final InsertSettings settings;
   private final InsertOptions options;
   private final BlockIds ids;
+  private final BlockClaims claims;
   private final Optional<BlockIds> identities;
   private final boolean allSendIdentities;
   private final boolean prefersIdentities;
@@ -80,6 +83,7 @@ public final class BlockwiseInsert implements StorageInsert {
     this.settings = settings;
     this.options = options;
     this.ids = ids;
+    this.claims = options.claims();
     this.identities = options.identities();
     this.allSendIdentities =
         route
@@ -170,10 +174,20 @@ public final class BlockwiseInsert implements StorageInsert {
               0,
               preferred ? identity : id,
               new CompletableFuture<>(),
-              preferred ? id : identity));
+              preferred ? id : identity,
+              claims(id)));
       blockCount++;
       block.clear();
     }
+  }
+
+  /** A sender without identities has no seed for a random key. */
+  private List<SplitClaim> claims(Optional<String> id) {
+    return identities.isEmpty() && id.isPresent()
+        ? List.of(
+            SplitClaim.of(
+                SplitClaim.Kind.SEED, Math.max(0, options.depth() - 1), id.get(), 0, false))
+        : claims.of(blockCount);
   }
 
   private void write() throws IOException {
@@ -199,6 +213,7 @@ public final class BlockwiseInsert implements StorageInsert {
         inserts.add(insert);
         insert.withOptions(options).ofColumns(columns);
         insert.vary(options.varying());
+        insert.claim(entry.claims());
         entry.token().ifPresent(insert::withToken);
         if (insert instanceof TableInsert parts
             && insert.repeat() == FeedingInsert.Repeat.DROPPED) {
@@ -258,6 +273,7 @@ public final class BlockwiseInsert implements StorageInsert {
         InsertOptions own =
             options
                 .withIdentity(entry.alias().orElse(""))
+                .withClaims(entry.claims())
                 .with(RemoteSettings.DEDUPLICATE, Literal.IntegerLiteral.of(1))
                 .with(RemoteSettings.DEDUPLICATE_MODE, new Literal.StringLiteral("enable"))
                 .with(RemoteSettings.TOKEN, new Literal.StringLiteral(entry.token().orElse("")));

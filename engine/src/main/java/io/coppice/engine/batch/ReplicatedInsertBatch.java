@@ -17,6 +17,7 @@ import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PartIdentity;
 import io.coppice.parts.write.WrittenPart;
+import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.NewPart;
@@ -58,6 +59,7 @@ final class ReplicatedInsertBatch {
 
   private final Set<String> ids = new HashSet<>();
   private final List<PartName> parts = new ArrayList<>();
+  private final List<ClaimZnodes> claims = new ArrayList<>();
   private long sizeBytes;
   private int roundTrips;
 
@@ -138,6 +140,9 @@ final class ReplicatedInsertBatch {
       return false; // its rows are more than a block
     }
     members.add(member);
+    if (!entry.claims().isEmpty()) {
+      claims.add(znodes.claims(entry.claims(), member.ids.keySet()));
+    }
     member.ids.forEach(
         (partition, own) -> {
           open.computeIfAbsent(partition, any -> new HashSet<>());
@@ -157,6 +162,7 @@ final class ReplicatedInsertBatch {
 
   /** Writes and commits all that were taken; tells what became of each, in their order. */
   List<InsertResult> write() throws IOException {
+    ClaimZnodes.take(replica.protocol().tenures(), key.settings().replicated(), claims);
     Set<String> expected = Set.copyOf(open.keySet());
     while (!open.isEmpty()) {
       String temporary = table.temporary();

@@ -221,6 +221,7 @@ public final class DistributedStorage implements ManagedStorage, DistributedTabl
             surroundings,
             allocator);
     ViewFeed.attach(insert, route, settings);
+    insert.claim(options.claims().of(0));
     if (!options.varying().isEmpty()) {
       insert.vary(options.varying());
     }

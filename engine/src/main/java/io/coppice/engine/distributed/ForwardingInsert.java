@@ -8,6 +8,7 @@ import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.sent.SentBatch;
 import io.coppice.parts.sent.SentValues;
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
@@ -59,9 +60,21 @@ final class ForwardingInsert extends PartlessInsert {
   }
 
   @Override
-  public void inAnyOrder() {
-    super.inAnyOrder();
-    spooled.inAnyOrder();
+  public void inAnyOrder(Set<String> computed) {
+    super.inAnyOrder(computed);
+    spooled.inAnyOrder(computed);
+  }
+
+  @Override
+  public void ofUnorderedView() {
+    super.ofUnorderedView();
+    spooled.inAnyOrder(Set.of());
+  }
+
+  @Override
+  public void claim(List<SplitClaim> more) {
+    super.claim(more);
+    spooled.claim(more);
   }
 
   @Override

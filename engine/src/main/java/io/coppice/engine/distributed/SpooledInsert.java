@@ -10,6 +10,7 @@ import io.coppice.engine.InsertResult;
 import io.coppice.engine.StorageInsert;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.sent.SplitClaim;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
@@ -26,7 +27,7 @@ final class SpooledInsert implements StorageInsert {
   private final Supplier<Optional<String>> gone;
   private InsertOptions options;
   private boolean keepsDefaults;
-  private boolean guardsOrder;
+  private Optional<Set<String>> unordered = Optional.empty();
   private List<String> columns = List.of();
   private Optional<DistributedInsert> begun = Optional.empty();
 
@@ -48,9 +49,7 @@ final class SpooledInsert implements StorageInsert {
     if (begun.isEmpty()) {
       begun = Optional.of(begin.apply(options));
       begun.get().ofColumns(columns);
-      if (guardsOrder) {
-        begun.get().guardOrder();
-      }
+      unordered.ifPresent(begun.get()::inAnyOrder);
       if (keepsDefaults) {
         begun.get().keepDefaults();
       }
@@ -64,8 +63,13 @@ final class SpooledInsert implements StorageInsert {
   }
 
   @Override
-  public void inAnyOrder() {
-    guardsOrder = true;
+  public void inAnyOrder(Set<String> computed) {
+    unordered = Optional.of(computed);
+  }
+
+  /** Adds claims, after the last batch. */
+  void claim(List<SplitClaim> claims) {
+    begun.ifPresent(insert -> insert.claim(claims));
   }
 
   void withIdentity(String token) {

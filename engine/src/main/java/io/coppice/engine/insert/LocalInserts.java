@@ -9,6 +9,7 @@ import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.JointPublications;
 import io.coppice.language.setting.TableKeys;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.write.WrittenPart;
@@ -17,8 +18,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Numbers, deduplicates and commits the inserts of a table that is not replicated. Thread-safe. */
@@ -111,15 +114,25 @@ public final class LocalInserts {
         blocks.stream()
             .map(id -> PartIds.of(new PartIds.Id(id, Optional.empty(), List.of())))
             .toList(),
+        List.of(),
         known);
   }
 
   /** Puts the parts whose ids are new into the table, all at once. */
   public TableInsert.Committed commitNew(
-      String temporary, List<WrittenPart> written, List<PartIds> ids, long known)
+      String temporary,
+      List<WrittenPart> written,
+      List<PartIds> ids,
+      List<SplitClaim> claims,
+      long known)
       throws IOException {
     synchronized (deduplication) {
       deduplication.window(remembered());
+      for (int i = 0; i < written.size(); i++) {
+        for (SplitClaim claim : claimsOf(ids.get(i), claims)) {
+          check(claim, written.get(i).name().partition());
+        }
+      }
       List<Optional<PartName>> earlier = findAll(ids);
       revealWithRetry(ids.stream().flatMap(this::holders).toList());
       List<List<String>> holders = new ArrayList<>();
@@ -141,7 +154,8 @@ public final class LocalInserts {
               () ->
                   commitRecorded(
                       plan(temporary, fresh.stream().map(written::get).toList(), known),
-                      fresh.stream().map(ids::get).toList()));
+                      fresh.stream().map(ids::get).toList(),
+                      claims));
       List<PartName> all = new ArrayList<>(Collections.nCopies(written.size(), null));
       for (int i = 0; i < names.size(); i++) {
         int place = fresh.get(i);
@@ -151,6 +165,29 @@ public final class LocalInserts {
       }
       return new TableInsert.Committed(
           all, holders.stream().map(own -> own.get(0)).toList(), 0, holders);
+    }
+  }
+
+  /** The claims of an insert, and the note of a part that has a token. */
+  private static List<SplitClaim> claimsOf(PartIds part, List<SplitClaim> ofInsert) {
+    Optional<SplitClaim> own =
+        part.note()
+            .filter(any -> part.former().separate().isPresent())
+            .map(
+                note ->
+                    SplitClaim.of(
+                        SplitClaim.Kind.PARTITIONS,
+                        0,
+                        part.former().unified(),
+                        note.block(),
+                        note.whole()));
+    return Stream.concat(ofInsert.stream(), own.stream()).toList();
+  }
+
+  private void check(SplitClaim claim, String partition) {
+    deduplication.notes(claim.id()).forEach(claim::check);
+    if (claim.rival().flatMap(token -> find(PartIds.Id.ofToken(partition, token, 0))).isPresent()) {
+      throw claim.refusal();
     }
   }
 
@@ -216,7 +253,8 @@ public final class LocalInserts {
    * A crash can leave some of the parts, but not some of a group. The retry then knows their
    * blocks, and adds the rest.
    */
-  private List<PartName> commitRecorded(PlainCommit commit, List<PartIds> ids) throws IOException {
+  private List<PartName> commitRecorded(
+      PlainCommit commit, List<PartIds> ids, List<SplitClaim> claims) throws IOException {
     if (ids.stream().anyMatch(part -> part.group().isPresent())) {
       jointCommits.requireNoneAbandoned();
     }
@@ -225,10 +263,16 @@ public final class LocalInserts {
       List<PartName> names = commit.number();
       List<DeduplicationLog.Entry> entries = new ArrayList<>();
       for (int i = 0; i < names.size(); i++) {
+        Map<String, Long> notes =
+            claimsOf(ids.get(i), claims).stream()
+                .filter(SplitClaim::isRemembered)
+                .collect(
+                    Collectors.toUnmodifiableMap(
+                        SplitClaim::id, SplitClaim::note, (first, second) -> first));
         for (PartIds.Id id : ids.get(i).written()) {
           entries.add(
               new DeduplicationLog.Entry(
-                  id.unified(), names.get(i), ids.get(i).former().unified()));
+                  id.unified(), names.get(i), ids.get(i).former().unified(), notes));
         }
       }
       deduplication.record(entries);

@@ -1,11 +1,14 @@
 package io.coppice.engine.insert;
 
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.replicated.insert.BlockNote;
+import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -141,5 +144,20 @@ public final class ReplicaIds {
   /** What the znodes of a part say about its block. */
   public Optional<BlockNote> note(PartIds part) {
     return part.note().filter(any -> byIdentity);
+  }
+
+  /** The znodes for the claims of rows in some partitions. */
+  public ClaimZnodes claims(List<SplitClaim> claims, Collection<String> partitions) {
+    ClaimZnodes znodes = new ClaimZnodes(replica, gathered);
+    for (SplitClaim claim : claims) {
+      for (String partition : partitions) {
+        znodes.add(claim, partition);
+        if (claim.rival().isPresent()) {
+          PartIds.Id id = PartIds.Id.ofToken(partition, claim.rival().get(), 0);
+          znodes.addRival(claim, id.separate().orElseThrow(), id.unified());
+        }
+      }
+    }
+    return znodes;
   }
 }

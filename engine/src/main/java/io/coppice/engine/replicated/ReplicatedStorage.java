@@ -48,6 +48,7 @@ import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.SyncedFiles;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.health.Membership;
+import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.LoadIds;
@@ -518,6 +519,15 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     }
     if (parts.isEmpty()) {
       blocks.position().ifPresent(positions::change);
+    }
+    if (!blocks.claims().isEmpty()) {
+      ClaimZnodes.take(
+          protocol.tenures(),
+          asked,
+          List.of(
+              znodes.claims(
+                  blocks.claims(),
+                  written.stream().map(part -> part.name().partition()).distinct().toList())));
     }
     InsertCommit commit =
         commitOf(begun, asked).joining(replica.loader() ? List.of() : znodes.groups(ids));

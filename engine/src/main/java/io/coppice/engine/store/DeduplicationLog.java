@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
@@ -26,7 +27,8 @@ import java.util.regex.Pattern;
  *
  * <p>These lines have the id that ClickHouse and earlier releases know. If this release has
  * another, a line of {@code 2}, the part and {@code identity-1:} with that id comes first. To those
- * programs it takes back a block that never was.
+ * programs it takes back a block that never was. Before it, such a line with {@code claim-1:} has
+ * the id and the note of each of the block's claims.
  *
  * <p>A record is durable before its part is. When a table is opened, records of parts that are not
  * there are taken back: the power went between the two, or the part was dropped.
@@ -38,10 +40,16 @@ public final class DeduplicationLog implements AutoCloseable {
 
   private static final Pattern FILE = Pattern.compile("deduplication_log_([1-9][0-9]{0,17})\\.txt");
   private static final String IDENTITY = "identity-1:";
+  private static final String CLAIM = "claim-1:";
+  private static final Pattern CLAIM_LINE =
+      Pattern.compile("2\t[^\t]+\t" + CLAIM + "(\\w+):([0-9]{1,18})");
   private static final int LIMIT_BYTES = 1 << 28;
 
   private final Disk directory;
   private final Map<String, Entry> records = new LinkedHashMap<>();
+
+  /** For the id of each claim, how many records have each note. */
+  private final Map<String, Map<Long, Integer>> claims = new HashMap<>();
 
   /** How many blocks each file remembers, by its number. */
   private final TreeMap<Long, Integer> files = new TreeMap<>();
@@ -57,11 +65,12 @@ public final class DeduplicationLog implements AutoCloseable {
    * A block that a part holds.
    *
    * @param former its id in ClickHouse and earlier releases
+   * @param notes of its claims, by their ids
    */
-  public record Entry(String block, PartName part, String former) {
+  public record Entry(String block, PartName part, String former, Map<String, Long> notes) {
     /** A block that has one id everywhere. */
     public Entry(String block, PartName part) {
-      this(block, part, block);
+      this(block, part, block, Map.of());
     }
   }
 
@@ -89,16 +98,25 @@ public final class DeduplicationLog implements AutoCloseable {
           new String(directory.readAll(path(number), LIMIT_BYTES), StandardCharsets.UTF_8);
       int lines = 0;
       Optional<String[]> identity = Optional.empty();
+      Map<String, Long> notes = new HashMap<>();
       for (String line : text.split("\n")) {
+        Matcher claim = CLAIM_LINE.matcher(line);
+        if (claim.matches()) {
+          notes.put(claim.group(1), Long.parseLong(claim.group(2)));
+          continue;
+        }
         String[] fields = line.split("\t", -1);
         if (fields.length == 3 && fields[2].startsWith(IDENTITY)) {
           identity = Optional.of(fields);
           continue;
         }
         // The last line may be cut.
-        if (fields.length == 3 && read(fields, identity, byFormer) && fields[0].equals("1")) {
+        if (fields.length == 3
+            && read(fields, identity, notes, byFormer)
+            && fields[0].equals("1")) {
           lines++;
         }
+        notes.clear();
         identity = Optional.empty();
       }
       files.put(number, lines);
@@ -110,7 +128,10 @@ public final class DeduplicationLog implements AutoCloseable {
   }
 
   private boolean read(
-      String[] fields, Optional<String[]> identity, Map<Entry, List<Entry>> byFormer) {
+      String[] fields,
+      Optional<String[]> identity,
+      Map<String, Long> notes,
+      Map<Entry, List<Entry>> byFormer) {
     Optional<PartName> part =
         PartName.tryParse(fields[1]).or(() -> PartName.tryParseWithDays(fields[1]));
     if (part.isEmpty()) {
@@ -118,34 +139,58 @@ public final class DeduplicationLog implements AutoCloseable {
     }
     Entry former = new Entry(fields[2], part.get());
     if (fields[0].equals("1")) {
-      Entry entry =
+      String block =
           identity
               .filter(line -> line[1].equals(fields[1]))
-              .map(line -> new Entry(line[2].substring(IDENTITY.length()), part.get(), fields[2]))
-              .orElse(former);
+              .map(line -> line[2].substring(IDENTITY.length()))
+              .orElse(fields[2]);
+      Entry entry = new Entry(block, part.get(), fields[2], Map.copyOf(notes));
       byFormer.computeIfAbsent(former, any -> new ArrayList<>()).add(entry);
       remember(entry);
     } else if (byFormer.containsKey(former)) {
-      byFormer.remove(former).forEach(entry -> records.remove(entry.block(), entry));
+      byFormer.remove(former).stream()
+          .filter(entry -> entry.equals(records.get(entry.block())))
+          .forEach(entry -> remove(entry.block()));
     } else {
-      records.remove(fields[2]);
+      remove(fields[2]);
     }
     return true;
   }
 
   private void remember(Entry entry) {
-    records.remove(entry.block());
+    remove(entry.block());
     records.put(entry.block(), entry);
+    entry.notes().forEach((id, note) -> count(id, note, 1));
     while (records.size() > window) {
-      records.remove(records.keySet().iterator().next());
+      remove(records.keySet().iterator().next());
     }
+  }
+
+  private void remove(String block) {
+    Entry entry = records.remove(block);
+    if (entry != null) {
+      entry.notes().forEach((id, note) -> count(id, note, -1));
+    }
+  }
+
+  private void count(String claim, long note, int change) {
+    Map<Long, Integer> counts = claims.computeIfAbsent(claim, any -> new TreeMap<>());
+    if (counts.merge(note, change, Integer::sum) == 0) {
+      counts.remove(note);
+      claims.remove(claim, Map.of());
+    }
+  }
+
+  /** The notes that the remembered blocks have for a claim. */
+  public Set<Long> notes(String claim) {
+    return claims.getOrDefault(claim, Map.of()).keySet();
   }
 
   /** Remembers another number of blocks from now on. */
   public void window(long blocks) {
     window = blocks;
     while (records.size() > window) {
-      records.remove(records.keySet().iterator().next());
+      remove(records.keySet().iterator().next());
     }
   }
 
@@ -191,7 +236,7 @@ public final class DeduplicationLog implements AutoCloseable {
   public void forget(Predicate<PartName> gone) throws IOException {
     List<Entry> entries =
         records.values().stream().filter(entry -> gone.test(entry.part())).toList();
-    entries.forEach(entry -> records.remove(entry.block()));
+    entries.forEach(entry -> remove(entry.block()));
     unsaved.addAll(entries);
     save();
   }
@@ -232,6 +277,13 @@ public final class DeduplicationLog implements AutoCloseable {
   private void append(String operation, List<Entry> entries) throws IOException {
     StringBuilder lines = new StringBuilder();
     for (Entry entry : entries) {
+      if (operation.equals("1")) {
+        new TreeMap<>(entry.notes())
+            .forEach(
+                (id, note) ->
+                    lines.append(
+                        "2\t" + entry.part().text() + "\t" + CLAIM + id + ":" + note + "\n"));
+      }
       if (operation.equals("1") && !entry.block().equals(entry.former())) {
         lines.append("2\t" + entry.part().text() + "\t" + IDENTITY + entry.block() + "\n");
       }

@@ -7,6 +7,7 @@ import io.coppice.engine.StorageInsert;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.sent.SentValues;
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.RowBlocks;
@@ -119,6 +120,11 @@ public abstract class PartlessInsert extends FeedingInsert {
   public final List<String> keys(
       long block, Optional<String> partition, String name, UnaryOperator<String> origins) {
     return super.keys(block, partition, name + holders, origins);
+  }
+
+  @Override
+  public final List<SplitClaim> uncheckedClaims() {
+    return claims(holders);
   }
 
   @Override

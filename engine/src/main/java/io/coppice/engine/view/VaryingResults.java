@@ -15,7 +15,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /** Finds the columns of a view that may have other values in a retry. It may name too many. */
-final class VaryingResults extends QueryRewriter {
+public final class VaryingResults extends QueryRewriter {
   private final List<Expression.Aliased> aliases = new ArrayList<>();
 
   private VaryingResults() {}
@@ -25,6 +25,19 @@ final class VaryingResults extends QueryRewriter {
    */
   static Set<String> of(Query.Body query, Set<String> ofSource) {
     return of(query, ofSource, Variation::isVarying);
+  }
+
+  /** The same for all results of a query. One without an alias is named by its text. */
+  public static Set<String> ofResults(Query.Body query) {
+    Set<String> varying = of(query, Set.of());
+    if (query instanceof Select select) {
+      varying.addAll(
+          select.items().stream()
+              .filter(item -> varies(item, varying, Variation::isVarying))
+              .map(Expression::text)
+              .toList());
+    }
+    return varying;
   }
 
   /** The columns that depend on those of the source, or on some functions. */

@@ -24,7 +24,6 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.expression.Surroundings;
-import io.coppice.parts.sent.BlockIdentity;
 import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.PassedRows;
 import io.coppice.parts.write.Workers;
@@ -68,10 +67,11 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 public final class ViewFeed implements GatheredBlock.Observer {
   private static final System.Logger LOG = System.getLogger(ViewFeed.class.getName());
 
-  /** The settings of a statement that count for a Distributed target. */
+  /** The settings of a statement that count for the targets. */
   private static final Pattern FOR_TARGETS =
       Pattern.compile(
           "distributed_(foreground|background)_insert.*|insert_distributed_.*|max_distributed_depth"
+              + "|deduplicate_insert_select"
               + "|prefer_localhost_replica|use_compact_format_in_distributed_parts_names");
 
   /** A view runs beside another only if so many times the size of the block are free for each. */
@@ -365,12 +365,10 @@ public final class ViewFeed implements GatheredBlock.Observer {
       for (Branch branch : branches) {
         inputs.put(branch, divided.of(branch.view));
       }
-      // A table without parts cannot tell a first attempt from a retry.
-      if (gathered.number() > 0
-          && source.guardsOrder()
-          && source.repeat() == FeedingInsert.Repeat.UNKNOWN
+      if (source.token().isPresent()
+          && options.checksBlocks()
           && inputs.values().stream().anyMatch(some -> !some.contains(ViewInputs.UNKNOWN))) {
-        throw BlockIdentity.unordered();
+        source.noteNumbered(gathered, table.definition());
       }
       run(new Block(rows, gathered.number(), inputs), false);
     }
@@ -712,6 +710,12 @@ public final class ViewFeed implements GatheredBlock.Observer {
 
   private void commit(Delivery delivery, Set<FeedingInsert> committed) throws IOException {
     delivery.feed().descend(delivery);
+    delivery
+        .insert()
+        .claim(
+            delivery.feed().source.uncheckedClaims().stream()
+                .map(claim -> claim.through(delivery.branch().label))
+                .toList());
     attempt(
         delivery.branch(),
         () -> {

@@ -156,7 +156,8 @@ final class ViewInputs {
       if (source.besideEarlierRelease()) {
         return whole(token);
       }
-      if (mayJoin(division, view.routes(), reached)) {
+      if (!multipliesForViews(view.routes(), reached)
+          && mayJoin(division, view.routes(), reached)) {
         if (!earlier().hasRows()) {
           return joined;
         }
@@ -267,6 +268,19 @@ final class ViewInputs {
       }
     }
     return false;
+  }
+
+  /**
+   * Whether further views may get several blocks of one, which a divided retry would not repeat.
+   */
+  private static boolean multipliesForViews(Routes routes, List<TableVersion> reached) {
+    return reached.stream()
+        .anyMatch(
+            one ->
+                one.view().isPresent()
+                    && routes.reached(one).stream()
+                        .anyMatch(next -> !routes.viewsOf(next).isEmpty())
+                    && ViewShape.of(one.view().get().query()).joins);
   }
 
   /** Whether a new block can have one run although its retry has several. */

@@ -1,0 +1,111 @@
+package io.coppice.parts.sent;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.hash.SipHash;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Says how the rows of a token were split. A table knows each piece by its place, so it must not
+ * take pieces of two splits. It remembers the first claim for a token, and refuses another.
+ *
+ * @param depth how many Distributed tables the rows had passed before the split
+ * @param note what a table remembers: a hash of the split, and in the lowest bit {@link #binds}
+ */
+public record SplitClaim(Kind kind, long depth, String token, long note) {
+  private static final Pattern TEXT =
+      Pattern.compile(
+          "(SHARDS|SEED|BLOCKS|PARTITIONS):([0-9]{1,9}):([0-9]{1,15}):(.*)", Pattern.DOTALL);
+  private static final long HASH_MASK = (1L << 48) - 1;
+
+  /** What has split the rows. The names are stored. */
+  public enum Kind {
+    /** The weights and the sharding key. */
+    SHARDS("had other shards, weights or another sharding key. Repeat it with those"),
+    /** A random key. The claim binds if the sender has seeded it, and has changed the token. */
+    SEED(
+        "chose its random shards in another way, as release c3a5bef4 does. Check which rows are there"),
+    /** The order of a result. */
+    BLOCKS(
+        "had other rows in its blocks, because a query or a view lacks ORDER BY ALL. Check which rows are there, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
+    /** The partitions of a block. */
+    PARTITIONS(
+        "had other partitions, and a materialized view needs whole blocks. Repeat it unchanged");
+
+    private final String advice;
+
+    Kind(String advice) {
+      this.advice = advice;
+    }
+  }
+
+  public static SplitClaim of(Kind kind, long depth, String token, long hash, boolean binds) {
+    return new SplitClaim(kind, depth, token, (hash & HASH_MASK) << 1 | (binds ? 1 : 0));
+  }
+
+  /** Reads a {@link #text}, or throws BAD_ARGUMENTS. */
+  public static SplitClaim parse(String text) {
+    Matcher fields = TEXT.matcher(text);
+    if (!fields.matches()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "the claim of a block is malformed: %s", text);
+    }
+    return new SplitClaim(
+        Kind.valueOf(fields.group(1)),
+        Long.parseLong(fields.group(2)),
+        fields.group(4),
+        Long.parseLong(fields.group(3)));
+  }
+
+  public String text() {
+    return kind + ":" + depth + ":" + note + ":" + token;
+  }
+
+  /** The same for all claims that must agree. */
+  public String id() {
+    return SipHash.hash128(
+            ("claim-1:" + kind + ":" + depth + ":" + token).getBytes(StandardCharsets.UTF_8))
+        .numberHex();
+  }
+
+  /** Whether the pieces depend on the hash. Two claims that do not bind always agree. */
+  public boolean binds() {
+    return (note & 1) != 0;
+  }
+
+  /** False if a table only checks it. */
+  public boolean isRemembered() {
+    return kind != Kind.SEED || binds();
+  }
+
+  /** The token of an attempt that has split the rows otherwise, and has left no claim. */
+  public Optional<String> rival() {
+    return Optional.of(token).filter(any -> kind == Kind.SEED && binds());
+  }
+
+  /** This claim for the target of a view. A rival becomes the token of the view's results. */
+  public SplitClaim through(String view) {
+    return new SplitClaim(
+        kind,
+        depth,
+        kind == Kind.SEED ? "token-" + token + ":block-0:view-" + view : token + ":to-" + view,
+        note);
+  }
+
+  /** Throws {@link #refusal} unless this agrees with the note of an earlier claim. */
+  public void check(long earlier) {
+    if (earlier >> 1 != note >> 1 && ((earlier | note) & 1) != 0) {
+      throw refusal();
+    }
+  }
+
+  public EngineException refusal() {
+    return EngineException.of(
+        ErrorCode.DUPLICATE_DATA_PART,
+        "the retry could lose or double rows: an earlier attempt %s, or store all rows again with deduplicate_insert = 'disable'",
+        kind.advice);
+  }
+}

@@ -1,0 +1,152 @@
+package io.coppice.replicated.insert;
+
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.SessionLostException;
+import io.coppice.coordination.Znode;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.sent.SplitClaim;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.ReplicaSettings;
+import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.Tenures;
+import io.coppice.replicated.replica.Znodes;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The {@link SplitClaim}s of one insert, which it takes in one transaction before it commits a
+ * part. Their znodes are named and filled like {@link DedupIds}, so DROP PARTITION and the window
+ * remove them too. Each names block 0 of a partition. Confined to one thread, used once.
+ */
+public final class ClaimZnodes {
+  /** By their paths below the table's. */
+  private final Map<String, Wanted> open = new LinkedHashMap<>();
+
+  private final Map<String, SplitClaim> rivals = new LinkedHashMap<>();
+
+  private final Set<String> expired = new LinkedHashSet<>();
+  private final Replica replica;
+  private final boolean gathered;
+
+  private record Wanted(SplitClaim claim, String partition) {
+    String text() {
+      return new PartName(partition, 0, 0, 0).text() + new BlockNote(claim.note(), false).text();
+    }
+  }
+
+  /**
+   * @param gathered whether the insert also has ids in the window of asynchronous inserts
+   */
+  public ClaimZnodes(Replica replica, boolean gathered) {
+    this.replica = replica;
+    this.gathered = gathered;
+  }
+
+  /** Adds a claim for rows of a partition. */
+  public void add(SplitClaim claim, String partition) {
+    Wanted wanted = new Wanted(claim, partition);
+    open.putIfAbsent(path(DedupIds.ANY_PARTITION, claim), wanted);
+    if (claim.kind() == SplitClaim.Kind.BLOCKS) {
+      open.put(path(partition, claim), wanted); // a retry may refill a dropped partition
+    }
+  }
+
+  private static String path(String partition, SplitClaim claim) {
+    return TablePaths.CLAIMS + "/" + partition + "_" + claim.id();
+  }
+
+  /** Adds the ids of a claim's rival in the old and the new scheme. */
+  public void addRival(SplitClaim claim, String separate, String unified) {
+    rivals.put("blocks/" + separate, claim);
+    if (!replica.settings().classic()) {
+      rivals.put(DedupIds.unified(unified), claim);
+    }
+  }
+
+  /**
+   * Takes the claims of some inserts, or throws the refusal of one. 1 RTT, and 2 for known claims.
+   */
+  public static void take(Tenures tenures, ReplicatedInsert asked, List<ClaimZnodes> inserts) {
+    for (int attempt = 0; ; attempt++) {
+      List<ClaimZnodes> left = inserts.stream().filter(one -> !one.open.isEmpty()).toList();
+      if (left.isEmpty()) {
+        return;
+      }
+      if (attempt == Znodes.MOST_ATTEMPTS) {
+        throw Znodes.overtaken("claim a token of " + tenures.replica());
+      }
+      try {
+        tenures.during(tenure -> attempt(tenure, left));
+      } catch (SessionLostException e) {
+        if (!tenures.await(tenures.replica().progress(), asked.patience(), tenure -> true)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static Void attempt(Tenure tenure, List<ClaimZnodes> inserts) {
+    TablePaths paths = tenure.paths();
+    List<MultiResult> results =
+        tenure.pipeline(inserts.stream().map(one -> one.transaction(paths)).toList());
+    Set<String> sought = new LinkedHashSet<>();
+    for (int i = 0; i < inserts.size(); i++) {
+      ClaimZnodes insert = inserts.get(i);
+      if (Znodes.answered(results.get(i)) instanceof MultiResult.Committed) {
+        insert.open.clear();
+      } else {
+        sought.addAll(insert.open.keySet());
+        sought.addAll(insert.rivals.keySet());
+      }
+    }
+    if (!sought.isEmpty()) {
+      tenure.requireGoing();
+      sought.add(TablePaths.CLAIMS);
+      Map<String, Znode> found = Znodes.data(tenure.session(), paths.root(), List.copyOf(sought));
+      inserts.forEach(insert -> found.forEach(insert::check));
+      if (!found.containsKey(TablePaths.CLAIMS)) {
+        tenure.multi(List.of(Op.create(paths.of(TablePaths.CLAIMS), "")));
+      }
+    }
+    return null;
+  }
+
+  private List<Op> transaction(TablePaths paths) {
+    List<Op> ops = new ArrayList<>();
+    expired.forEach(path -> ops.add(Op.delete(paths.of(path))));
+    expired.clear();
+    open.forEach(
+        (path, wanted) ->
+            ops.add(
+                wanted.claim().isRemembered()
+                    ? Op.create(paths.of(path), wanted.text())
+                    : Op.checkAbsent(paths.of(path))));
+    rivals.keySet().forEach(path -> ops.add(Op.checkAbsent(paths.of(path))));
+    return ops;
+  }
+
+  private void check(String path, Znode node) {
+    if (rivals.containsKey(path)) {
+      throw rivals.get(path).refusal();
+    }
+    if (open.containsKey(path) && isExpired(node)) {
+      expired.add(path);
+    } else if (open.containsKey(path)) {
+      Wanted wanted = open.remove(path);
+      wanted.claim().check(BlockNote.in(node.text()).orElseThrow(wanted.claim()::refusal).block());
+    }
+  }
+
+  /** Claims stay for the longer of the two windows. The ids of a claim are younger than it is. */
+  private boolean isExpired(Znode claim) {
+    return !gathered
+        && (replica.time().wallMillis() - claim.createdMillis()) / 2
+            > replica.settings().time(ReplicaSettings.DEDUP_SECONDS).toMillis();
+  }
+}

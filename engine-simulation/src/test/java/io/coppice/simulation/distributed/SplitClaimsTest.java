@@ -1,0 +1,141 @@
+package io.coppice.simulation.distributed;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.ForwardingCoordinator;
+import io.coppice.coordination.MultiResult;
+import io.coppice.coordination.Op;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.simulation.SimReplica;
+import io.coppice.simulation.SimWorld;
+import io.coppice.simulation.Weather;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Two servers send one token with its rows in two orders, to two replicas of a shard, while
+ * ZooKeeper fails. One order must be stored, and the other refused.
+ */
+@Tag("simulation")
+@Tag("sweep")
+class SplitClaimsTest {
+  private static final String INSERT =
+      "INSERT INTO d SETTINGS insert_deduplication_token = 'a', max_block_size = 4, min_insert_block_size_rows = 4, distributed_foreground_insert = %d SELECT number FROM numbers(12) ORDER BY number %s";
+  private static final String COUNTS = "SELECT toInt64(count()), toInt64(uniqExact(k)) FROM t";
+
+  @Test
+  void oneOfTwoOrdersIsStored() {
+    Seeds.until(Seeds.count(6, 60), () -> true).forEach(seed -> race(seed, same -> same));
+  }
+
+  @Test
+  void aShardThatRecordsNoClaimsIsCaught() {
+    assertThatThrownBy(() -> race(1, WithoutClaims::new)).hasMessageContaining("rows of the shard");
+  }
+
+  @Test
+  void refusedFilesStayAsideAfterTheClaimHasExpired() {
+    try (SimWorld world = new SimWorld(1)) {
+      SimReplica machine =
+          start(
+              world,
+              "a",
+              same -> same,
+              "SETTINGS replicated_deduplication_window_seconds = 100, replicated_deduplication_window_seconds_for_async_inserts = 100");
+      machine.sql(INSERT.formatted(0, "ASC"));
+      machine.sql(INSERT.formatted(0, "DESC"));
+      machine.sql("INSERT INTO d VALUES (12)");
+      world.run(Duration.ofMinutes(5));
+      assertThat(world.keeper().children("/t/temp/coppice_claims")).isEmpty();
+      machine.sql("ALTER TABLE t ADD COLUMN more UInt8");
+      world.run(Duration.ofMinutes(20));
+      assertThat(machine.sql(COUNTS)).containsExactly("13\t13");
+      assertThat(
+              machine.sql("SELECT toInt64(sum(broken_data_files)) FROM system.distribution_queue"))
+          .containsExactly("3");
+    }
+  }
+
+  @Test
+  void aTokenIsFreeAgainAfterTheWindowOfATableWithViews() {
+    try (SimWorld world = new SimWorld(1)) {
+      SimReplica machine =
+          start(world, "a", same -> same, "SETTINGS replicated_deduplication_window_seconds = 100");
+      machine.sql("CREATE MATERIALIZED VIEW v ENGINE = Null AS SELECT k FROM t");
+      machine.sql(INSERT.formatted(1, "ASC"));
+      world.run(Duration.ofMinutes(5));
+      assertThat(isStored(world, machine, "DESC")).isTrue();
+      assertThat(isStored(world, machine, "ASC")).isFalse();
+      assertThat(machine.sql(COUNTS)).containsExactly("24\t12");
+    }
+  }
+
+  private static SimReplica start(
+      SimWorld world, String name, UnaryOperator<Coordinator> sessions, String settings) {
+    Cluster cluster = Cluster.of("c", Cluster.Shard.of(Cluster.Replica.at(name, 9000)));
+    SimReplica machine = world.add(name, config -> config.withClusters(cluster), sessions);
+    machine.sql(
+        "CREATE TABLE t (k Int64) ENGINE = ReplicatedMergeTree('/t', '{replica}') PARTITION BY intDiv(k, 6) ORDER BY k "
+            + settings);
+    machine.sql("CREATE TABLE d (k Int64) ENGINE = Distributed(c, default, t)");
+    return machine;
+  }
+
+  private static void race(long seed, UnaryOperator<Coordinator> sessions) {
+    try (SimWorld world = new SimWorld(seed)) {
+      SimReplica a = start(world, "a", sessions, "");
+      SimReplica b = start(world, "b", sessions, "");
+      world.setWeather(new Weather(0.2, 0.05, 0.02, 0.2));
+      SimWorld.Task<Boolean> up = world.begin(() -> isStored(world, a, "ASC"));
+      SimWorld.Task<Boolean> down = world.begin(() -> isStored(world, b, "DESC"));
+      world.run(Duration.ofSeconds(20));
+      world.setWeather(Weather.CALM);
+      List<Boolean> stored = List.of(up.join(), down.join());
+      world.check();
+      assertThat(a.sql(COUNTS)).as("rows of the shard, seed %d", seed).containsExactly("12\t12");
+      assertThat(stored).as("seed %d", seed).containsExactlyInAnyOrder(true, false);
+    }
+  }
+
+  private static boolean isStored(SimWorld world, SimReplica machine, String order) {
+    while (true) {
+      try {
+        machine.insert(INSERT.formatted(1, order));
+        return true;
+      } catch (EngineException e) {
+        if (e.code() == ErrorCode.DUPLICATE_DATA_PART) {
+          return false;
+        }
+        assertThat(e.code().retry()).as("%s", e).isNotEqualTo(ErrorCode.Retry.NEVER);
+        world.run(Duration.ofSeconds(1));
+      }
+    }
+  }
+
+  /** The planted fault: no claim is written. */
+  private static final class WithoutClaims extends ForwardingCoordinator {
+    WithoutClaims(Coordinator session) {
+      super(session);
+    }
+
+    @Override
+    public List<MultiResult> pipeline(List<List<Op>> transactions) {
+      return session.pipeline(
+          transactions.stream()
+              .map(ops -> ops.stream().map(WithoutClaims::skipped).toList())
+              .toList());
+    }
+
+    private static Op skipped(Op op) {
+      return op.path().contains("/coppice_claims/") ? Op.check("/", Op.ANY) : op;
+    }
+  }
+}
