@@ -181,7 +181,7 @@ final class AccessStatements {
     control.change(statement, access.user());
   }
 
-  /** An inner table has the row policies of its view, so one of its own would never apply. */
+  /** A policy on an inner table would be left behind when its view is created again. */
   private void requireNoInnerTable(List<String> on) {
     if (on.size() == 2 && !context.accessPath(TableName.of(on.get(0), on.get(1))).equals(on)) {
       throw EngineException.of(

@@ -4,11 +4,8 @@ import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Storage;
-import io.coppice.engine.ViewTable;
-import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.view.TableVersion;
-import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import java.util.ArrayList;
@@ -22,27 +19,8 @@ public final class AccessPaths {
   /** The database and the name of a table. The inner table of a view counts as that view. */
   public static List<String> of(Engine engine, TableName name) {
     TableName owner =
-        !name.table().startsWith(".inner")
-            ? name
-            : engine.storages().stream()
-                .filter(
-                    table ->
-                        table instanceof ViewTable view
-                            && hasInnerTable(view)
-                            && view.target().equals(Optional.of(name)))
-                .map(Storage::name)
-                .findFirst()
-                .or(() -> closedOwner(engine, name))
-                .orElse(name);
+        !name.table().startsWith(".inner") ? name : engine.dependents().viewOf(name).orElse(name);
     return List.of(owner.database().orElseThrow(), owner.table());
-  }
-
-  /** An inner table stays open while its view is detached or unavailable. */
-  private static Optional<TableName> closedOwner(Engine engine, TableName inner) {
-    return engine.dependents().views().stream()
-        .filter(view -> ViewStorage.innerName(view.name(), view.uuid()).equals(inner))
-        .map(TableEntry::name)
-        .findFirst();
   }
 
   /** Whether a table is a materialized view without TO. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
 import io.coppice.query.fixture.Tenants;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -82,6 +83,37 @@ class KeptRestrictionsTest {
     db.admin("CREATE MATERIALIZED VIEW d.v ENGINE = Memory AS SELECT * FROM d.t");
     String inner = db.admin("SELECT name FROM system.tables WHERE name LIKE '.inner%'");
     db.adminFails(ErrorCode.BAD_ARGUMENTS, "CREATE ROW POLICY p ON d.`" + inner + "`" + HERS);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SELECT 1, d, v",
+    "RENAME TABLE d.v TO d.w, d, w",
+    "RENAME TABLE d.v TO default.w, default, w",
+    "RENAME DATABASE d TO e, e, v",
+    "DETACH TABLE d.v PERMANENTLY, d,"
+  })
+  void storedRestrictionsOfAnInnerTableApply(String change, String database, String view) {
+    db.admin(
+        "CREATE MATERIALIZED VIEW d.v ENGINE = MergeTree ORDER BY k POPULATE AS SELECT * FROM d.t");
+    String inner = "`" + db.admin("SELECT name FROM system.tables WHERE name LIKE '.inner%'") + "`";
+    db.store("CREATE ROW POLICY p ON d." + inner + " USING tenant != 'hidden' TO ann");
+    db.admin("CREATE ROW POLICY p ON d.v USING tenant != 'b' TO ann; GRANT INSERT ON *.* TO ann");
+    db.admin("REVOKE SELECT(k), INSERT ON d." + inner + " FROM ann");
+    db.admin("GRANT SELECT ON *.* TO bob");
+    assertThat(db.ann("SELECT tenant FROM d.v")).isEqualTo("a");
+    db.admin(change);
+    for (String name : view == null ? List.of(inner) : List.of(view, inner)) {
+      String table = database + "." + name;
+      assertThat(db.ann("SELECT tenant FROM " + table)).isEqualTo("a");
+      assertThat(db.annFails(ErrorCode.ACCESS_DENIED, "SELECT k FROM " + table))
+          .contains("inner table");
+      db.annFails(ErrorCode.ACCESS_DENIED, "INSERT INTO " + table + " VALUES (9, 'a')");
+      assertThat(db.run(db.login("bob"), "SELECT sum(k) FROM " + table)).isEqualTo("6");
+      db.restart();
+    }
+    db.admin("DROP ROW POLICY p ON %s.%s; GRANT SELECT ON *.* TO ann".formatted(database, inner));
+    assertThat(db.ann("SELECT sum(k) FROM " + database + "." + inner)).isEqualTo("4");
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.coppice.language.access.EntityKind;
 import io.coppice.language.access.EntityName;
 import io.coppice.language.access.HostPattern;
 import io.coppice.language.statement.AccessStatement;
+import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.security.SecureRandom;
@@ -36,6 +37,7 @@ public final class AccessControl {
   private final RandomGenerator random = () -> Salts.RANDOM.nextLong();
   private final DiskStore directory;
   private final Quotas quotas;
+  private final Function<TableName, Optional<TableName>> viewOf;
   private final UserLimits limits = new UserLimits();
   private volatile List<String> customSettingsPrefixes = List.of("SQL_");
 
@@ -71,6 +73,17 @@ public final class AccessControl {
 
   /** Reads nothing yet. */
   public AccessControl(TimeSource time, Supplier<UUID> ids, Disk disk, Writer writer) {
+    this(time, ids, disk, writer, inner -> Optional.empty());
+  }
+
+  /** The same, with a function that gives the view which owns an inner table. */
+  public AccessControl(
+      TimeSource time,
+      Supplier<UUID> ids,
+      Disk disk,
+      Writer writer,
+      Function<TableName, Optional<TableName>> viewOf) {
+    this.viewOf = viewOf;
     this.time = time;
     this.ids = ids;
     this.directory = new DiskStore(disk, writer, random);
@@ -149,7 +162,8 @@ public final class AccessControl {
               ofConfiguration,
               stored,
               from.name(),
-              () -> renames.get() == renamed ? Optional.empty() : Optional.of(state()));
+              () -> renames.get() == renamed ? Optional.empty() : Optional.of(state()),
+              viewOf);
       state = known;
     }
     return known;

@@ -10,6 +10,7 @@ import io.coppice.language.access.Ref;
 import io.coppice.language.access.Right;
 import io.coppice.language.statement.AccessStatement;
 import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
 import io.coppice.language.text.Identifiers;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -42,20 +44,26 @@ public final class AccessState {
 
   private final Map<Subject, UserAccess> users = new ConcurrentHashMap<>();
 
-  private record Subject(UUID user, Optional<Set<UUID>> roles) {}
+  private final Function<TableName, Optional<TableName>> viewOf;
+
+  private record Subject(
+      UUID user, Optional<Set<UUID>> roles, Map<List<String>, List<String>> innerTables) {}
 
   AccessState(Map<UUID, Entity> configured, Stored stored, String storage) {
-    this(configured, stored, storage, Optional::empty);
+    this(configured, stored, storage, Optional::empty, inner -> Optional.empty());
   }
 
   /**
    * @param afterRenames gives the present state, if restrictions have followed a rename since this
+   * @param viewOf gives the view that owns an inner table now
    */
   AccessState(
       Map<UUID, Entity> configured,
       Stored stored,
       String storage,
-      Supplier<Optional<AccessState>> afterRenames) {
+      Supplier<Optional<AccessState>> afterRenames,
+      Function<TableName, Optional<TableName>> viewOf) {
+    this.viewOf = viewOf;
     this.afterRenames = afterRenames;
     this.configured = configured;
     this.stored = stored;
@@ -215,8 +223,29 @@ public final class AccessState {
     }
     return find(user)
         .map(
-            found ->
-                users.computeIfAbsent(
-                    new Subject(user, roles), any -> new UserAccess(this, found, roles)));
+            found -> {
+              UserAccess own = access(found, roles, Map.of());
+              return own.restrictedInnerTables().isEmpty()
+                  ? own
+                  : access(found, roles, byView(own.restrictedInnerTables()));
+            });
+  }
+
+  private UserAccess access(
+      Entity user, Optional<Set<UUID>> roles, Map<List<String>, List<String>> innerTables) {
+    return users.computeIfAbsent(
+        new Subject(user.id(), roles, innerTables),
+        any -> new UserAccess(this, user, roles, innerTables));
+  }
+
+  /** Inner tables by the views that own them now. */
+  Map<List<String>, List<String>> byView(List<List<String>> innerTables) {
+    Map<List<String>, List<String>> byView = new HashMap<>();
+    for (List<String> inner : innerTables) {
+      viewOf
+          .apply(TableName.of(inner.get(0), inner.get(1)))
+          .ifPresent(view -> byView.put(Restrictions.path(view), inner));
+    }
+    return byView;
   }
 }

@@ -245,7 +245,12 @@ public final class Permissions {
 
   /** The refusal for a missing grant. */
   public EngineException denied(Right missing) {
-    return denied("the statement needs the grant " + missing.text());
+    return denied(
+        "the statement needs the grant "
+            + missing.text()
+            + user.flatMap(one -> one.innerTableOf(missing.path()))
+                .map(inner -> "; revokes on its inner table " + inner.get(1) + " count too")
+                .orElse(""));
   }
 
   public EngineException denied(String why) {

@@ -173,6 +173,25 @@ public final class Rights {
     return new Rights(lacking, lackingOptions, below);
   }
 
+  /** The tables that have other rights than their databases. */
+  Stream<List<String>> tables() {
+    return children.entrySet().stream()
+        .flatMap(
+            database ->
+                database.getValue().children.keySet().stream()
+                    .map(table -> List.of(database.getKey(), table)));
+  }
+
+  /** The privileges that partial revokes take from a table and its columns. */
+  Rights revokedOn(List<String> table) {
+    Rights both = at(table.subList(0, 1)).withoutChildren().plus(at(table).withoutChildren());
+    return both.minus(at(table));
+  }
+
+  private Rights withoutChildren() {
+    return new Rights(granted, grantable, NONE.children);
+  }
+
   /** These rights without those that {@link #withheld} has found, on something. */
   Rights without(List<String> path, Rights withheld) {
     return withheld.equals(NONE)

@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -40,9 +41,22 @@ public final class UserAccess {
   private final List<ProfileElement.Setting> constraints;
   private final List<Entity> quotas;
   private final Permissions permissions;
+  private final List<List<String>> restrictedInnerTables;
+
+  /**
+   * The same by view. An inner table is checked under its view's name, which takes on its
+   * restrictions.
+   */
+  private final Map<List<String>, List<String>> innerTables;
+
   private volatile Map<String, Literal> values;
 
-  UserAccess(AccessState state, Entity user, Optional<Set<UUID>> chosen) {
+  UserAccess(
+      AccessState state,
+      Entity user,
+      Optional<Set<UUID>> chosen,
+      Map<List<String>, List<String>> innerTables) {
+    this.innerTables = innerTables;
     this.state = state;
     this.user = user;
     currentRoles =
@@ -59,7 +73,12 @@ public final class UserAccess {
     }
     List<Entity> holders = Stream.concat(enabledRoles.values().stream(), Stream.of(user)).toList();
     Set<UUID> ids = holders.stream().map(Entity::id).collect(Collectors.toSet());
-    rights = holders.stream().map(Entity::rights).reduce(Rights.NONE, Rights::plus);
+    Rights stored = holders.stream().map(Entity::rights).reduce(Rights.NONE, Rights::plus);
+    Rights left = stored;
+    for (Map.Entry<List<String>, List<String>> view : innerTables.entrySet()) {
+      left = left.without(view.getKey(), stored.revokedOn(view.getValue()));
+    }
+    rights = left;
     for (Entity holder : holders) {
       holder.roles().keySet().stream().filter(holder.roles()::get).forEach(adminOf::add);
     }
@@ -68,6 +87,13 @@ public final class UserAccess {
         .forEach(
             policy ->
                 policies.computeIfAbsent(policy.name().on(), on -> new ArrayList<>()).add(policy));
+    restrictedInnerTables =
+        Stream.concat(policies.keySet().stream(), stored.tables())
+            .filter(path -> path.size() == 2 && path.get(1).startsWith(".inner"))
+            .filter(
+                path -> policies.containsKey(path) || !stored.revokedOn(path).equals(Rights.NONE))
+            .distinct()
+            .toList();
     quotas =
         applying(EntityKind.QUOTA, ids)
             .filter(quota -> quota.clause(Clause.Limits.class).isPresent())
@@ -79,7 +105,9 @@ public final class UserAccess {
         Stream.concat(
                 chosen.stream()
                     .flatMap(
-                        any -> new UserAccess(state, user, Optional.empty()).constraints.stream()),
+                        any ->
+                            new UserAccess(state, user, Optional.empty(), Map.of())
+                                .constraints.stream()),
                 settings.values().stream().filter(ProfileElement.Setting::constrains))
             .distinct()
             .toList();
@@ -109,6 +137,15 @@ public final class UserAccess {
         state.find(parent.id()).ifPresent(this::apply);
       }
     }
+  }
+
+  List<List<String>> restrictedInnerTables() {
+    return restrictedInnerTables;
+  }
+
+  /** The restricted inner table of a view, or of the view that has a column. */
+  Optional<List<String>> innerTableOf(List<String> path) {
+    return Optional.ofNullable(innerTables.get(path.subList(0, Math.min(2, path.size()))));
   }
 
   /** The moment that it is of. */
@@ -183,6 +220,14 @@ public final class UserAccess {
    * restrictive ones. Empty if no policy applies.
    */
   Optional<Expression> rowFilter(List<String> path) {
+    return chain(
+        "and",
+        Stream.concat(Stream.of(path), innerTableOf(path).filter(policies::containsKey).stream())
+            .flatMap(table -> ownRowFilter(table).stream())
+            .toList());
+  }
+
+  private Optional<Expression> ownRowFilter(List<String> path) {
     Map<Boolean, List<Expression>> conditions =
         Stream.of(path.subList(0, 1), path)
             .distinct()
@@ -217,9 +262,14 @@ public final class UserAccess {
                         user.id(),
                         Optional.of(
                             currentRoles.stream().map(Entity::id).collect(Collectors.toSet()))));
-    if (later.isPresent()
-        && !(later.get().rights.at(table).equals(rights.at(table))
-            && later.get().rowFilter(table).equals(rowFilter(table)))) {
+    boolean otherInnerTable =
+        !restrictedInnerTables.isEmpty()
+            && !Objects.equals(
+                state.byView(restrictedInnerTables).get(table), innerTables.get(table));
+    if (otherInnerTable
+        || (later.isPresent()
+            && !(later.get().rights.at(table).equals(rights.at(table))
+                && later.get().rowFilter(table).equals(rowFilter(table))))) {
       throw EngineException.of(
           ErrorCode.ABORTED,
           "%s or a column of it was renamed while the statement ran; run it again",

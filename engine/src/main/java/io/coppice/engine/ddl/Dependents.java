@@ -8,6 +8,7 @@ import io.coppice.engine.Replication;
 import io.coppice.engine.SmallEngines;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
+import io.coppice.engine.ViewTable;
 import io.coppice.engine.access.AccessControl;
 import io.coppice.engine.access.ColumnRestrictions;
 import io.coppice.engine.access.MovedRestrictions;
@@ -17,6 +18,7 @@ import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.table.ColumnRenames;
+import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.parse.TableReferences;
 import io.coppice.language.statement.Alter;
@@ -129,6 +131,30 @@ public record Dependents(
     return reading("list the views", definitions::entries).stream()
         .filter(entry -> entry.create().view().isPresent())
         .toList();
+  }
+
+  /**
+   * The view that owns an inner table. The table stays open while the view is detached or
+   * unavailable.
+   */
+  public Optional<TableName> viewOf(TableName inner) {
+    return registry.storages().stream()
+        .filter(
+            table ->
+                table instanceof ViewTable view
+                    && view.create()
+                        .view()
+                        .filter(CreateTable.Source.View::hasInnerTable)
+                        .isPresent()
+                    && view.target().equals(Optional.of(inner)))
+        .map(Storage::name)
+        .findFirst()
+        .or(
+            () ->
+                views().stream()
+                    .filter(view -> ViewStorage.innerName(view.name(), view.uuid()).equals(inner))
+                    .map(TableEntry::name)
+                    .findFirst());
   }
 
   // Tables and databases

@@ -22,7 +22,8 @@ public final class EngineAccess {
                 ErrorCode.READONLY, "can't %s: the engine was opened read-only", what);
           }
           tables.lock().change(what, () -> change.run(tables.lock().get()::changeFiles));
-        });
+        },
+        inner -> tables.findAnywhere(inner).flatMap(any -> tables.dependents().viewOf(inner)));
   }
 
   public static void replicate(AccessControl access, Replication replication, String path) {
