@@ -1,6 +1,7 @@
 package io.coppice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.time.TimeSource;
@@ -14,10 +15,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -182,7 +186,7 @@ class RebalanceCommandTest {
   }
 
   @Test
-  void aReplicaThatHasNotFollowedAMoveIsAvoidedBehindViewsToo() {
+  void aReplicaThatHasNotFollowedAMoveIsAvoidedBehindViewsJoinsAndSets() {
     sql(0, "CREATE VIEW plain ON CLUSTER local AS SELECT k FROM `my db`.t");
     sql(0, "CREATE TABLE merged ON CLUSTER local (k UInt64) ENGINE = Merge('my db', '^t$')");
     sql(0, "CREATE TABLE feed ON CLUSTER local (k UInt64) ENGINE = Null");
@@ -212,5 +216,45 @@ class RebalanceCommandTest {
                                         "SELECT count() FROM cluster(local, %s) SETTINGS load_balancing = 'in_order'"
                                             .formatted(table))))
                     .containsOnly("" + ROWS));
+
+    sql(0, "CREATE TABLE keys ON CLUSTER local (k UInt64) ENGINE = Memory");
+    IntStream.range(0, 6).forEach(server -> sql(server, "INSERT INTO keys VALUES (0)"));
+    sql(4, "CREATE TABLE every AS `my db`.t ENGINE = Distributed(local, `my db`, t)");
+    for (int server : List.of(0, 4)) {
+      sql(server, "CREATE DATABASE own");
+      sql(server, "CREATE TABLE own.keys ENGINE = Memory AS SELECT 0 AS k");
+    }
+    String count = "SELECT count() FROM cluster(local, default.keys) AS l ";
+    List<String> queries =
+        List.of(
+            count + "JOIN `my db`.t AS r ON l.k = r.k",
+            count + "JOIN every AS r USING k",
+            count + "JOIN (SELECT k FROM merged) AS r USING k",
+            count + "WHERE k IN (SELECT k FROM `my db`.t)",
+            count + "WHERE k IN plain",
+            count + "WHERE k IN plain AND k GLOBAL IN own.keys",
+            count + "JOIN keys AS r ON l.k = r.k AND r.k IN (SELECT k FROM plain)",
+            "WITH w AS (SELECT k FROM plain) " + count + "WHERE k IN (SELECT k FROM w)",
+            "WITH w AS (SELECT k FROM plain) " + count + "JOIN w USING k",
+            "SELECT countIf(number IN (SELECT k FROM plain)) FROM cluster(local, numbers(1))");
+    String settings = " SETTINGS load_balancing = 'in_order', distributed_product_mode = 'local'";
+    // Each query waits a while for the stopped replica.
+    Map<String, CompletableFuture<List<String>>> answers = new TreeMap<>();
+    for (String query : queries) {
+      answers.put(
+          query,
+          CompletableFuture.supplyAsync(
+              () -> List.of(sql(0, query + settings), sql(4, query + settings)),
+              task -> new Thread(task).start()));
+    }
+    answers.forEach((query, answer) -> assertThat(answer.join()).as(query).containsOnly("1"));
+    assertThat(
+            sql(4, queries.get(0) + settings + ", max_replica_delay_for_distributed_queries = 0"))
+        .isEqualTo("2");
+    sql(1, "DETACH TABLE keys");
+    for (int server : List.of(0, 4)) {
+      assertThatThrownBy(() -> sql(server, queries.get(0)))
+          .hasMessageContaining("is moving between shards");
+    }
   }
 }

@@ -12,6 +12,7 @@ import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
+import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.search.TextIndex;
@@ -88,10 +89,20 @@ final class DistributedSelect {
             : SelectSplit.of(query, table.remote());
     Connections shards =
         new Connections(
-            Stream.concat(query.prewhere().stream(), query.where().stream()).toList(), analysis);
+            Stream.concat(query.prewhere().stream(), query.where().stream()).toList(),
+            joined(split.shard()),
+            analysis);
     return new SelectAnalyzer(context, planner, forShard(split.merge(), 0), analysis)
         .merging(
             new PlanNode.Exchange(shards, split.shard(), columns(split.shard(), query)), names);
+  }
+
+  /** The tables that the shards may read for the joins and sets of their SELECT. */
+  private List<TableName> joined(Select shard) {
+    Select rest =
+        Trees.withJoins(
+            Trees.withoutSource(shard), joins.map(ShardJoins::selfContained).orElse(List.of()));
+    return ExpectedTables.readBy(rest, context);
   }
 
   /**
@@ -100,12 +111,14 @@ final class DistributedSelect {
    */
   private final class Connections implements PlanNode.Exchange.Shards, AutoCloseable {
     private final List<Expression> conditions;
+    private final List<TableName> joined;
     private final Analysis analysis;
 
     /** Null unless there are connections that nobody has taken over. */
     private ShardRows rows;
 
-    Connections(List<Expression> conditions, Analysis analysis) {
+    Connections(List<Expression> conditions, List<TableName> joined, Analysis analysis) {
+      this.joined = joined;
       this.conditions = conditions;
       this.analysis = analysis;
     }
@@ -122,7 +135,7 @@ final class DistributedSelect {
 
     private ShardRows connected() throws IOException {
       if (rows == null) {
-        rows = ShardRows.connect(access.shardContext(), table, numbers(), access);
+        rows = ShardRows.connect(access.shardContext(), table, joined, numbers(), access);
         analysis.hold(this);
       }
       return rows;
@@ -135,7 +148,7 @@ final class DistributedSelect {
           .filter(DistributedSelect::hasText)
           .forEach(all::add);
       return access.settings().get(ClusterKeys.OPTIMIZE_SKIP_UNUSED_SHARDS)
-          ? new Connections(all, analysis)
+          ? new Connections(all, joined, analysis)
           : this;
     }
 

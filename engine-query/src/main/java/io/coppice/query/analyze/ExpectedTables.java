@@ -48,13 +48,14 @@ public final class ExpectedTables extends QueryRewriter {
   private final Optional<Context> context;
   private final CatalogVersion catalog;
   private final Set<TableName> named = new LinkedHashSet<>();
-  private final Set<TableName> shardTables = new LinkedHashSet<>();
+
   private final Set<Object> seen = new HashSet<>();
   private final Deque<TableVersion> open = new ArrayDeque<>();
   private final List<TableVersion> found = new ArrayList<>();
   private final NameScope top = NameScope.of(source -> Optional.empty());
   private String database;
   private boolean consistent;
+  private boolean readsShards;
 
   private ExpectedTables(Optional<Context> context, CatalogVersion catalog, String database) {
     this.context = context;
@@ -71,7 +72,11 @@ public final class ExpectedTables extends QueryRewriter {
     ExpectedTables tables =
         new ExpectedTables(Optional.empty(), catalog, name.database().orElseThrow());
     tables.add(name);
-    return tables.all().stream()
+    return replicas(tables.all());
+  }
+
+  private static List<ReplicatedTable> replicas(List<TableVersion> tables) {
+    return tables.stream()
         .flatMap(table -> table.storage().table().flatMap(one -> one.replica()).stream())
         .toList();
   }
@@ -80,6 +85,16 @@ public final class ExpectedTables extends QueryRewriter {
   static List<TableName> namedBy(FunctionCall function, CatalogVersion catalog, String database) {
     ExpectedTables tables = new ExpectedTables(Optional.empty(), catalog, database);
     tables.source(new Select.Source.Function(function, Optional.empty()), tables.top);
+    return List.copyOf(tables.named);
+  }
+
+  /** The tables that a query names, and those behind them. */
+  static List<TableName> readBy(Select query, Context context) {
+    ExpectedTables tables =
+        new ExpectedTables(
+            Optional.empty(), context.engine().snapshots().catalog(), context.database());
+    tables.query(query, tables.top);
+    tables.all();
     return List.copyOf(tables.named);
   }
 
@@ -96,7 +111,9 @@ public final class ExpectedTables extends QueryRewriter {
   private void expect(Statement statement, EngineSnapshot snapshot) {
     statement(statement);
     List<TableVersion> tables = all();
-    shardTables.forEach(name -> replicas(catalog, name).forEach(snapshot::expectAsShard));
+    if (readsShards) { // a JOIN or IN may read any of the tables as a shard
+      replicas(tables).forEach(snapshot::expectAsShard);
+    }
     tables.forEach(table -> snapshot.expect(table, consistent));
   }
 
@@ -137,11 +154,6 @@ public final class ExpectedTables extends QueryRewriter {
     catalog.find(name.in(database)).filter(table -> seen.add(table.storage())).ifPresent(open::add);
   }
 
-  private void addShard(TableName name) {
-    add(name);
-    shardTables.add(name.in(database));
-  }
-
   /** Adds the tables that a read of a table reads. */
   private void behind(TableVersion table) {
     database = table.name().database().orElseThrow();
@@ -154,7 +166,8 @@ public final class ExpectedTables extends QueryRewriter {
     } else if (table.storage() instanceof MergeTable) {
       catalog.members(table).forEach(this::add);
     } else if (table.storage() instanceof DistributedTable shards) {
-      AccessPaths.onShards(shards.cluster(), shards.remoteTable()).forEach(this::addShard);
+      readsShards = true;
+      AccessPaths.onShards(shards.cluster(), shards.remoteTable()).forEach(this::add);
     }
     for (ColumnDefinition column : table.columns()) {
       column.expression().ifPresent(this::lookups);
@@ -199,6 +212,7 @@ public final class ExpectedTables extends QueryRewriter {
   }
 
   private void tableFunction(FunctionCall call) {
+    readsShards |= ShardFunctions.NAMES.contains(call.name());
     List<String> words = call.arguments().stream().map(this::word).toList();
     if (call.name().equals(MergeFunction.NAME) && !words.isEmpty()) {
       Regex tables = Regex.of(words.get(words.size() - 1));
@@ -212,16 +226,16 @@ public final class ExpectedTables extends QueryRewriter {
     } else if (ShardFunctions.NAMES.contains(call.name())
         && words.size() > 1
         && !words.get(1).isEmpty()) {
-      addShard(EngineObjects.name(words.get(1), database));
+      add(EngineObjects.name(words.get(1), database));
       words.stream()
           .skip(2)
           .limit(1)
           .filter(word -> !word.isEmpty())
-          .forEach(word -> addShard(TableName.of(words.get(1), word)));
+          .forEach(word -> add(TableName.of(words.get(1), word)));
     } else if (ShardFunctions.NAMES.contains(call.name())
         && words.size() > 1
         && call.arguments().get(1).bare() instanceof FunctionCall function) {
-      namedBy(function, catalog, database).forEach(this::addShard);
+      namedBy(function, catalog, database).forEach(this::add);
     } else {
       add(EngineObjects.name(call.name(), database)); // a view with parameters
     }

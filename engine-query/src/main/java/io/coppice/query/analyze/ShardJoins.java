@@ -177,6 +177,17 @@ final class ShardJoins {
         one -> Trees.replace(distributed.withoutAliases(one), part -> renamed(part, used)));
   }
 
+  /** The joins, each with what it needs of WITH. */
+  List<Join> selfContained() {
+    return joins.stream()
+        .map(
+            join ->
+                join instanceof Join.Table table
+                    ? table.withSource(contained.apply(table.source()))
+                    : join)
+        .toList();
+  }
+
   /** A shard's SELECT with the joins, as it is sent. Runs its GLOBAL parts. */
   Select prepare(Select select, DistributedSource distributed, ShippedSets sets) {
     Set<Identifier> used = new HashSet<>();

@@ -35,6 +35,7 @@ final class ReplicaChoice {
   private final ShardContext context;
   private final ShardSettings settings;
   private final ShardedTable table;
+  private final List<TableName> joined;
   private final int shard;
   private final List<Cluster.Replica> candidates;
   private final Map<String, String> failures = new LinkedHashMap<>();
@@ -52,7 +53,8 @@ final class ReplicaChoice {
 
   private record Stale(Cluster.Replica replica, long delaySeconds) {}
 
-  ReplicaChoice(ShardContext context, ShardedTable table, int shard) {
+  ReplicaChoice(ShardContext context, ShardedTable table, List<TableName> joined, int shard) {
+    this.joined = joined;
     this.context = context;
     this.settings = context.settings();
     this.table = table;
@@ -134,9 +136,7 @@ final class ReplicaChoice {
     TableStatus before = moves;
     Optional<Chosen> chosen = choose(leastRevision, local);
     if (chosen.isPresent()
-        && before.replicated()
-        && moves.replicated()
-        && (before.readOnly() || !before.equals(moves))
+        && !TableStatuses.canTakeOver(before, moves)
         && settings.get(ClusterKeys.MAX_REPLICA_DELAY_FOR_DISTRIBUTED_QUERIES) > 0) {
       chosen.flatMap(Chosen::client).ifPresent(NativeClient::close);
       throw EngineException.of(
@@ -199,20 +199,22 @@ final class ReplicaChoice {
   private Optional<TableStatus> status(Chosen chosen, LocalShard local) throws IOException {
     List<TableName> names =
         table.tablesOn(chosen.replica(), local).stream().limit(MAX_TABLES).toList();
+    List<TableName> all =
+        Stream.concat(names.stream(), joined.stream()).distinct().limit(MAX_TABLES).toList();
     Optional<TableStatus> status;
     if (chosen.client().isEmpty()) {
-      moves = local.moves(chosen.replica(), names);
+      moves = local.moves(chosen.replica(), all);
       status = table.remoteTable().flatMap(name -> local.status(chosen.replica(), name));
     } else {
       status = ask(chosen, names);
+      // Earlier releases count no moves, and would fail at a database that only the initiator has.
+      if (moves.replicated() && !moves.readOnly() && !all.equals(names)) {
+        status = ask(chosen, Stream.concat(Stream.of(TableStatuses.MOVES), all.stream()).toList());
+      }
     }
-    // A table function is stale only by a move that was not followed.
-    return table.remoteTable().isPresent()
-        ? status
-        : Optional.of(
-            moves.readOnly()
-                ? new TableStatus(true, context.time().wallMillis() / 1000, true)
-                : TableStatus.PLAIN);
+    TableStatus stale = new TableStatus(true, context.time().wallMillis() / 1000, true);
+    return (table.remoteTable().isPresent() ? status : Optional.of(TableStatus.PLAIN))
+        .map(own -> moves.readOnly() ? stale : own);
   }
 
   private Optional<TableStatus> ask(Chosen chosen, List<TableName> names) throws IOException {
@@ -225,7 +227,9 @@ final class ReplicaChoice {
       Map<TableName, TableStatus> answers =
           new HashMap<>(asked.isEmpty() ? Map.of() : client.tablesStatus(asked));
       moves = Objects.requireNonNullElse(answers.remove(TableStatuses.MOVES), TableStatus.PLAIN);
-      return answers.values().stream().findFirst();
+      return client.server().isCoppice()
+          ? table.remoteTable().map(answers::get)
+          : answers.values().stream().findFirst();
     } catch (ServerException e) {
       throw e.within(describe(chosen.replica()));
     }

@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
 import io.coppice.protocol.Revision;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.BorrowedRows;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -64,17 +66,33 @@ public final class ShardRows implements Rows {
   public static ShardRows connect(
       ShardContext context, ShardedTable table, List<Integer> shards, LocalShard local)
       throws IOException {
-    return connect(context, table, shards, local, shards.size());
+    return connect(context, table, List.of(), shards, local);
+  }
+
+  /** The same for a query whose joins and sets read other tables of the shards. */
+  public static ShardRows connect(
+      ShardContext context,
+      ShardedTable table,
+      List<TableName> joined,
+      List<Integer> shards,
+      LocalShard local)
+      throws IOException {
+    return connect(context, table, joined, shards, local, shards.size());
   }
 
   /** Connects to the first shard of a table that has a usable replica. */
   public static ShardRows connectToAny(ShardContext context, ShardedTable table, LocalShard local)
       throws IOException {
-    return connect(context, table, table.shardNumbers(), local, 1);
+    return connect(context, table, List.of(), table.shardNumbers(), local, 1);
   }
 
   private static ShardRows connect(
-      ShardContext context, ShardedTable table, List<Integer> shards, LocalShard local, int enough)
+      ShardContext context,
+      ShardedTable table,
+      List<TableName> joined,
+      List<Integer> shards,
+      LocalShard local,
+      int enough)
       throws IOException {
     boolean skips =
         enough < shards.size() || context.settings().get(ClusterKeys.SKIP_UNAVAILABLE_SHARDS);
@@ -83,7 +101,7 @@ public final class ShardRows implements Rows {
     List<Cluster.Replica> own = new ArrayList<>();
     try {
       for (int i = 0; i < shards.size() && rows.all.size() < enough; i++) {
-        ReplicaChoice replicas = new ReplicaChoice(context, table, shards.get(i));
+        ReplicaChoice replicas = new ReplicaChoice(context, table, joined, shards.get(i));
         Optional<ReplicaChoice.Chosen> chosen = replicas.choose(Revision.OLDEST, local);
         if (chosen.isPresent()) {
           rows.all.add(new ShardStream(context, local, replicas, shards.get(i), chosen.get()));
@@ -99,7 +117,9 @@ public final class ShardRows implements Rows {
       }
       if (enough > 1) {
         own.forEach(
-            self -> table.tablesOn(self, local).forEach(name -> local.requireNoMove(self, name)));
+            self ->
+                Stream.concat(table.tablesOn(self, local).stream(), joined.stream())
+                    .forEach(name -> local.requireNoMove(self, name)));
       }
       return rows;
     } catch (RuntimeException | Error e) {

@@ -13,7 +13,7 @@ import java.util.Optional;
 public final class TableStatuses {
   /**
    * Not a table. Last in a request, it asks for the {@link #moves} of the others. Earlier releases
-   * answer that it has no replicas.
+   * answer that it has no replicas. If it comes first too, an unknown database is no error.
    */
   public static final TableName MOVES = TableName.of(SystemTables.DATABASE, "coppice_moves_v1");
 
@@ -30,6 +30,13 @@ public final class TableStatuses {
         marks.stream().anyMatch(mark -> mark.moves().isEmpty()));
   }
 
+  /** Whether a replica may take a query over from another, by the {@link #moves} of both. */
+  public static boolean canTakeOver(TableStatus failed, TableStatus next) {
+    return !failed.replicated()
+        || !next.replicated()
+        || (!failed.readOnly() && failed.equals(next));
+  }
+
   /** The status of a table whose database is named; empty if there is no such table. */
   public static Optional<TableStatus> of(Engine engine, TableName table) {
     return of(engine, table, List.of());
@@ -41,6 +48,7 @@ public final class TableStatuses {
     if (table.database().orElseThrow().equals(SystemTables.DATABASE)) {
       return Optional.of(TableStatus.PLAIN);
     }
+
     if (engine.ddl().gate().holdsBack(List.of(table)) || moves(marks).readOnly()) {
       // The table may lack rows of any age, as a read-only replica does.
       long nowSeconds = engine.config().time().wallMillis() / 1000;

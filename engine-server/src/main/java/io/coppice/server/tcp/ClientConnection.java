@@ -37,6 +37,7 @@ import java.net.InetAddress;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -239,14 +240,21 @@ final class ClientConnection implements AutoCloseable {
   private void tablesStatus(Client client) throws IOException {
     moveMarks.clear();
     Map<TableName, TableStatus> found = new LinkedHashMap<>();
+    Map<ReplicatedTable, MoveWatch.Mark> taken = new HashMap<>(); // taking one may wait
+
     for (TableName asked : TableStatus.readRequest(connection.reader())) {
       TableName name = asked.in(client.session().database());
+      if (found.containsKey(TableStatuses.MOVES)
+          && !name.equals(TableStatuses.MOVES)
+          && admission.engine().snapshots().catalog().find(name).isEmpty()) {
+        continue;
+      }
       if (name.equals(TableStatuses.MOVES)) {
         found.put(asked, TableStatuses.moves(moveMarks));
       } else if (client.session().permissions().shows(AccessPaths.of(admission.engine(), name))) {
         List<MoveWatch.Mark> marks =
             ExpectedTables.replicas(admission.engine().snapshots().catalog(), name).stream()
-                .map(ReplicatedTable::markMoves)
+                .map(replica -> taken.computeIfAbsent(replica, ReplicatedTable::markMoves))
                 .toList();
         moveMarks.addAll(marks);
         TableStatuses.of(admission.engine(), name, marks)
