@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -19,6 +20,7 @@ final class SimScheduler implements Scheduler {
   private final Consumer<Runnable> inProcess;
   private final Map<Lane, Line> lines = new EnumMap<>(Lane.class);
   private boolean stopped;
+  private Optional<SimScheduler> inserts = Optional.empty();
 
   private static final class Line {
     final Deque<Runnable> due = new ArrayDeque<>();
@@ -66,7 +68,14 @@ final class SimScheduler implements Scheduler {
     return new SimSignal(timeline, jitter);
   }
 
+  @Override
+  public Optional<Scheduler> forAsyncInserts() {
+    inserts = inserts.or(() -> Optional.of(new SimScheduler(timeline, jitter, inProcess)));
+    return Optional.of(inserts.get());
+  }
+
   void stop() {
+    inserts.ifPresent(SimScheduler::stop);
     stopped = true;
   }
 }

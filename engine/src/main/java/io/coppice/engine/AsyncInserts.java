@@ -3,6 +3,8 @@ package io.coppice.engine;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.check.Internal;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Scheduler;
+import io.coppice.base.duty.Signal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -11,6 +13,7 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.engine.batch.AsyncInsertBatch;
 import io.coppice.language.statement.TableName;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -48,6 +51,10 @@ public final class AsyncInserts {
   private final Executor executor;
   private final Function<Runnable, Thread> threads;
   private final EngineStatistics statistics;
+
+  /** Takes the place of the executor and of the watching thread. */
+  private final Optional<Scheduler> simulation;
+
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
 
@@ -104,8 +111,23 @@ public final class AsyncInserts {
       Executor executor,
       Function<Runnable, Thread> threads,
       EngineStatistics statistics) {
+    this(time, executor, threads, statistics, Optional.empty());
+  }
+
+  @Internal
+  public AsyncInserts(
+      TimeSource time,
+      Executor executor,
+      Function<Runnable, Thread> threads,
+      EngineStatistics statistics,
+      Optional<Scheduler> simulation) {
+    this.simulation = simulation;
     this.time = time;
-    this.executor = executor;
+    this.executor =
+        simulation
+            .<Executor>map(
+                one -> task -> one.execute(Scheduler.Lane.COORDINATION, Duration.ZERO, task))
+            .orElse(executor);
     this.threads = threads;
     this.statistics = statistics;
   }
@@ -225,6 +247,12 @@ public final class AsyncInserts {
                 new AsyncInsertBatch(
                     k, route, time.wallMillis(), time.monotonicNanos() + wait(k, when).toNanos()));
     together.add(entry);
+    simulation.ifPresent(
+        one ->
+            one.execute(
+                Scheduler.Lane.COORDINATION,
+                Duration.ofNanos(together.dueNanos() - time.monotonicNanos()),
+                () -> take(together::equals).forEach(this::write)));
     if (together.full(when)) {
       due.add(gathering.remove(key));
     }
@@ -285,7 +313,7 @@ public final class AsyncInserts {
 
   @GuardedBy("lock")
   private void startWatch() {
-    if (watch == null) {
+    if (watch == null && simulation.isEmpty()) {
       Thread started = threads.apply(Lasting.loop(this::watch));
       started.start();
       watch = started;
@@ -464,11 +492,16 @@ public final class AsyncInserts {
     if (writers.contains(Thread.currentThread())) {
       // An action that depends on an insert runs a statement. No other worker may be free.
       meant.forEach(this::write);
-      meant.forEach(one -> one.stored().join());
+      meant.forEach(one -> join(one.stored()));
     } else {
       meant.forEach(this::begin);
-      meant.forEach(one -> one.written().join());
+      meant.forEach(one -> join(one.written()));
     }
+  }
+
+  private void join(CompletableFuture<?> result) {
+    simulation.ifPresent(one -> awaitDone(one.signal(), result, ChronoUnit.FOREVER.getDuration()));
+    result.join();
   }
 
   /**
@@ -493,8 +526,16 @@ public final class AsyncInserts {
     return outcome(result);
   }
 
+  private static boolean awaitDone(Signal done, CompletableFuture<?> result, Duration most) {
+    CompletableFuture<?> unused = result.whenComplete((value, failure) -> done.raise());
+    return done.await(most, result::isDone);
+  }
+
   private boolean awaitDone(CompletableFuture<?> result, Duration most)
       throws InterruptedException {
+    if (simulation.isPresent()) {
+      return awaitDone(simulation.get().signal(), result, most);
+    }
     ReentrantLock own = new ReentrantLock();
     Condition done = own.newCondition();
     CompletableFuture<?> unused =

@@ -1,6 +1,7 @@
 package io.coppice.base.duty;
 
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Runs tasks in the background. A task is plain code that may wait: for the coordinator, for a
@@ -28,4 +29,9 @@ public interface Scheduler {
 
   /** A new signal, on the clock of this scheduler. */
   Signal signal();
+
+  /** What times and writes asynchronous inserts in a simulation; empty for the engine's threads. */
+  default Optional<Scheduler> forAsyncInserts() {
+    return Optional.empty();
+  }
 }

@@ -344,7 +344,7 @@ final class Findings {
             "Part %s of table %s failed its check, so the parts that it replaces are kept: %s."
                 .formatted(part, table.name().text(), why),
             table.replica().isPresent()
-                ? "Check the disk. CHECK TABLE makes the replica replace a damaged part."
+                ? "Check the disk. CHECK TABLE makes the replica replace a damaged part. If it is then reported as lost, its sources are in detached/covered-by-broken_*."
                 : "Check the disk. To go back to those parts, detach the table, move this part's directory away, and attach the table."));
   }
 

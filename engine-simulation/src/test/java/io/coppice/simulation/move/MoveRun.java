@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.Cluster;
-import io.coppice.engine.Engine;
-import io.coppice.language.statement.TableName;
+import io.coppice.protocol.TableStatus;
+import io.coppice.query.shard.TableStatuses;
 import io.coppice.replicated.exchange.SimPartTransport;
 import io.coppice.replicated.plan.MoveWatch;
 import io.coppice.replicated.table.ReplicatedTable;
@@ -15,12 +15,11 @@ import io.coppice.simulation.SimWorld;
 import io.coppice.simulation.Weather;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 
 /**
@@ -34,11 +33,13 @@ final class MoveRun {
 
   private final MoveWorld grid;
   private final SimWorld world;
+  private final BiPredicate<TableStatus, TableStatus> canTakeOver;
   private final SplittableRandom random;
   private final Set<Long> inserted = new TreeSet<>();
   private long nextKey = FIRST_ROWS;
 
-  MoveRun(MoveWorld grid) {
+  MoveRun(MoveWorld grid, BiPredicate<TableStatus, TableStatus> canTakeOver) {
+    this.canTakeOver = canTakeOver;
     this.grid = grid;
     this.world = grid.world;
     this.random = world.random().split();
@@ -130,28 +131,31 @@ final class MoveRun {
     inserted.add(key);
   }
 
-  /** As an initiator that avoids stale replicas: first every status, and then the queries. */
+  /**
+   * As an initiator that avoids stale replicas: first every status, and then the queries. Another
+   * replica takes over from one that fails.
+   */
   private void readAllShards() {
     unlessAway(
         () -> {
-          Map<SimReplica, Runnable> checks = new LinkedHashMap<>();
-          for (Cluster.Shard shard : MoveWorld.GRID.shards()) {
-            SimReplica machine =
-                grid.machine(shard.replicas().get(random.nextInt(shard.replicas().size())).host());
-            checks.put(machine, machine.call(Duration.ofMinutes(1), MoveRun::mark));
-          }
+          List<Asked> asked =
+              MoveWorld.GRID.shards().stream()
+                  .map(shard -> ask(shard, random.nextInt(shard.replicas().size())))
+                  .toList();
           List<String> keys = new ArrayList<>();
-          checks.forEach(
-              (machine, check) -> {
-                world.run(someTime());
-                keys.addAll(machine.sql("SELECT k FROM t WHERE k < " + FIRST_ROWS));
-                machine.call(
-                    Duration.ofMinutes(1),
-                    engine -> {
-                      check.run();
-                      return engine;
-                    });
-              });
+          for (Asked first : asked) {
+            world.run(someTime());
+            boolean connected = random.nextInt(3) > 0;
+            if (!connected || !unlessAway(() -> keys.addAll(first.read()))) {
+              Asked next =
+                  ask(first.shard(), (first.number() + 1) % first.shard().replicas().size());
+              if (!canTakeOver.test(first.moves(), next.moves())) {
+                return false;
+              }
+              world.run(someTime());
+              keys.addAll(next.read());
+            }
+          }
           return assertThat(keys)
               .as("a query reads each row once")
               .hasSize(FIRST_ROWS)
@@ -159,20 +163,45 @@ final class MoveRun {
         });
   }
 
-  private static Runnable mark(Engine engine) {
-    ReplicatedTable replica = engine.table(TableName.of("default", "t")).replica().orElseThrow();
-    Runnable fresh =
-        () -> {
-          if (replica.readOnly()) {
-            throw new EngineException(ErrorCode.TABLE_IS_READ_ONLY, "a stale replica");
-          }
-        };
-    fresh.run();
-    MoveWatch.Mark mark = replica.markMoves();
-    return () -> {
-      mark.requireNoMove();
-      fresh.run();
-    };
+  /** A replica that has told its status. */
+  private record Asked(
+      Cluster.Shard shard,
+      int number,
+      SimReplica machine,
+      ReplicatedTable replica,
+      MoveWatch.Mark mark) {
+    TableStatus moves() {
+      return TableStatuses.moves(List.of(mark));
+    }
+
+    List<String> read() {
+      List<String> keys = machine.sql("SELECT k FROM t WHERE k < " + FIRST_ROWS);
+      return machine.call(
+          Duration.ofMinutes(1),
+          engine -> {
+            mark.requireNoMove();
+            requireFresh(replica);
+            return keys;
+          });
+    }
+  }
+
+  private Asked ask(Cluster.Shard shard, int number) {
+    SimReplica machine = grid.machine(shard.replicas().get(number).host());
+    ReplicatedTable replica = machine.table("t").replica().orElseThrow();
+    requireFresh(replica);
+    return new Asked(
+        shard,
+        number,
+        machine,
+        replica,
+        machine.call(Duration.ofMinutes(1), engine -> replica.markMoves()));
+  }
+
+  private static void requireFresh(ReplicatedTable replica) {
+    if (replica.readOnly()) {
+      throw new EngineException(ErrorCode.TABLE_IS_READ_ONLY, "a stale replica");
+    }
   }
 
   private void mutate() {

@@ -10,9 +10,12 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.fixtures.Sweep;
+import io.coppice.protocol.TableStatus;
+import io.coppice.query.shard.TableStatuses;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
@@ -23,10 +26,14 @@ import org.junit.jupiter.api.Test;
 class ShardMoveSimulationTest {
   private static final int MAX_SEEDS_FOR_A_FAULT = 400;
 
-  private static void run(int seeds, UnaryOperator<Coordinator> sessions) {
-    for (long seed = Seeds.seed(); seed < Seeds.seed() + seeds; seed++) {
+  private static void run(
+      long first,
+      int seeds,
+      UnaryOperator<Coordinator> sessions,
+      BiPredicate<TableStatus, TableStatus> canTakeOver) {
+    for (long seed = first; seed < first + seeds; seed++) {
       try (MoveWorld grid = new MoveWorld(seed, sessions)) {
-        new MoveRun(grid).play();
+        new MoveRun(grid, canTakeOver).play();
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError("-Dcoppice.seed=" + seed + ": " + e.getMessage(), e);
       }
@@ -35,7 +42,18 @@ class ShardMoveSimulationTest {
 
   @Test
   void noRowIsLostOrDoubledAndNoneMissesAMutation() {
-    run(Seeds.count(Sweep.size(2, 25)), UnaryOperator.identity());
+    run(
+        Seeds.seed(),
+        Seeds.count(Sweep.size(2, 25)),
+        UnaryOperator.identity(),
+        TableStatuses::canTakeOver);
+  }
+
+  @Test
+  void aFailoverThatComparesNoMovesIsCaught() {
+    assertThatThrownBy(
+            () -> run(0, MAX_SEEDS_FOR_A_FAULT, UnaryOperator.identity(), (failed, next) -> true))
+        .hasMessageContaining("a query reads each row once");
   }
 
   /** Sessions that leave some operations out of the transaction that commits a move. */
@@ -64,7 +82,7 @@ class ShardMoveSimulationTest {
   }
 
   private static void caught(String check, UnaryOperator<Coordinator> sessions) {
-    assertThatThrownBy(() -> run(MAX_SEEDS_FOR_A_FAULT, sessions))
+    assertThatThrownBy(() -> run(0, MAX_SEEDS_FOR_A_FAULT, sessions, TableStatuses::canTakeOver))
         .satisfies(e -> System.out.println(e.getMessage().lines().findFirst().orElseThrow()))
         .hasMessageFindingMatch(check);
   }

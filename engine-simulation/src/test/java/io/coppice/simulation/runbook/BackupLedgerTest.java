@@ -24,9 +24,14 @@ import org.junit.jupiter.api.Test;
 @Tag("simulation")
 @Tag("sweep")
 class BackupLedgerTest {
+  private static final List<BackupRun.Step> PLANTED =
+      List.of(
+          BackupRun.Step.PRUNE_BY_COUNT,
+          BackupRun.Step.DEDUPLICATE_BY_BYTES,
+          BackupRun.Step.DROP_WITHOUT_ASKING);
   private static final List<BackupRun.Step> ALL =
       Stream.of(BackupRun.Step.values())
-          .filter(step -> step != BackupRun.Step.PRUNE_BY_COUNT)
+          .filter(step -> !PLANTED.contains(step))
           .filter(step -> step.name().matches(System.getProperty("coppice.jobs", ".*")))
           .toList();
 
@@ -67,6 +72,27 @@ class BackupLedgerTest {
         List.of(BackupRun.Step.INTERRUPT_A_RESTORE),
         op -> op.path().endsWith("/coppice_unfinished_restores") ? Op.check("/", Op.ANY) : op,
         "the RESTORE resumes|a finding about|rows of k");
+  }
+
+  @Tag("slow")
+  @Test
+  void aDropOfTheLastCopyIsCaught() {
+    isCaught(List.of(BackupRun.Step.DROP_WITHOUT_ASKING), op -> op, "the last copy");
+  }
+
+  @Tag("slow")
+  @Test
+  void idsOfBytesAreCaught() {
+    isCaught(List.of(BackupRun.Step.DEDUPLICATE_BY_BYTES), op -> op, "rows with equal bytes");
+  }
+
+  @Tag("slow")
+  @Test
+  void aRetryThatFindsNoIdIsCaught() {
+    isCaught(
+        List.of(BackupRun.Step.RETRY_WITH_A_DEFAULT_OF_THE_CLOCK),
+        op -> op.path().contains("/deduplication_hashes/") ? Op.check("/", Op.ANY) : op,
+        "surplus rows of k");
   }
 
   private static void isCaught(

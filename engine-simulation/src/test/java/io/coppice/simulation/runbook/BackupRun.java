@@ -30,7 +30,8 @@ final class BackupRun {
   /** The steps that a run draws. */
   enum Step {
     INSERT_AND_RETRY,
-    CHANGE_A_TYPE,
+    INSERT_EQUAL_BYTES,
+    RETRY_WITH_A_DEFAULT_OF_THE_CLOCK,
     BACK_UP,
     BACK_UP_PARTLY,
     DAMAGE_A_BACKUP,
@@ -40,7 +41,11 @@ final class BackupRun {
     DROP_THE_LAST_COPY,
     DROP_A_DETACHED_COPY,
     /** A planted fault. */
-    PRUNE_BY_COUNT
+    PRUNE_BY_COUNT,
+    /** A planted fault: the ids of ClickHouse have no names or types. */
+    DEDUPLICATE_BY_BYTES,
+    /** A planted fault. */
+    DROP_WITHOUT_ASKING
   }
 
   private BackupRun(RunbookWorld cluster) {
@@ -77,14 +82,18 @@ final class BackupRun {
   private IoAction action(Step step) {
     return switch (step) {
       case INSERT_AND_RETRY -> this::insertAndRetry;
-      case CHANGE_A_TYPE -> this::changeAType;
+      case INSERT_EQUAL_BYTES -> () -> insertEqualBytes("auto");
+      case DEDUPLICATE_BY_BYTES -> () -> insertEqualBytes("new_unified_hash");
+      case RETRY_WITH_A_DEFAULT_OF_THE_CLOCK ->
+          () -> clients.forEach(RetryingClient::retryWithOmittedFields);
       case BACK_UP -> backups::backUp;
       case BACK_UP_PARTLY -> this::backUpPartly;
       case DAMAGE_A_BACKUP -> backups::damage;
       case DAMAGE_A_PART -> this::damageAPart;
       case PRUNE, PRUNE_BY_COUNT -> () -> backups.prune(step == Step.PRUNE);
       case INTERRUPT_A_RESTORE -> this::interruptARestore;
-      case DROP_THE_LAST_COPY -> this::dropTheLastCopy;
+      case DROP_THE_LAST_COPY -> () -> dropTheLastCopy("");
+      case DROP_WITHOUT_ASKING -> () -> dropTheLastCopy(" SETTINGS coppice_allow_row_loss = 1");
       case DROP_A_DETACHED_COPY -> this::dropADetachedCopy;
     };
   }
@@ -103,16 +112,39 @@ final class BackupRun {
             .formatted(table, type, table));
   }
 
-  /** The two inserts have the same bytes. */
-  private void changeAType() {
+  /**
+   * All inserts have the same bytes. The tables have no default of the clock, with which their ids
+   * would be of another kind.
+   */
+  private void insertEqualBytes(String version) {
     SimReplica machine = cluster.any(cluster.machines);
-    String table = "t" + names++;
-    createReplica(machine, table, "Decimal(9, 2)");
-    machine.sql("INSERT INTO " + table + " VALUES (10)");
-    machine.sql("ALTER TABLE " + table + " MODIFY COLUMN n Decimal(9, 3)");
-    machine.sql("INSERT INTO " + table + " VALUES (1)");
-    assertThat(machine.sql("SELECT n FROM " + table)).as("rows across an ALTER").hasSize(2);
-    machine.sql("DROP TABLE " + table);
+    for (boolean replicated : List.of(true, false)) {
+      String table = "t" + names++;
+      machine.sql(
+          "CREATE TABLE %s (x Decimal(9, 2), y Decimal(9, 2)) ENGINE = %s ORDER BY () SETTINGS non_replicated_deduplication_window = 100"
+              .formatted(
+                  table,
+                  replicated ? "ReplicatedMergeTree('/" + table + "', '{replica}')" : "MergeTree"));
+      String insert =
+          "INSERT INTO %s (%%s) SETTINGS insert_deduplication_version = '%s', async_insert = %d, async_insert_deduplicate = 1 VALUES %%s"
+              .formatted(table, version, cluster.random.nextInt(2));
+      for (String statement :
+          List.of(
+              insert.formatted("x, y", "(10, 20)"),
+              insert.formatted("y, x", "(10, 20)"),
+              insert.formatted("x", "(10), (20)"),
+              insert.formatted("y", "(10), (20)"),
+              "ALTER TABLE " + table + " MODIFY COLUMN x Decimal(9, 3)",
+              insert.formatted("x, y", "(1, 20)"))) {
+        machine.sql(statement);
+        machine.sql(statement);
+      }
+      assertThat(machine.sql("SELECT toInt32(x), toInt32(y) FROM " + table))
+          .as("rows with equal bytes")
+          .containsExactlyInAnyOrder(
+              "10\t20", "20\t10", "10\t0", "20\t0", "0\t10", "0\t20", "1\t20");
+      machine.sql("DROP TABLE " + table);
+    }
   }
 
   private String anyTable() {
@@ -224,7 +256,7 @@ final class BackupRun {
   }
 
   /** A replica gets a row while the other is offline, and leaves. Any statement may be refused. */
-  private void dropTheLastCopy() {
+  private void dropTheLastCopy(String settings) {
     List<SimReplica> shard = new ArrayList<>(cluster.shard(1));
     String table = "t" + names++;
     shard.forEach(machine -> createReplica(machine, table, "Int64"));
@@ -237,7 +269,7 @@ final class BackupRun {
     } else {
       leaving.sql("INSERT INTO " + table + " VALUES (1)");
     }
-    cluster.failure(leaving, "DROP TABLE " + table);
+    cluster.failure(leaving, "DROP TABLE " + table + settings);
     cluster.failure(leaving, "DROP TABLE " + table + "_stage");
     boolean replaced =
         cluster.random.nextBoolean()

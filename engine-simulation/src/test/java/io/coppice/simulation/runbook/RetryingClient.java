@@ -143,6 +143,26 @@ final class RetryingClient {
     }
   }
 
+  /** Repeats inserts whose format leaves out the column with the time. */
+  void retryWithOmittedFields() {
+    for (String format :
+        List.of("JSONEachRow {\"who\":%d,\"n\":1}", "CSVWithNames\nwho,n\n%d,1\n")) {
+      for (String settings :
+          List.of("", "SETTINGS async_insert = 1, async_insert_deduplicate = 1")) {
+        int who = fresh();
+        Insert insert =
+            insert(
+                cluster.any(cluster.machines),
+                settings + " FORMAT " + format.formatted(who),
+                who,
+                1);
+        insert.machine().sql(insert.statement());
+        cluster.pause(2000);
+        complete(insert);
+      }
+    }
+  }
+
   /** Checks that the table and the target have each acknowledged row once. */
   void check() {
     for (String table : tables) {

@@ -5,10 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.seed.Seeds;
+import io.coppice.fixtures.Sweep;
+import io.coppice.replicated.probe.Probe;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -41,6 +48,98 @@ class DamagedMergeStoriesTest {
       world.run(Duration.ofMinutes(10));
       assertThat(a.sql("SELECT n FROM t ORDER BY n")).containsExactly("1", "2");
       assertThat(a.sql(findings)).isEmpty();
+    }
+  }
+
+  @Tag("simulation")
+  @Tag("sweep")
+  @Test
+  void noRowIsLostAmongMutationsMergesAndPowerCuts() {
+    SeededRuns.pass(Sweep.size(3, 20), world -> play(world, Duration.ZERO));
+  }
+
+  /**
+   * The planted fault: until the check is over, the disk gives the bytes that it should have
+   * stored.
+   */
+  @Tag("simulation")
+  @Test
+  void aCheckThatDoesNotSeeTheDamageIsCaught() {
+    SeededRuns.fail("rows after the repair", world -> play(world, Duration.ofMinutes(10)));
+  }
+
+  private static void play(SimWorld world, Duration unseen) {
+    List<SimReplica> machines =
+        Stream.of("a", "b").limit(1 + world.random().nextInt(2)).map(world::add).toList();
+    world.everywhere(
+        "CREATE TABLE t (n Int64, v Int64) ENGINE = ReplicatedMergeTree('/t', '{replica}') ORDER BY n SETTINGS old_parts_lifetime = 60, min_bytes_for_wide_part = "
+            + SeededRuns.any(world, List.of(0, 1 << 20)));
+    List<String> rows = new ArrayList<>();
+    Runnable insert =
+        () -> {
+          SeededRuns.any(world, machines)
+              .sql("INSERT INTO t VALUES (%d, 0)".formatted(rows.size()));
+          rows.add(Integer.toString(rows.size()));
+        };
+    for (int round = 0; round < 2; round++) {
+      SeededRuns.repeat(world, 2, insert).join();
+      world.settle();
+      machines.get(0).sql("OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 2");
+      world.run(unseen);
+      for (SimReplica machine :
+          machines.subList(world.random().nextInt(machines.size()), machines.size())) {
+        machine.damage("t", machine.parts("t").get(0));
+      }
+      for (int step = 0; step < 4; step++) {
+        SimReplica machine = SeededRuns.any(world, machines);
+        switch (world.random().nextInt(5)) {
+          case 0 -> insert.run();
+          case 1 ->
+              machine.sql("ALTER TABLE t UPDATE v = v + 1 WHERE 1 SETTINGS mutations_sync = 0");
+          case 2 -> machine.sql("OPTIMIZE TABLE t SETTINGS alter_sync = 0");
+          case 3 -> machine.start();
+          default -> SeededRuns.cutPower(world, machine, 30);
+        }
+        world.run(Duration.ofSeconds(world.random().nextInt(30, 200)));
+      }
+      // A repair can bring back a part that shares the damaged file.
+      for (int check = 0; check < 5; check++) {
+        world.everywhere("CHECK TABLE t");
+        world.run(Duration.ofMinutes(5));
+      }
+      world.settle();
+      if (!world.keeper().children("/t/mutations").isEmpty() && world.hits(Probe.PART_LOST) > 0) {
+        machines.forEach(DamagedMergeStoriesTest::attachSources);
+        world.settle();
+        assertThat(machines.get(0).sql("SELECT DISTINCT n FROM t ORDER BY n"))
+            .as("rows after the repair")
+            .isEqualTo(rows);
+        return;
+      }
+      for (SimReplica machine : machines) {
+        assertThat(machine.sql("SELECT n FROM t ORDER BY n"))
+            .as("rows after the repair")
+            .isEqualTo(rows);
+      }
+    }
+    world.check();
+  }
+
+  /**
+   * Sources that have missed a mutation do not return by themselves. The part is reported as lost.
+   */
+  private static void attachSources(SimReplica machine) {
+    for (String name :
+        machine.sql(
+            "SELECT name FROM system.detached_parts WHERE name LIKE 'covered-by-broken%'")) {
+      String part = name.substring(name.indexOf("all_"));
+      machine.call(
+          Duration.ofMinutes(1),
+          engine -> {
+            machine.table("t").directory().rename("detached/" + name, "detached/" + part);
+            return engine;
+          });
+      machine.sql("ALTER TABLE t ATTACH PART '" + part + "'");
     }
   }
 }

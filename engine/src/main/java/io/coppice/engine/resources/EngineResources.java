@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.disk.ReadOnlyDisk;
+import io.coppice.base.duty.Scheduler;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.thread.Periodic;
@@ -14,6 +15,7 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.engine.EngineStatistics;
 import io.coppice.engine.Event;
 import io.coppice.engine.Replication;
+import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.background.BackgroundPool;
 import io.coppice.engine.background.WorkSource;
 import io.coppice.engine.disks.Disks;
@@ -173,7 +175,14 @@ public final class EngineResources {
             task -> thread(task, "coppice-sync"));
     asyncInserts =
         new AsyncInserts(
-            config.time(), workers, task -> thread(task, "coppice-async-inserts"), statistics);
+            config.time(),
+            workers,
+            task -> thread(task, "coppice-async-inserts"),
+            statistics,
+            config
+                .replication()
+                .flatMap(ReplicationConfig::scheduler)
+                .flatMap(Scheduler::forAsyncInserts));
     background =
         new BackgroundPool(
             config.time(),
