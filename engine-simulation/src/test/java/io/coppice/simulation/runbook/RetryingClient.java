@@ -143,10 +143,14 @@ final class RetryingClient {
     }
   }
 
-  /** Repeats inserts whose format leaves out the column with the time. */
+  /** Repeats inserts whose format leaves out the time of some or all rows. */
   void retryWithOmittedFields() {
     for (String format :
-        List.of("JSONEachRow {\"who\":%d,\"n\":1}", "CSVWithNames\nwho,n\n%d,1\n")) {
+        List.of(
+            "JSONEachRow {\"who\":%d,\"n\":1} {\"who\":%<d,\"n\":4}",
+            "JSONEachRow {\"who\":%d,\"n\":1} {\"who\":%<d,\"n\":4,\"at\":\"2020-01-01 00:00:00\"}",
+            "CSVWithNames\nwho,n\n%d,1\n%<d,4\n",
+            "Values (%d, 1, NULL), (%<d, 4, 0)")) {
       for (String settings :
           List.of("", "SETTINGS async_insert = 1, async_insert_deduplicate = 1")) {
         int who = fresh();
@@ -155,7 +159,8 @@ final class RetryingClient {
                 cluster.any(cluster.machines),
                 settings + " FORMAT " + format.formatted(who),
                 who,
-                1);
+                1,
+                4);
         insert.machine().sql(insert.statement());
         cluster.pause(2000);
         complete(insert);
