@@ -289,7 +289,7 @@ class TypeContractTest {
       case PARQUET ->
           new Exemption[] {
             refused(
-                "ClickHouse has no Parquet type for these",
+                "Parquet has no type for these, and no time outside of a day",
                 ErrorCode.UNKNOWN_TYPE,
                 holds(TypeKind.BFLOAT16, TypeKind.TIME, TypeKind.TIME64, TypeKind.AGGREGATE))
           };

@@ -86,10 +86,14 @@ public final class AwsS3Provider implements S3Provider {
 
   /**
    * Connections to a server, or to one that the SDK chooses. Those to this machine pass by any
-   * proxy.
+   * proxy. So do those to a name with an underscore, which the SDK cannot compare with a proxy's
+   * exceptions.
    */
   static SdkHttpClient http(Optional<URI> server, Duration idleTimeout) {
-    boolean proxy = server.map(URI::getHost).filter(LOOPBACK.asMatchPredicate()).isEmpty();
+    boolean proxy =
+        server
+            .filter(one -> one.getHost() == null || LOOPBACK.matcher(one.getHost()).matches())
+            .isEmpty();
     return UrlConnectionHttpClient.builder()
         .connectionTimeout(Duration.ofSeconds(5))
         .socketTimeout(idleTimeout)

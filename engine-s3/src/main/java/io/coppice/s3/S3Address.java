@@ -3,6 +3,7 @@ package io.coppice.s3;
 import io.coppice.backup.store.S3Endpoint;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.object.UrlAuthority;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
@@ -67,8 +68,8 @@ record S3Address(URI server, boolean pathStyle, String bucket, String directory,
     Matcher aws = AWS_REGION.matcher(host);
     try {
       return new S3Address(
-          new URI(url.group(1) + host).parseServerAuthority(),
-          pathStyle,
+          UrlAuthority.parse(url.group(1) + host),
+          pathStyle || host.contains("_"),
           names[0],
           names.length == 1 ? "" : names[1],
           aws.find() ? aws.group(1) : "us-east-1");

@@ -163,6 +163,14 @@ final class S3Bucket {
       S3Object prefix,
       Consumer<ListObjectsV2Request.Builder> options,
       Predicate<List<software.amazon.awssdk.services.s3.model.S3Object>> more) {
+    return pages(prefix, options, page -> more.test(page.contents()));
+  }
+
+  /** The same with the whole reply to each request. */
+  boolean pages(
+      S3Object prefix,
+      Consumer<ListObjectsV2Request.Builder> options,
+      Predicate<ListObjectsV2Response> more) {
     Set<String> tokens = new HashSet<>();
     String token = null;
     while (true) {
@@ -175,7 +183,12 @@ final class S3Bucket {
             ErrorCode.S3_ERROR, "can't list %s: the store's reply is not a listing", prefix.url());
       }
       if (!more.test(
-          page.contents().stream().filter(one -> one.key().startsWith(prefix.key())).toList())) {
+          page.toBuilder()
+              .contents(
+                  page.contents().stream()
+                      .filter(one -> one.key().startsWith(prefix.key()))
+                      .toList())
+              .build())) {
         return false;
       }
       if (!Boolean.TRUE.equals(page.isTruncated())) {

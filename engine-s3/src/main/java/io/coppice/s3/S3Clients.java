@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.backup.store.S3Endpoint;
+import io.coppice.base.object.UrlAuthority;
 import java.net.URI;
 import java.util.Optional;
 import java.util.Set;
@@ -14,7 +15,11 @@ import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.core.interceptor.Context;
+import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
+import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
 import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.LegacyMd5Plugin;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -101,13 +106,31 @@ final class S3Clients {
     old.client().close();
   }
 
+  /**
+   * The SDK takes no endpoint with an underscore, so each request gets that host before it is
+   * signed.
+   */
+  private record RealHost(UrlAuthority server) implements ExecutionInterceptor {
+    URI endpoint(String scheme) {
+      return URI.create(scheme + "://" + new UrlAuthority(null, "unused.invalid", server.port()));
+    }
+
+    @Override
+    public SdkHttpRequest modifyHttpRequest(
+        Context.ModifyHttpRequest context, ExecutionAttributes attributes) {
+      return context.httpRequest().copy(request -> request.host(server.host()));
+    }
+  }
+
   private Target open(URI server, String region) {
+    Optional<RealHost> real =
+        UrlAuthority.of(server).filter(any -> server.getHost() == null).map(RealHost::new);
     return new Target(
         server,
         region,
         S3Client.builder()
             .httpClient(http)
-            .endpointOverride(server)
+            .endpointOverride(real.map(host -> host.endpoint(server.getScheme())).orElse(server))
             // Asking for leave to send a body costs a round trip.
             .serviceConfiguration(s3 -> s3.expectContinueThresholdInBytes(1L << 20))
             .forcePathStyle(address.pathStyle())
@@ -121,6 +144,7 @@ final class S3Clients {
             .overrideConfiguration(
                 settings ->
                     settings
+                        .applyMutation(all -> real.ifPresent(all::addExecutionInterceptor))
                         .defaultProfileFile(KeyProviders.noProfiles())
                         .retryStrategy(AwsRetryStrategy.doNotRetry())) // S3Requests repeats them
             .build());

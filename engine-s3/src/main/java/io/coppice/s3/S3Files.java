@@ -11,6 +11,9 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import software.amazon.awssdk.services.s3.model.CommonPrefix;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 
 /** A bucket as the table function {@code s3} reads and writes it. Thread-safe. */
 final class S3Files implements BucketFiles {
@@ -56,25 +59,45 @@ final class S3Files implements BucketFiles {
 
   @Override
   public void list(String prefix, Consumer<Entry> each) {
-    list(prefix, null, each);
+    list(prefix, null, each, page -> true);
   }
 
   @Override
-  public void listShallow(String prefix, Consumer<Entry> each) {
-    list(prefix, "/", each);
+  public boolean listStart(String prefix, Consumer<Entry> each) {
+    return list(prefix, null, each, page -> !Boolean.TRUE.equals(page.isTruncated()));
+  }
+
+  @Override
+  public void listShallow(String prefix, Consumer<Entry> each, Consumer<String> folders) {
+    list(
+        prefix,
+        "/",
+        each,
+        page -> {
+          page.commonPrefixes().stream()
+              .map(CommonPrefix::prefix)
+              .filter(one -> one.startsWith(prefix))
+              .forEach(folders);
+          return true;
+        });
   }
 
   /** XML cannot hold every key, so the store escapes them, and the client decodes them. */
-  private void list(String prefix, String delimiter, Consumer<Entry> each) {
+  private boolean list(
+      String prefix,
+      String delimiter,
+      Consumer<Entry> each,
+      Predicate<ListObjectsV2Response> more) {
     S3Requests.checkCancellation();
-    bucket.list(
+    return bucket.pages(
         object(prefix),
         request -> request.delimiter(delimiter).encodingType("url"),
         page -> {
-          page.forEach(
-              one -> each.accept(entry(one.key(), one.size(), one.lastModified(), one.eTag())));
+          page.contents()
+              .forEach(
+                  one -> each.accept(entry(one.key(), one.size(), one.lastModified(), one.eTag())));
           S3Requests.checkCancellation();
-          return true;
+          return more.test(page);
         });
   }
 

@@ -7,9 +7,11 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.fixtures.ForkedJvm;
 import io.coppice.fixtures.peer.FileServer;
 import io.coppice.query.Session;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -186,6 +188,138 @@ class S3FunctionTest {
       }
       assertThat(queries.get(0)).contains("delimiter=/", "encoding-type=url");
       assertThat(queries.get(1)).doesNotContain("delimiter");
+    }
+  }
+
+  private void put(String key, String text) throws IOException {
+    Path file = directory.resolve("bucket/" + key);
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, text);
+  }
+
+  @Test
+  void onlyTheFoldersThatPassAreListed() throws IOException {
+    for (int i = 0; i < 100; i++) {
+      put("flat/day=%d/%d.csv".formatted(i / 10, i), i + "\n");
+      put("deep/day=%d/hour=%d/a.csv".formatted(i / 10, i % 10), i + "\n");
+    }
+    put("flat/_temporary/0.csv", "1000\n");
+    try (FileServer store = new FileServer(directory)) {
+      store.listInPagesOf(11);
+      String flat = call(store.url("bucket/flat/*/*.csv"), "");
+      String deep = call(store.url("bucket/deep/**"), ", CSV, 'c1 Int8, hour Int8'");
+      String sum = "SELECT toString(sum(c1)) FROM ";
+      for (String from : List.of(flat, deep)) {
+        store.takeRequests();
+        assertThat(texts(sum + from + " WHERE day = 7 AND _size > 0 AND _file != ''"))
+            .containsExactly("745");
+        assertThat(store.takeRequests())
+            .filteredOn(request -> !request.endsWith(".csv"))
+            .hasSize(4);
+        assertThat(texts(sum + from + " WHERE day = 7 OR c1 = 50")).containsExactly("795");
+        assertThat(texts(sum + from)).containsExactly("4950");
+      }
+      assertThat(texts(sum + deep + " WHERE day IN (4, 5) AND hour = 1")).containsExactly("92");
+      put("deep/day=5/hour=x/a.csv", "1\n");
+      assertThat(texts(sum + call(store.url("bucket/deep/**"), "") + " WHERE hour = 'x'"))
+          .containsExactly("1");
+      put("flat/day=5x/notes.txt", "");
+      assertThat(texts(sum + flat + " WHERE day + 1 = 8")).containsExactly("745");
+      put("flat/day=5x/a.csv", "1\n");
+      assertThat(texts(sum + flat + " WHERE day = '5x'")).containsExactly("1");
+    }
+  }
+
+  /** Prints a line for each statement after the data directory. */
+  public static final class Statements {
+    private Statements() {}
+
+    public static void main(String[] arguments) throws IOException {
+      try (Engine own = Engine.open(EngineConfig.at(Path.of(arguments[0])))) {
+        for (String sql : List.of(arguments).subList(1, arguments.length)) {
+          try {
+            System.out.println(new Session(own).query(String.class, sql));
+          } catch (EngineException e) {
+            System.out.println(e.code().name() + " " + e.getMessage());
+          }
+        }
+      }
+    }
+  }
+
+  /** With a hosts file, the JVM looks no name up. */
+  @Test
+  void aHostMayHaveAnUnderscore() throws IOException, InterruptedException {
+    Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost file_store\n");
+    put("a.csv", "text\n".repeat(100_000));
+    try (FileServer web = new FileServer(directory);
+        S3Server store = new S3Server(Files.createDirectory(directory.resolve("s3")))) {
+      session.update("INSERT INTO FUNCTION " + call(store.url("b.csv"), "") + " SELECT 'signed'");
+      List<String> seen = new CopyOnWriteArrayList<>();
+      web.answerWith(
+          exchange -> {
+            seen.add(
+                exchange.getRequestHeaders().getFirst("Host")
+                    + " "
+                    + exchange.getRequestHeaders().getFirst("Authorization"));
+            exchange.getResponseHeaders().set("Location", "bucket/a.csv");
+            switch (exchange.getRequestURI().getPath()) {
+              case "/moved.csv" -> exchange.sendResponseHeaders(302, -1);
+              case "/cut.csv" -> {
+                exchange.sendResponseHeaders(200, 9);
+                exchange.getResponseBody().write('x');
+                exchange.getResponseBody().flush();
+                throw new IOException("cut");
+              }
+              default -> {
+                return false;
+              }
+            }
+            return true;
+          });
+      String host = web.authority().replace("127.0.0.1", "file_store");
+      String url = "SELECT toString(countIf(c1 != '')) FROM url('http://a_b:c@" + host;
+      assertThat(store.url("")).contains("127.0.0.1");
+      assertThat(
+              ForkedJvm.run(
+                  List.of("-Djdk.net.hosts.file=" + hosts, "-Dhttp.nonProxyHosts=*"),
+                  Statements.class,
+                  256,
+                  256,
+                  directory.resolve("other").toString(),
+                  url + "/moved.csv') SETTINGS max_http_get_redirects = 1",
+                  url + "/bucket/a.csv') WHERE _size = 1",
+                  url + "/moved.csv')",
+                  url + "/cut.csv')",
+                  url + "/none.csv')",
+                  "SELECT c1 FROM " + call(store.url("b*").replace("127.0.0.1", "file_store"), "")))
+          .containsSubsequence(
+              "[100000]", "[0]", "TOO_MANY_REDIRECTS", "NETWORK_ERROR", "status 404", "[signed]");
+      assertThat(seen).containsOnly(host + " Basic YV9iOmM=");
+    }
+  }
+
+  @Test
+  void aKeyThatXmlCannotHoldIsListedWithEscapes() throws IOException {
+    put("a b.csv", "x\n");
+    byte[] page =
+        ("<ListBucketResult><Name>bucket</Name><EncodingType>url</EncodingType>"
+                + "<Contents><Key>%01</Key><Size>1</Size></Contents>"
+                + "<Contents><Key>a%20b.csv</Key><Size>2</Size></Contents></ListBucketResult>")
+            .getBytes(StandardCharsets.UTF_8);
+    try (FileServer store = new FileServer(directory)) {
+      store.answerWith(
+          exchange -> {
+            if (!String.valueOf(exchange.getRequestURI().getQuery())
+                .contains("encoding-type=url")) {
+              return false;
+            }
+            exchange.sendResponseHeaders(200, page.length);
+            exchange.getResponseBody().write(page);
+            return true;
+          });
+      assertThat(texts("SELECT _file FROM " + call(store.url("bucket/**.csv"), "")))
+          .containsExactly("a b.csv");
     }
   }
 }

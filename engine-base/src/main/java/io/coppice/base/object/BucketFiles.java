@@ -27,9 +27,18 @@ public interface BucketFiles extends Closeable {
   /** Passes each object whose key starts with a prefix. */
   void list(String prefix, Consumer<Entry> each);
 
-  /** As {@link #list}, but it may leave out the keys that have a slash after the prefix. */
-  default void listShallow(String prefix, Consumer<Entry> each) {
+  /**
+   * As {@link #list}, but for the keys with a slash after the prefix it may pass just their
+   * folders.
+   */
+  default void listShallow(String prefix, Consumer<Entry> each, Consumer<String> folders) {
     list(prefix, each);
+  }
+
+  /** As {@link #list}, but it may stop after one request. Returns whether it has passed all. */
+  default boolean listStart(String prefix, Consumer<Entry> each) {
+    list(prefix, each);
+    return true;
   }
 
   /** Fills a buffer from an offset on. Fails if the object has been replaced. */

@@ -37,6 +37,7 @@ import io.coppice.query.settings.InsertSetting;
 import io.coppice.query.settings.Settings;
 import io.coppice.query.system.AccessPaths;
 import io.coppice.query.system.SystemTables;
+import io.coppice.rowformat.read.FormerTypes;
 import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.List;
@@ -222,6 +223,11 @@ public record Context(
         login,
         access,
         onBehalfOf);
+  }
+
+  /** This context for a statement that changes stored rows. Its files keep the former types. */
+  public Context withFormerTypes(FormerTypes met) {
+    return withFormats(formats.withFormerTypes(met));
   }
 
   /** This context with one more input. */

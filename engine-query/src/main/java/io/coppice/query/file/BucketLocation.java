@@ -9,6 +9,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.object.BucketFiles;
+import io.coppice.base.object.UrlAuthority;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.FileKeys;
 import io.coppice.language.setting.ServerKeys;
@@ -28,10 +29,13 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -54,6 +58,12 @@ final class BucketLocation implements FileLocation {
 
   private final Map<String, Literal> settings;
   private final BucketFiles bucket;
+
+  /** The objects that have been listed. Each stays the version that was seen first. */
+  private final SortedMap<String, FileEntry> found = new ConcurrentSkipListMap<>();
+
+  /** About how many requests the whole listing takes, once a sample has been listed. */
+  private volatile long pageCount;
 
   /** The key or the pattern of the call. */
   private final String pattern;
@@ -104,7 +114,7 @@ final class BucketLocation implements FileLocation {
 
   private static URI server(String text) {
     try {
-      return new URI(text).parseServerAuthority();
+      return UrlAuthority.parse(text);
     } catch (URISyntaxException e) {
       throw badUrl();
     }
@@ -133,12 +143,12 @@ final class BucketLocation implements FileLocation {
 
   @Override
   public List<FileEntry> list() {
-    SortedMap<String, BucketFiles.Entry> found = new TreeMap<>();
+
     Map<String, List<PathPattern>> byPrefix = new TreeMap<>();
     Set<String> deep = new HashSet<>();
-    for (String one : PathPattern.alternatives(root ? pattern + "**" : pattern)) {
+    for (String one : PathPattern.alternatives(wholePattern())) {
       if (PathPattern.isPattern(one)) {
-        if (one.contains("**") || one.indexOf('/', PathPattern.prefix(one).length()) >= 0) {
+        if (isDeep(one)) {
           deep.add(PathPattern.prefix(one));
         }
         byPrefix
@@ -147,40 +157,125 @@ final class BucketLocation implements FileLocation {
         continue;
       }
       Optional<BucketFiles.Entry> named = one.isEmpty() ? Optional.empty() : bucket.find(one);
-      named.ifPresent(entry -> found.put(one, entry));
+      named.ifPresent(entry -> found.put(one, new StoredObject(entry)));
       if (named.isEmpty() && !FileKeys.S3_IGNORE_FILE_DOESNT_EXIST.in(settings)) {
         throw EngineException.of(
             ErrorCode.S3_ERROR, "can't read %s: it does not exist", bucket.describe(one));
       }
     }
     byPrefix.forEach(
-        (prefix, patterns) ->
-            list(
-                prefix,
-                deep.contains(prefix),
-                entry -> {
-                  if (!entry.key().endsWith("/") // the marker of a directory
-                      && patterns.stream().anyMatch(one -> one.matches(entry.key()))
-                      && !HiveNames.isPassedOver(
-                          entry.key().substring(prefix.lastIndexOf('/') + 1), pattern)) {
-                    requirePlain(entry.key());
-                    Heap.taking(ENTRY_BYTES);
-                    found.put(entry.key(), entry);
-                  }
-                }));
+        (prefix, patterns) -> {
+          if (deep.contains(prefix)) {
+            bucket.list(prefix, adding(prefix, patterns));
+          } else {
+            bucket.listShallow(prefix, adding(prefix, patterns), folder -> {});
+          }
+        });
+    return listed();
+  }
+
+  private String wholePattern() {
+    return root ? pattern + "**" : pattern;
+  }
+
+  private static boolean isDeep(String one) {
+    return one.contains("**") || one.indexOf('/', PathPattern.prefix(one).length()) >= 0;
+  }
+
+  private boolean isPassedOver(String key, String prefix) {
+    return HiveNames.isPassedOver(key.substring(prefix.lastIndexOf('/') + 1), pattern);
+  }
+
+  private Consumer<BucketFiles.Entry> adding(String prefix, List<PathPattern> patterns) {
+    return entry -> {
+      if (!entry.key().endsWith("/") // the marker of a directory
+          && patterns.stream().anyMatch(one -> one.matches(entry.key()))
+          && !isPassedOver(entry.key(), prefix)) {
+        requirePlain(entry.key());
+        Heap.taking(ENTRY_BYTES);
+        found.putIfAbsent(entry.key(), new StoredObject(entry));
+      }
+    };
+  }
+
+  private Consumer<BucketFiles.Entry> adding() {
+    return adding(PathPattern.prefix(wholePattern()), List.of(new PathPattern(wholePattern())));
+  }
+
+  private List<FileEntry> listed() {
     if (found.isEmpty() && FileKeys.S3_THROW_ON_ZERO_FILES_MATCH.in(settings)) {
       throw EngineException.of(
           ErrorCode.FILE_DOESNT_EXIST, "no object matches %s", bucket.describe(pattern));
     }
-    return found.values().stream().<FileEntry>map(StoredObject::new).toList();
+    return List.copyOf(found.values());
   }
 
-  private void list(String prefix, boolean deep, Consumer<BucketFiles.Entry> each) {
-    if (deep) {
-      bucket.list(prefix, each);
-    } else {
-      bucket.listShallow(prefix, each);
+  /** The sample is the first page of the listing, and that of the last folder. */
+  @Override
+  public Listing listSample(Set<String> declared) {
+    String whole = wholePattern();
+    String prefix = PathPattern.prefix(whole);
+    if (!PathPattern.isPattern(whole)
+        || !isDeep(whole)
+        || !PathPattern.alternatives(whole).equals(List.of(whole))) {
+      return new Listing(list(), List.of());
     }
+    if (bucket.listStart(prefix, adding())) {
+      return new Listing(listed(), List.of());
+    }
+    NavigableSet<String> folders = new TreeSet<>();
+    if (showsKeys(prefix, declared)) {
+      String reached = found.lastKey();
+      bucket.listShallow(
+          prefix,
+          adding(),
+          folder -> {
+            Heap.taking(ENTRY_BYTES);
+            folders.add(folder);
+          });
+      folders.removeIf(folder -> isPassedOver(folder, prefix));
+      pageCount = folders.size() / Math.max(1, folders.headSet(reached).size());
+    }
+    // Whether an escape is decoded depends on the name of each file.
+    if (folders.size() > 1 && folders.stream().noneMatch(folder -> folder.contains("%"))) {
+      bucket.listStart(folders.last(), adding());
+      if (showsKeys(prefix, declared)) {
+        return new Listing(
+            listed(),
+            folders.stream()
+                .<FileEntry>map(folder -> new StoredObject(new BucketFiles.Entry(folder, 0, 0, "")))
+                .toList());
+      }
+    }
+    return new Listing(list(), List.of());
+  }
+
+  /** Whether the listed objects lie in folders {@code key=value}, with only declared keys below. */
+  private boolean showsKeys(String prefix, Set<String> declared) {
+    for (String key : found.keySet()) {
+      String[] names = key.substring(prefix.lastIndexOf('/') + 1).split("/", -1);
+      if (names.length == 1 || !names[0].contains("=")) {
+        return false;
+      }
+      for (int i = 1; i < names.length - 1; i++) {
+        String[] sides = names[i].split("=", 2);
+        if (sides.length == 2
+            && (!declared.contains(sides[0])
+                || ("/" + prefix + "/" + names[0]).contains("/" + sides[0] + "="))) {
+          return false;
+        }
+      }
+    }
+    return found.values().stream().anyMatch(file -> file.facts().sizeBytes().orElse(0) > 0);
+  }
+
+  @Override
+  public List<FileEntry> listIn(List<FileEntry> folders) {
+    if (folders.size() > pageCount) {
+      return list();
+    }
+    folders.forEach(folder -> bucket.list(((StoredObject) folder).entry.key(), adding()));
+    return listed();
   }
 
   /** One version of an object. */

@@ -4,6 +4,7 @@ import io.coppice.query.context.Context;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 
 /** Where the files of one call lie: on this machine, in a bucket, or at web servers. */
 interface FileLocation extends Closeable {
@@ -19,6 +20,29 @@ interface FileLocation extends Closeable {
 
   /** The files that the call names, in the order in which they are read. */
   List<FileEntry> list() throws IOException;
+
+  /**
+   * Some files of a call.
+   *
+   * @param folders for each directory {@code key=value} that may have more, a file that stands for
+   *     those; none if the files are all
+   */
+  record Listing(List<FileEntry> files, List<FileEntry> folders) {}
+
+  /**
+   * Lists only a sample if the files are many, and the names of their folders tell their path
+   * columns.
+   *
+   * @param declared the columns whose types are not guessed
+   */
+  default Listing listSample(Set<String> declared) throws IOException {
+    return new Listing(list(), List.of());
+  }
+
+  /** The files of the call, but perhaps without those in the other folders of the sample. */
+  default List<FileEntry> listIn(List<FileEntry> folders) throws IOException {
+    return list();
+  }
 
   /** Whether files without bytes are passed over. */
   boolean skipsEmptyFiles();

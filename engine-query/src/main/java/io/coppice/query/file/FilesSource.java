@@ -10,6 +10,7 @@ import io.coppice.language.setting.FileKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.parallel.OrderedTasks;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FormatSetting;
@@ -38,12 +39,14 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * The rows of {@code file}, {@code s3} or {@code url}. The files are listed when the query is
- * analysed. Without a structure, a sample of them is opened then, and the first stays open.
+ * analysed, but for the folders of a large bucket, which wait for the filter. Without a structure,
+ * a sample of them is opened then, and the first stays open.
  */
 public final class FilesSource implements Source {
   /** How many files after the first are looked at, unless all are asked for. */
@@ -59,7 +62,7 @@ public final class FilesSource implements Source {
   private final Context context;
   private final FileCall call;
   private final FileLocation location;
-  private final List<FileEntry> files;
+
   private final TableDefinition table;
   private final PathColumns pathColumns;
   private final Map<String, DataType> types;
@@ -70,6 +73,11 @@ public final class FilesSource implements Source {
   private OpenFile first;
 
   private OptionalLong estimatedRows = OptionalLong.empty();
+
+  /** All files, or a sample of them and the folders that have the others. */
+  private List<FileEntry> files;
+
+  private List<FileEntry> folders;
   private boolean opened;
   private boolean strayTexts;
 
@@ -86,13 +94,30 @@ public final class FilesSource implements Source {
       call.format()
           .filter(name -> FileSummary.named(name).isEmpty())
           .ifPresent(DataFormat::inputNamed);
-      this.files = location.list();
+      FileLocation.Listing listing =
+          isUnion()
+              ? new FileLocation.Listing(location.list(), List.of())
+              : location.listSample(
+                  call.structure().stream()
+                      .flatMap(given -> ReaderRows.table(given).columns().stream())
+                      .map(ColumnDefinition::name)
+                      .collect(Collectors.toSet()));
+      this.files = listing.files();
+      this.folders = listing.folders();
       if (call.kind() == FileCall.Kind.FILE
           && files.stream().anyMatch(one -> one.facts().sizeBytes().isEmpty())) {
         context.formats().formerTypes().ifPresent(FormerTypes::markPipe);
       }
       this.table =
           ReaderRows.table(call.structure().isPresent() ? call.structure().get() : infer());
+      if (!folders.isEmpty()) {
+        estimatedRows = OptionalLong.empty();
+        if (!keysOf(files)
+            .equals(keysOf(Stream.concat(files.stream(), folders.stream()).toList()))) {
+          files = location.list(); // only a folder that has files counts for the types
+          folders = List.of();
+        }
+      }
       this.pathColumns = new PathColumns(context, files, table);
     } catch (IOException | RuntimeException | Error e) {
       close();
@@ -127,6 +152,14 @@ public final class FilesSource implements Source {
         : context;
   }
 
+  private boolean isUnion() {
+    return FileKeys.SCHEMA_INFERENCE_MODE.in(context.settings()).equals("union");
+  }
+
+  private Map<String, DataType> keysOf(List<FileEntry> some) {
+    return new PathColumns(context, some, table).partitions();
+  }
+
   /** Whether the columns are those that the files show now. */
   public boolean isInferred() {
     return call.structure().isEmpty();
@@ -139,7 +172,7 @@ public final class FilesSource implements Source {
   }
 
   private String infer() throws IOException {
-    boolean union = FileKeys.SCHEMA_INFERENCE_MODE.in(context.settings()).equals("union");
+    boolean union = isUnion();
     UnionSchema all = new UnionSchema(context.formats(), union);
     all.add(openFirst());
     List<FileEntry> rest = files.subList(files.indexOf(first.entry) + 1, files.size());
@@ -284,7 +317,12 @@ public final class FilesSource implements Source {
     readTypes.keySet().retainAll(needed);
     Optional<TypedExpression> condition =
         filter.map(given -> Conditions.compile(context, given, readTypes));
-    List<FileEntry> passing = pathColumns.passing(files, filter);
+    List<FileEntry> passing =
+        pathColumns.passing(
+            folders.isEmpty()
+                ? files
+                : location.listIn(pathColumns.passingFolders(folders, filter)),
+            filter);
     FilePieces pieces =
         new FilePieces(
             context,

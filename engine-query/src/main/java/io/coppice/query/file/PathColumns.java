@@ -40,6 +40,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.apache.arrow.vector.FieldVector;
@@ -247,9 +248,21 @@ final class PathColumns {
 
   /** The files for which a condition may hold. None is opened for it. */
   List<FileEntry> passing(List<FileEntry> files, Optional<Expression> filter) {
+    return passing(files, filter, this::has);
+  }
+
+  /** The same for the folders of a {@link FileLocation.Listing}, by the keys that all have. */
+  List<FileEntry> passingFolders(List<FileEntry> folders, Optional<Expression> filter) {
+    Set<String> keys = new HashSet<>(partitions.keySet());
+    folders.forEach(folder -> keys.retainAll(HiveNames.partitions(folder).keySet()));
+    return passing(folders, filter, keys::contains);
+  }
+
+  private List<FileEntry> passing(
+      List<FileEntry> files, Optional<Expression> filter, Predicate<String> given) {
     List<FileEntry> left = files;
     for (Expression conjunct : Conjuncts.of(context, filter)) {
-      Optional<Expression> implied = implied(conjunct);
+      Optional<Expression> implied = implied(conjunct, given);
       if (implied.isPresent() && !left.isEmpty()) {
         left = passing(left, implied.get());
       }
@@ -258,16 +271,16 @@ final class PathColumns {
   }
 
   /** A condition on these columns alone that holds wherever the given one does. */
-  private Optional<Expression> implied(Expression condition) {
+  private Optional<Expression> implied(Expression condition, Predicate<String> given) {
     Set<String> names = Conjuncts.names(condition);
-    if (!names.isEmpty() && names.stream().allMatch(this::has) && Conjuncts.movable(condition)) {
+    if (!names.isEmpty() && names.stream().allMatch(given) && Conjuncts.movable(condition)) {
       return Optional.of(condition);
     }
     if (!(condition.bare() instanceof FunctionCall call && call.name().matches("and|or"))) {
       return Optional.empty();
     }
     List<Expression> known =
-        call.arguments().stream().flatMap(one -> implied(one).stream()).toList();
+        call.arguments().stream().flatMap(one -> implied(one, given).stream()).toList();
     return call.name().equals("or") && known.size() < call.arguments().size()
         ? Optional.empty()
         : known.stream().reduce((a, b) -> FunctionCall.of(call.name(), a, b));

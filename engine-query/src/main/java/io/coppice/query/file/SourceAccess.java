@@ -3,6 +3,7 @@ package io.coppice.query.file;
 import io.coppice.backup.store.S3Endpoint;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.object.UrlAuthority;
 import io.coppice.engine.access.SourceLimits;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.query.context.Context;
@@ -53,19 +54,19 @@ final class SourceAccess {
 
   /** Refuses a host that the statement may not connect to. */
   void requireHost(URI address) {
-    if (limits.filter(some -> !some.allowsHost(address.getHost(), port(address))).isPresent()) {
+    String host = UrlAuthority.of(address).orElseThrow().host();
+    if (limits.filter(some -> !some.allowsHost(host, port(address))).isPresent()) {
       throw EngineException.of(
           ErrorCode.UNACCEPTABLE_URL,
           "clients of this server may not connect to %s:%d; list it in remote_url_allow_hosts",
-          address.getHost(),
+          host,
           port(address));
     }
   }
 
   static int port(URI address) {
-    return address.getPort() >= 0
-        ? address.getPort()
-        : address.getScheme().equalsIgnoreCase("https") ? 443 : 80;
+    int port = UrlAuthority.of(address).orElseThrow().port();
+    return port >= 0 ? port : address.getScheme().equalsIgnoreCase("https") ? 443 : 80;
   }
 
   /**

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.object.UrlAuthority;
 import io.coppice.base.time.TimeSource;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.FileKeys;
@@ -118,8 +119,7 @@ final class WebLocation implements FileLocation {
     } catch (URISyntaxException e) {
       throw badUrl(base); // its message quotes the secrets of the address
     }
-    if (address.getHost() == null
-        || address.getPort() > 0xFFFF
+    if (UrlAuthority.of(address).filter(server -> server.port() <= 0xFFFF).isEmpty()
         || !String.valueOf(address.getScheme()).matches("(?i)https?")) {
       throw badUrl(base);
     }
@@ -137,8 +137,7 @@ final class WebLocation implements FileLocation {
   private static String origin(URI address) {
     return address.getScheme().toLowerCase(Locale.ROOT)
         + "://"
-        + address.getHost()
-        + (address.getPort() < 0 ? "" : ":" + address.getPort());
+        + UrlAuthority.of(address).orElseThrow();
   }
 
   /** An address without its user and its query, which may be secrets. */
@@ -149,14 +148,15 @@ final class WebLocation implements FileLocation {
   /**
    * @param first the address of the call. Only its server gets the user and the headers
    */
-  private HttpRequest request(String method, URI address, URI first, Optional<String> range) {
+  private WebResponse.Request request(
+      String method, URI address, URI first, Optional<String> range) {
     String query = address.getRawQuery() == null ? "" : "?" + address.getRawQuery();
     HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create(shown(address) + query))
-            .method(method, HttpRequest.BodyPublishers.noBody());
+        HttpRequest.newBuilder().method(method, HttpRequest.BodyPublishers.noBody());
     if (origin(address).equals(origin(first))) {
-      if (first.getUserInfo() != null) {
-        String user = first.getUserInfo() + (first.getUserInfo().contains(":") ? "" : ":");
+      String given = UrlAuthority.of(first).orElseThrow().user();
+      if (given != null) {
+        String user = given + (given.contains(":") ? "" : ":");
         request.header(
             "Authorization", "Basic " + Base64.getEncoder().encodeToString(user.getBytes(UTF_8)));
       }
@@ -170,7 +170,7 @@ final class WebLocation implements FileLocation {
       }
     }
     range.ifPresent(bytes -> request.setHeader("Range", "bytes=" + bytes));
-    return request.build();
+    return new WebResponse.Request(URI.create(shown(address) + query), request);
   }
 
   /** The response at the end of the redirects, whatever its status. The caller closes it. */
@@ -197,7 +197,7 @@ final class WebLocation implements FileLocation {
   }
 
   /** Repeats a request while the server says that it is busy. */
-  private WebResponse retried(HttpRequest request, String name) {
+  private WebResponse retried(WebResponse.Request request, String name) {
     for (int retries = 0; ; retries++) {
       WebResponse response =
           WebResponse.to(request, name, ServerKeys.HTTP_RECEIVE_TIMEOUT.in(settings));

@@ -39,7 +39,7 @@ final class WebResponse extends BufferedParts {
   private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
   private final Deque<ByteBuffer> parts = new ArrayDeque<>();
   private final CompletableFuture<Flow.Subscription> subscription = new CompletableFuture<>();
-  private final CompletableFuture<HttpResponse<Void>> exchange;
+  private final CompletableFuture<?> exchange;
   private HttpResponse.ResponseInfo head;
   private boolean ended;
 
@@ -52,17 +52,24 @@ final class WebResponse extends BufferedParts {
   /** The end of the body, with its failure or null. */
   private record End(Throwable failure) implements Event {}
 
-  private WebResponse(HttpRequest request, String name, Duration timeout) {
-    this.address = request.uri();
+  /**
+   * @param rest the method and the headers
+   */
+  record Request(URI address, HttpRequest.Builder rest) {}
+
+  private WebResponse(Request request, String name, Duration timeout) {
+    this.address = request.address();
     this.name = name;
     this.timeout = timeout;
+    HttpResponse.BodyHandler<Void> handler =
+        info -> {
+          events.add(new Head(info));
+          return HttpResponse.BodySubscribers.fromSubscriber(new Body());
+        };
     this.exchange =
-        CLIENT.sendAsync(
-            request,
-            info -> {
-              events.add(new Head(info));
-              return HttpResponse.BodySubscribers.fromSubscriber(new Body());
-            });
+        address.getHost() == null
+            ? ConnectionExchange.send(request, timeout, handler)
+            : CLIENT.sendAsync(request.rest().uri(address).build(), handler);
     var unused = exchange.whenComplete((response, failure) -> events.add(new End(failure)));
   }
 
@@ -71,7 +78,7 @@ final class WebResponse extends BufferedParts {
    *
    * @param timeout zero for none
    */
-  static WebResponse to(HttpRequest request, String name, Duration timeout) {
+  static WebResponse to(Request request, String name, Duration timeout) {
     Cancellation.current().check();
     WebResponse response = new WebResponse(request, name, timeout);
     try {

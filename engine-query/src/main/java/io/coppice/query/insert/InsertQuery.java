@@ -52,9 +52,7 @@ final class InsertQuery {
     FormerTypes met = new FormerTypes();
     Rows former;
     try {
-      former =
-          QueryPlanner.of(context.withFormats(context.formats().withFormerTypes(met)))
-              .planResult(query);
+      former = QueryPlanner.of(context.withFormerTypes(met)).planResult(query);
     } catch (EngineException e) {
       Heap.rethrowIfFull(e);
       if (!met.differs() || !isRepeatable(context, query, met) || !MISMATCHES.contains(e.code())) {

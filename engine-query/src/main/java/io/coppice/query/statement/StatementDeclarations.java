@@ -56,6 +56,7 @@ import io.coppice.query.access.StatementRules;
 import io.coppice.query.analyze.Descriptions;
 import io.coppice.query.analyze.Explanations;
 import io.coppice.query.context.SettingsClauses;
+import io.coppice.rowformat.read.FormerTypes;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -151,12 +152,14 @@ public final class StatementDeclarations {
             .needs(StatementRules::delete)
             .runs(
                 (run, delete) ->
-                    new TableStatements(run.context()).delete(delete, run.countsChanges())),
+                    new TableStatements(run.context().withFormerTypes(new FormerTypes()))
+                        .delete(delete, run.countsChanges())),
         declare(UpdateRows.class, CHANGE, CLUSTER_OR_DATABASE)
             .needs(StatementRules::update)
             .runs(
                 (run, update) ->
-                    new TableStatements(run.context()).update(update, run.countsChanges())),
+                    new TableStatements(run.context().withFormerTypes(new FormerTypes()))
+                        .update(update, run.countsChanges())),
         declare(TruncateTable.class, DDL, CLUSTER_OR_DATABASE)
             .needs(StatementRules::truncate)
             .does((context, truncate) -> new TableStatements(context).truncate(truncate)),
@@ -167,7 +170,8 @@ public final class StatementDeclarations {
             .needs((rules, alter) -> rules.definitions().alter(alter))
             .runs(
                 (run, alter) ->
-                    new TableStatements(run.context()).alter(alter, run.countsChanges())));
+                    new TableStatements(run.context().withFormerTypes(new FormerTypes()))
+                        .alter(alter, run.countsChanges())));
   }
 
   private static List<StatementDeclaration<?>> catalog() {

@@ -343,4 +343,23 @@ class FolderTest extends FileStatements {
           .hasMessageContaining("1.csv");
     }
   }
+
+  @Test
+  void anExportIsReadByThePathThatItWasGiven() throws IOException {
+    String export =
+        "INSERT INTO FUNCTION file('DIR/%s', Parquet, partition_strategy = 'hive') PARTITION BY s SELECT 1 AS n, arrayJoin(%s) AS s";
+    run(export.formatted("odd", "['Europe/Oslo', 'a%41', 'a=b']"));
+    assertThat(listing())
+        .map(path -> path.split("/", -1)[1])
+        .containsExactly("s=Europe%2FOslo", "s=a%2541", "s=a%3Db");
+    assertThat(rows("SELECT sum(n) FROM file('DIR/odd', Parquet, 'n UInt8')")).isEqualTo("3");
+    run(export.formatted("zip", "['01234', '1234']"));
+    assertThat(rows("SELECT s FROM 'DIR/zip' GROUP BY s ORDER BY s")).isEqualTo("01234|1234");
+    write(
+        "t/city=New%20York/ts=2024-01-02%2010%3A30%3A00/a.jsonl",
+        "{\"n\":1,\"city\":\"New York\"}");
+    assertThat(rows("SELECT n FROM 'DIR/t' WHERE city = 'New York'")).isEqualTo("1");
+    assertThat(rows("SELECT ts FROM file('DIR/t', JSONEachRow, 'n Int8, ts DateTime')"))
+        .isEqualTo("2024-01-02 10:30:00");
+  }
 }

@@ -189,4 +189,27 @@ class InferredTypesTest extends FileStatements {
         ErrorCode.UNKNOWN_TYPE,
         "INSERT INTO FUNCTION file('DIR/c.parquet') SELECT '25:00:00'::Time AS t");
   }
+
+  @Test
+  void anInsertMayUseWhatOnlyAQueryInfers() throws IOException {
+    write("names.csv", "name,city\nann,oslo\n");
+    write("a.csv", "d,x\n15.03.2024,1\n02.11.2024,NaN\n");
+    run(
+        "CREATE TABLE t (s String) ENGINE = MergeTree ORDER BY s",
+        "INSERT INTO t SELECT city FROM 'DIR/names.csv'",
+        "INSERT INTO t SELECT min(x + 1) FROM 'DIR/a.csv'",
+        "INSERT INTO t SELECT d FROM 'DIR/a.csv' LIMIT 1");
+    assertThat(rows("SELECT s FROM t ORDER BY s")).isEqualTo("15.03.2024|2|oslo");
+  }
+
+  @Test
+  void aMutationKeepsTheFormerTypes() throws IOException {
+    write("a.csv", "d,x\n15.03.2024,1\n");
+    run(
+        "CREATE TABLE t (s String, u String) ENGINE = MergeTree ORDER BY () SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1",
+        "INSERT INTO t VALUES ('', '')",
+        "ALTER TABLE t UPDATE s = (SELECT toString(d) FROM 'DIR/a.csv') WHERE 1 SETTINGS mutations_sync = 1",
+        "UPDATE t SET u = (SELECT toString(d) FROM 'DIR/a.csv') WHERE 1");
+    assertThat(rows("SELECT * FROM t")).isEqualTo("15.03.2024 15.03.2024");
+  }
 }

@@ -430,4 +430,44 @@ class ParquetScanPropertyTest extends FileStatements {
       }
     }
   }
+
+  /** Each constant has another type than its column, or other bytes than a value that equals it. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+  -0. | x = 0
+  nan | x IN (nan, 1)
+  toFloat32(0.1) | x IN (0.1)
+  toInt64(9007199254740993) | x = 9007199254740992.
+  toDecimal64('19.99', 2) | x = 19.99 OR x IN (19.99)
+  toDecimal128('1.00000000000000000001', 20) | x = 1.
+  'a' | x = toFixedString('a', 3)
+  toFixedString('a', 3) | x = 'a'
+  '1' | x IN (1)
+  'a' | x = 'a'::Enum8('a' = 1)
+  toDate('2024-01-02') | x IN (toDateTime('2024-01-02 10:00:00'))
+  toDate('1970-01-06') | x IN (5)
+  toDateTime64(5, 3) | x IN (5)
+  toDateTime64(5, 3) | x IN (5000)
+  toDateTime64(5.5, 3) | x IN (toDateTime(5))
+  toTime64('10:20:30', 6) | x = '10:20:30'
+  arrayJoin([NULL, 1::Int32]) | x IN (NULL, 2)
+  arrayJoin([NULL, 1::Int32]) | NOT (x IN (2))
+  arrayJoin([NULL, 1::Int32]) | indexHint(x = 1)
+  """)
+  void aBloomFilterComparesAsTheConditionDoes(String value, String condition) throws IOException {
+    run(
+        "SET input_format_parquet_filter_push_down = 0",
+        "INSERT INTO FUNCTION file('DIR/a.parquet') SELECT "
+            + value
+            + " AS x SETTINGS output_format_parquet_write_bloom_filter = 1");
+    String query =
+        "SELECT count() FROM 'DIR/a.parquet' WHERE "
+            + condition
+            + " SETTINGS input_format_parquet_bloom_filter_push_down = ";
+    assertThat(rows(query + 1)).isEqualTo(rows(query + 0));
+  }
 }
