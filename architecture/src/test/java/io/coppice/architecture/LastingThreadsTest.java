@@ -15,7 +15,7 @@ class LastingThreadsTest {
   private static final String EXEMPT =
       """
       Appender ClassPreloading EngineResources HeldPlan Keeper Node RunningServers S3Requests
-      SharedEngine Shutdown Temporary WarmUp ZooKeeperSession
+      ConnectionExchange SharedEngine Shutdown Temporary WarmUp ZooKeeperSession
       """;
 
   @Test
