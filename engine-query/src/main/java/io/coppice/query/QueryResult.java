@@ -6,6 +6,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertResult;
+import io.coppice.engine.Transaction;
 import io.coppice.engine.access.UserLimits;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
@@ -244,7 +245,8 @@ public final class QueryResult implements AutoCloseable {
   private boolean advance() throws IOException {
     release();
     context.read().refuseIfCancelled();
-    try (Cancellation.Binding bound = context.read().cancellation().bind()) {
+    try (Cancellation.Binding bound = context.read().cancellation().bind();
+        Transaction.Use use = context.snapshot().transaction().map(Transaction::use).orElse(null)) {
       return rows.next();
     }
   }

@@ -9,6 +9,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.EngineStatistics;
 import io.coppice.engine.Event;
 import io.coppice.engine.Storage;
+import io.coppice.engine.Transaction;
 import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
@@ -29,6 +30,7 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.TransactionControl;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.expression.Surroundings;
@@ -50,6 +52,7 @@ import io.coppice.query.statement.Effect;
 import io.coppice.query.statement.Execution;
 import io.coppice.query.statement.ParsedQueries;
 import io.coppice.query.statement.SessionState;
+import io.coppice.query.statement.SessionTransaction;
 import io.coppice.query.statement.StatementDeclarations;
 import io.coppice.query.statement.StatementResult;
 import io.coppice.query.system.SystemTables;
@@ -102,6 +105,7 @@ public final class Session {
   private final SecureRandom random;
   private final Optional<Caller> client;
   private TemporaryTables temporary = new TemporaryTables();
+  private SessionTransaction transaction = new SessionTransaction();
   private boolean refusesChanges;
   private boolean countsChanges;
   private boolean forwarded;
@@ -124,11 +128,12 @@ public final class Session {
 
   /**
    * A {@link #copy} for a server's client, to whom the files of this machine are refused. It shares
-   * this session's temporary tables.
+   * this session's temporary tables and its transaction.
    */
   public Session copyFor(Caller caller) {
     Session copy = copyAs(Optional.of(caller));
     copy.temporary = temporary;
+    copy.transaction = transaction;
     copy.lasting = Optional.of(this);
     return copy;
   }
@@ -219,6 +224,27 @@ public final class Session {
    */
   public void dropTemporaryTables() {
     temporary.dropAll();
+  }
+
+  /**
+   * Runs BEGIN. The session's statements belong to the result until it is committed or closed.
+   *
+   * @throws EngineException INVALID_TRANSACTION if the session has a transaction
+   */
+  public Transaction begin() throws IOException {
+    execute(new TransactionControl(TransactionControl.Kind.BEGIN)).close();
+    return transaction().orElseThrow();
+  }
+
+  /** The transaction that has begun and not ended. */
+  public Optional<Transaction> transaction() {
+    return transaction.open();
+  }
+
+  /** Rolls back the session's transaction, and drops its temporary tables. */
+  public void end() {
+    transaction().ifPresent(Transaction::rollback);
+    dropTemporaryTables();
   }
 
   /** Another session, which begins with the database and the settings that this one has now. */
@@ -468,7 +494,7 @@ public final class Session {
     try (Cancellation.Binding bound = cancellation.bind()) {
       access = permissions();
       requireAllowed(statement, effect);
-      changed |= effect.changes();
+      changed |= effect.changes() && transaction().isEmpty();
       QueryResult result = charged(statement, data, access);
       if (countsChanges
           && (statement instanceof DeleteRows || statement instanceof UpdateRows)
@@ -632,7 +658,8 @@ public final class Session {
               access,
               onBehalfOf);
       StatementResult outcome =
-          new Execution(context, state, data, stage, countsChanges).run(given, !forwarded);
+          new Execution(context, state, transaction, data, stage, countsChanges)
+              .run(given, !forwarded);
       outcome.session().ifPresent(next -> state = next);
       if (given instanceof Insert) {
         state = state.afterInsert();

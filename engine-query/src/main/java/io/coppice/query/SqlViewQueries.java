@@ -222,7 +222,7 @@ public final class SqlViewQueries implements ViewQueries {
         rights,
         ReaderViews.timeLimit(engine, rights, query, rows.source()),
         Optional.of(rows),
-        new StatementSnapshot(engine, rows.committing(), Optional.empty()),
+        new StatementSnapshot(engine, rows.committing(), Optional.empty()).in(rows.transaction()),
         context -> {
           ExpectedTables.of(context, Query.of(query));
           ViewQuery view = ViewQuery.of(context, query);

@@ -93,7 +93,15 @@ public final class Appender implements AutoCloseable {
   /** The numbers of the next batch. Confined to the writer's thread. */
   private Optional<ProducerSequence> sequence;
 
-  private Appender(Storage table, AppenderSettings settings, EngineResources resources) {
+  /** Takes the batches in place of the table. */
+  private final Optional<ViewQueries.Receiver> transaction;
+
+  private Appender(
+      Storage table,
+      AppenderSettings settings,
+      EngineResources resources,
+      Optional<ViewQueries.Receiver> transaction) {
+    this.transaction = transaction;
     this.table = table;
     this.settings = settings;
     this.resources = resources;
@@ -107,7 +115,7 @@ public final class Appender implements AutoCloseable {
 
   @Internal
   public static Appender open(Storage table, AppenderSettings settings, EngineResources resources) {
-    Appender appender = new Appender(table, settings, resources);
+    Appender appender = new Appender(table, settings, resources, Optional.empty());
     if (table instanceof AbstractMergeTreeStorage mergeTree) {
       mergeTree.inserts().admit(settings.insert());
     }
@@ -115,10 +123,22 @@ public final class Appender implements AutoCloseable {
       ProducerTree.of(appender.table().route()).requireSupported();
     }
     resources.appenders().add(appender);
-    Thread writer = new Thread(appender::writeBatches, "coppice-appender");
+    return appender.start();
+  }
+
+  static Appender open(
+      Storage table,
+      AppenderSettings settings,
+      EngineResources resources,
+      ViewQueries.Receiver transaction) {
+    return new Appender(table, settings, resources, Optional.of(transaction)).start();
+  }
+
+  private Appender start() {
+    Thread writer = new Thread(this::writeBatches, "coppice-appender");
     writer.setDaemon(true);
     writer.start();
-    return appender;
+    return this;
   }
 
   /** The fields of these columns, or of all that an INSERT without a list takes. */
@@ -321,10 +341,30 @@ public final class Appender implements AutoCloseable {
     try {
       closed = true;
       changed.signalAll();
+      awaitStopped();
+      requireWorking();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void awaitStopped() {
+    lock.lock();
+    try {
       while (!stopped) {
         changed.awaitUninterruptibly();
       }
-      requireWorking();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Closes it without waiting. Its transaction has ended, and refuses the remaining rows. */
+  void abandon() {
+    lock.lock();
+    try {
+      closed = true;
+      changed.signalAll();
     } finally {
       lock.unlock();
     }
@@ -382,7 +422,9 @@ public final class Appender implements AutoCloseable {
       if (failure != null) {
         announce(writingDone, Optional.of(failed()));
         announce(fillingDone, Optional.of(failed()));
-        LOG.log(System.Logger.Level.WARNING, failed().getMessage());
+        LOG.log(
+            transaction.isPresent() ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
+            failed().getMessage());
       }
     } finally {
       lock.unlock();
@@ -418,6 +460,12 @@ public final class Appender implements AutoCloseable {
   }
 
   private void insert(RowBuffer rows) throws IOException {
+    if (transaction.isPresent()) {
+      try (VectorSchemaRoot batch = rows.toBatch(resources.allocator())) {
+        transaction.get().add(batch);
+      }
+      return;
+    }
     try (StorageInsert insert =
         sequence
             .map(numbers -> table.insert(settings.insert(), numbers))

@@ -84,6 +84,7 @@ public final class Engine implements AutoCloseable {
   private final TableStatements tables;
   private final WriteStatements writes;
   private final Housekeeping housekeeping;
+  private final Transactions transactions;
   private final DdlQueue ddl;
   private final Backups backups;
   private final AccessControl access;
@@ -139,7 +140,8 @@ public final class Engine implements AutoCloseable {
       databases = new DatabaseStatements(resources, registry, waiting);
       tables = new TableStatements(resources, registry, waiting);
       writes = new WriteStatements(resources, registry, waiting);
-      housekeeping = new Housekeeping(resources, registry);
+      transactions = new Transactions(registry.context(), registry.snapshots());
+      housekeeping = new Housekeeping(resources, registry, transactions);
       reconfiguration = new Reconfiguration(resources, registry);
       backups = new Backups(new EngineBackupHost(this, resources, registry));
       access = EngineAccess.of(resources, registry);
@@ -786,6 +788,20 @@ public final class Engine implements AutoCloseable {
     writes.update(update, ChangedRows.UNCOUNTED);
   }
 
+  /**
+   * Begins a transaction for inserts and appenders. A session begins one that also runs statements.
+   */
+  public Transaction begin() {
+    requireOpen();
+    return transactions.begin(Optional.empty(), Map.of());
+  }
+
+  /** The open transactions. */
+  @Internal
+  public Transactions transactions() {
+    return transactions;
+  }
+
   /** Creates a plain view whose query only a session can plan. The statement has its columns. */
   @Internal
   public void createCheckedView(CreateTable create, Map<String, Literal> allowing) {
@@ -828,6 +844,7 @@ public final class Engine implements AutoCloseable {
 
   private void closeAll() {
     resources.disks().outages().beginClose();
+    transactions.closeAll();
     resources.closeAppenders();
     resources.asyncInserts().flush(Optional.empty()); // their views may lead to a local shard
     ddl.stop();

@@ -41,8 +41,18 @@ public final class InsertRoute {
   private final TableVersion version;
   private final Routes routes;
   private final StorageContext context;
+  private final Optional<Transaction> transaction;
 
   public InsertRoute(TableVersion version, Routes routes, StorageContext context) {
+    this(version, routes, context, Optional.empty());
+  }
+
+  private InsertRoute(
+      TableVersion version,
+      Routes routes,
+      StorageContext context,
+      Optional<Transaction> transaction) {
+    this.transaction = transaction;
     this.version = version;
     this.routes = routes;
     this.context = context;
@@ -150,6 +160,27 @@ public final class InsertRoute {
     return (TableInsert) begin(settings);
   }
 
+  InsertRoute in(Transaction open) {
+    return new InsertRoute(version, routes, context, Optional.of(open));
+  }
+
+  /** The transaction that the rows belong to. */
+  public Optional<Transaction> transaction() {
+    return transaction;
+  }
+
+  /** Begins an insert into the table itself, which feeds no view. */
+  public FeedingInsert beginAlone(InsertSettings settings, InsertOptions options) {
+    return transaction.isPresent() && version.storage() instanceof AbstractMergeTreeStorage table
+        ? table
+            .inserts()
+            .begin(
+                version.present().orElseThrow(),
+                settings,
+                temporary -> transaction.get().staging(version, temporary))
+        : version.storage().insertAlone(version, settings, options);
+  }
+
   public TableVersion version() {
     return version;
   }
@@ -233,7 +264,7 @@ public final class InsertRoute {
 
   /** The route of a table that this one leads to. */
   public InsertRoute to(TableVersion next) {
-    return new InsertRoute(next, routes, context);
+    return new InsertRoute(next, routes, context, transaction);
   }
 
   /** The route of the target of this materialized view. */

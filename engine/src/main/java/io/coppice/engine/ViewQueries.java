@@ -30,20 +30,22 @@ public interface ViewQueries {
    * @param held the columns of the table that got the rows; others only if the source is a view
    * @param batches the stored ones among {@code held}; borrowed
    * @param committing present if the insert has begun to commit; the view then sees hidden rows
+   * @param transaction in which the view reads other tables
    */
   record NewRows(
       TableName source,
       List<ColumnDefinition> columns,
       List<ColumnDefinition> held,
       List<VectorSchemaRoot> batches,
-      Optional<JointPublications.Publication> committing) {
+      Optional<JointPublications.Publication> committing,
+      Optional<Transaction> transaction) {
     /** Rows of an insert that has committed nothing. */
     public NewRows(
         TableName source,
         List<ColumnDefinition> columns,
         List<ColumnDefinition> held,
         List<VectorSchemaRoot> batches) {
-      this(source, columns, held, batches, Optional.empty());
+      this(source, columns, held, batches, Optional.empty(), Optional.empty());
     }
   }
 

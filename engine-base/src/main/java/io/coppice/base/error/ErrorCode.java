@@ -290,7 +290,8 @@ public enum ErrorCode {
   AGGREGATE_FUNCTION_DOESNT_ALLOW_PARAMETERS(133, Kind.USAGE, Retry.NEVER),
   UDF_EXECUTION_FAILED(754, Kind.USAGE, Retry.NEVER),
   STD_EXCEPTION(1001, Kind.CORRUPTION, Retry.NEVER),
-  UNKNOWN_ROLE(511, Kind.USAGE, Retry.NEVER);
+  UNKNOWN_ROLE(511, Kind.USAGE, Retry.NEVER),
+  SERIALIZATION_ERROR(650, Kind.WEATHER, Retry.LATER);
 
   /** Which family an error belongs to; families are handled alike. */
   public enum Kind {

@@ -192,6 +192,10 @@ public final class DemoCommand implements Callable<Integer> {
         "ALTER TABLE flights UPDATE delay = 0 WHERE delay < 0 SETTINGS mutations_sync = 1");
     run(statements, "SELECT min(delay) AS earliest FROM flights");
     long before = table.rowCount();
+    run(statements, "BEGIN");
+    run(statements, "TRUNCATE TABLE flights");
+    run(statements, "SELECT count() AS flights FROM flights");
+    run(statements, "ROLLBACK");
     run(statements, "DELETE FROM flights WHERE origin = 'SFO'");
     run(statements, "SELECT count() AS flights, countIf(origin = 'SFO') AS from_sfo FROM flights");
     long days = ChronoUnit.DAYS.between(LocalDate.of(2001, 2, 1), LocalDate.now(ZoneOffset.UTC));

@@ -75,12 +75,12 @@ public final class Script {
     if (first.getType() == Token.EOF) {
       return Optional.empty();
     }
-    Optional<Statement> access = AccessParser.read(tokens);
-    if (access.isPresent()) {
+    Optional<Statement> byHand = AccessParser.read(tokens).or(() -> TransactionParser.read(tokens));
+    if (byHand.isPresent()) {
       Token end = tokens.LT(1);
       String written = between(first.getStartIndex(), tokens.LT(-1).getStopIndex());
       advance(end.getType() == Token.EOF ? chars.size() : end.getStopIndex() + 1);
-      return Optional.of(new Item(access.get(), written, Optional.empty()));
+      return Optional.of(new Item(byHand.get(), written, Optional.empty()));
     }
     TreeBuilder builder = new TreeBuilder(text);
     if (first.getType() != ClickHouseParser.INSERT) {

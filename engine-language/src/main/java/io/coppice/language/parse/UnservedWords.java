@@ -72,10 +72,6 @@ final class UnservedWords {
       case "PASTE", "NATURAL":
         return given(next.equals("JOIN") || word(i + 2).equals("JOIN"), word(i) + " JOIN");
 
-      case "BEGIN", "START":
-        return given(i == 0 && (next.isEmpty() || next.equals("TRANSACTION")), "a transaction");
-      case "COMMIT", "ROLLBACK":
-        return given(i == 0, "a transaction");
       default:
         return object(i);
     }

@@ -149,5 +149,17 @@ public final class ChangeKeys {
                   + " columns.")
           .with(SettingKey.Trait.OWN);
 
+  public static final SettingKey<Boolean> IMPLICIT_TRANSACTION =
+      KEYS.flag(
+          "implicit_transaction",
+          false,
+          "A statement that changes rows outside a transaction runs in one of its own.");
+  public static final SettingKey<Duration> COPPICE_TRANSACTION_IDLE_TIMEOUT =
+      KEYS.seconds(
+              "coppice_transaction_idle_timeout",
+              600,
+              "A transaction fails when it has run no statement for so long. With 0 it never does.")
+          .with(SettingKey.Trait.OWN);
+
   private ChangeKeys() {}
 }

@@ -47,6 +47,7 @@ public sealed interface Statement
         SyncDatabaseReplica,
         SyncReplica,
         SystemCommand,
+        TransactionControl,
         TruncateTable,
         UpdateRows,
         UseDatabase {

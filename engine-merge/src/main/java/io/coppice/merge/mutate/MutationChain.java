@@ -1,5 +1,6 @@
 package io.coppice.merge.mutate;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
@@ -136,6 +137,12 @@ public final class MutationChain implements AutoCloseable {
   /** How far the running step is. Any thread may ask. */
   public MutationTask.Progress progress() {
     return task.progress();
+  }
+
+  /** As {@link MutationTask#isUntouched}. */
+  @Internal
+  public boolean isUntouched() {
+    return steps.size() == 1 && task.isUntouched();
   }
 
   /** As {@link MutationTask#cancel}. */

@@ -1,6 +1,7 @@
 package io.coppice.merge.mutate;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Cancellation;
@@ -67,6 +68,7 @@ public final class MutationTask implements AutoCloseable {
   private Optional<PartMaker> maker = Optional.empty();
   private Optional<ProjectionTask> projecting = Optional.empty();
   private State state = State.NEW;
+  private boolean untouched;
   private volatile boolean cancelled;
   private volatile Cancellation ofStep = new Cancellation();
   private volatile Progress progress;
@@ -285,6 +287,12 @@ public final class MutationTask implements AutoCloseable {
     this.progress = new Progress(0, 0, 0);
   }
 
+  /** Whether the finished part has only links to the files of its source. */
+  @Internal
+  public boolean isUntouched() {
+    return untouched;
+  }
+
   /** How far it is. Any thread may ask. */
   public Progress progress() {
     return progress;
@@ -433,6 +441,7 @@ public final class MutationTask implements AutoCloseable {
                   allocator,
                   this::requireGoing));
     }
+    untouched = !rowsChanged && change.isEmpty() && jobs.isEmpty();
     state = jobs.isEmpty() ? State.DONE : State.PROJECTIONS;
   }
 

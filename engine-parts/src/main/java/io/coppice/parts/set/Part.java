@@ -32,6 +32,9 @@ public final class Part {
 
   private volatile boolean ofDrop;
 
+  /** See {@link #change}; negative until the part is active, unless it inherits one. */
+  volatile long change = -1;
+
   /** Milliseconds since 1970; negative while nobody has asked about a part that was loaded. */
   private volatile long writtenMillis = -1;
 
@@ -47,6 +50,23 @@ public final class Part {
     this.loaded = Optional.of(seen);
     this.ofDrop = origin.ofDrop;
     this.writtenMillis = origin.writtenMillis;
+  }
+
+  /** A part that belongs to no set, such as one that a transaction has not committed. */
+  @Internal
+  public static Part outsideSet(PartName name, LoadedPart loaded) {
+    Part part = new Part(name, PartState.TEMPORARY);
+    part.loaded(loaded);
+    return part;
+  }
+
+  /**
+   * The number of the last {@linkplain PartSet.Version#change change} of its set that gave it rows
+   * or changed them.
+   */
+  @Internal
+  public long change() {
+    return origin.change;
   }
 
   /** This part, equal to it, with {@link #loaded} giving its rows as its table reads them. */

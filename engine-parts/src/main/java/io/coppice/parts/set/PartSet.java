@@ -123,9 +123,24 @@ public final class PartSet {
   @GuardedBy("lock")
   private Consumer<Version> observer = version -> {};
 
-  /** The active parts of one moment. Nothing holds them. */
+  @GuardedBy("lock")
+  private long change;
+
+  private volatile long lastRemoval;
+  private volatile Predicate<Part> pinned = part -> false;
+
+  /**
+   * The active parts of one moment. Nothing holds them.
+   *
+   * @param change grows whenever parts come or go
+   */
   @Internal
-  public record Version(List<Part> parts, long rewrites) {}
+  public record Version(List<Part> parts, long rewrites, long change) {
+    public boolean has(Part part) {
+      int at = place(parts, part.name());
+      return at < parts.size() && parts.get(at).equals(part);
+    }
+  }
 
   /**
    * Reads a table's directory, which is made if it is not there. Parts are opened on {@code
@@ -424,6 +439,20 @@ public final class PartSet {
     kept = which;
   }
 
+  /** As {@link #keep}, for the parts that a transaction may still read. */
+  @Internal
+  public void pin(Predicate<Part> which) {
+    pinned = which;
+  }
+
+  /**
+   * The last {@linkplain Version#change change} in which rows left without a part that covers them.
+   */
+  @Internal
+  public long lastRemoval() {
+    return lastRemoval;
+  }
+
   /** Outdated parts that have had their lifetime, and whose replacements are checked. */
   public List<PartName> expired() {
     replacements.run(QUICK_CHECK_BYTES, () -> true);
@@ -470,6 +499,7 @@ public final class PartSet {
       }
       part.loaded(loaded);
       part.revive();
+      part.change = ++change;
       publish();
       return true;
     } finally {
@@ -603,6 +633,17 @@ public final class PartSet {
     Part part = prepare(directory, name);
     activate(part);
     return part;
+  }
+
+  /**
+   * As {@link #add}, for a part that only stores the rows of its sources anew. With no source it is
+   * a change.
+   */
+  @Internal
+  public void addUnchanged(String directory, PartName name, List<Part> sources) throws IOException {
+    Part part = prepare(directory, name);
+    sources.forEach(source -> part.change = Math.max(part.change, Math.max(0, source.change())));
+    activate(part);
   }
 
   /**
@@ -838,7 +879,8 @@ public final class PartSet {
         prepared.forEach(part -> outdate(part, false));
         throw e;
       }
-      gone.forEach(part -> outdate(part, false));
+      gone.forEach(this::takeOut);
+      change++;
       for (Part part : prepared) {
         PartName name = part.name();
         // What nothing takes the place of is dropped: nobody waits for it or for what it was
@@ -866,6 +908,7 @@ public final class PartSet {
         next.removeIf(part -> part.state() != PartState.ACTIVE);
       }
       for (Part part : prepared) {
+        part.change = part.change < 0 ? change : part.change;
         part.move(PartState.ACTIVE);
         arriving.remove(part);
         next.add(place(next, part.name()), part);
@@ -909,13 +952,21 @@ public final class PartSet {
     lock.lock();
     try {
       part = requireActive(name);
-      outdate(part, false);
+      takeOut(part);
       publish();
     } finally {
       lock.unlock();
     }
     LOG.log(System.Logger.Level.DEBUG, "part {0} is removed", name);
     return part;
+  }
+
+  @GuardedBy("lock")
+  private void takeOut(Part part) {
+    outdate(part, false);
+    if (!part.name().patch() && part.loaded().orElseThrow().rowCount() > 0) {
+      lastRemoval = ++change;
+    }
   }
 
   @GuardedBy("lock")
@@ -1030,7 +1081,7 @@ public final class PartSet {
   @GuardedBy("lock")
   private void publish(List<Part> next) {
     active = next;
-    observer.accept(new Version(next, rewrites));
+    observer.accept(new Version(next, rewrites, change));
   }
 
   @GuardedBy("lock")
@@ -1091,7 +1142,7 @@ public final class PartSet {
       for (Iterator<Part> all = parts.values().iterator(); all.hasNext() && taken.size() < most; ) {
         Part part = all.next();
         boolean free = part.state() == PartState.OUTDATED && part.leases == 0;
-        if (free && isDue(part, now) && !kept.test(part.name())) {
+        if (free && isDue(part, now) && !kept.test(part.name()) && !pinned.test(part)) {
           part.move(PartState.DELETING);
           taken.add(part);
         }

@@ -441,6 +441,12 @@ public final class PartBuilder implements AutoCloseable {
     return rowsAdded;
   }
 
+  /** The memory of the rows that are not written yet. */
+  @Internal
+  public long heldBytes() {
+    return allocator.getAllocatedMemory();
+  }
+
   /**
    * The partition of the rows added so far, if they are all of one partition, are within these
    * limits, and none is written yet.

@@ -3,8 +3,10 @@ package io.coppice.query.context;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Lookups;
 import io.coppice.engine.Storage;
+import io.coppice.engine.Transaction;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.engine.version.JointPublications;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.statement.TableName;
@@ -28,6 +30,7 @@ public final class StatementSnapshot implements AutoCloseable {
   private volatile Optional<EngineSnapshot> taken = Optional.empty();
   private volatile boolean withHidden;
   private volatile boolean closed;
+  private volatile Optional<Transaction> transaction = Optional.empty();
 
   /**
    * @param committing of the insert whose view this statement is; it then sees all hidden rows
@@ -47,6 +50,16 @@ public final class StatementSnapshot implements AutoCloseable {
     this(engine, Optional.empty(), Optional.empty());
   }
 
+  /** Makes the statement a part of a transaction, before its first read. */
+  public StatementSnapshot in(Optional<Transaction> open) {
+    transaction = open;
+    return this;
+  }
+
+  public Optional<Transaction> transaction() {
+    return transaction;
+  }
+
   /** Sets the step that tells a new snapshot which tables the statement will read. */
   public void expecting(Consumer<EngineSnapshot> step) {
     expecting = step;
@@ -60,6 +73,10 @@ public final class StatementSnapshot implements AutoCloseable {
 
   /** Shows the rows of a view's insert, because a query over the network sees no hidden rows. */
   public void beforeRemoteRead() {
+    if (transaction.isPresent()) {
+      throw TransactionErrors.unsupported(
+          "queries of other servers, which are not in its snapshot");
+    }
     committing.ifPresent(JointPublications.Publication::reveal);
   }
 
@@ -72,7 +89,10 @@ public final class StatementSnapshot implements AutoCloseable {
     if (closed) {
       throw new IllegalStateException("the statement has ended");
     }
-    if (taken.isEmpty()) {
+    if (taken.isEmpty() && transaction.isPresent()) {
+      taken = Optional.of(transaction.get().snapshot());
+      expecting.accept(taken.get());
+    } else if (taken.isEmpty()) {
       taken = Optional.of(engine.snapshots().open(withHidden, expecting));
     }
     return taken.get();
@@ -83,6 +103,7 @@ public final class StatementSnapshot implements AutoCloseable {
     return borrowed
         .or(() -> taken)
         .map(EngineSnapshot::catalog)
+        .or(() -> transaction.map(Transaction::catalog))
         .orElseGet(() -> engine.snapshots().catalog());
   }
 

@@ -10,8 +10,10 @@ import io.coppice.engine.InsertSettings;
 import io.coppice.engine.ProducerSequence;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.Table;
+import io.coppice.engine.Transaction;
 import io.coppice.engine.ViewQueries;
 import io.coppice.engine.insert.EvenBatches;
+import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.setting.InsertKeys;
@@ -135,6 +137,10 @@ public final class Inserts {
   }
 
   private InsertRoute route(TableName name) {
+    Optional<Transaction> transaction = context.snapshot().transaction();
+    if (transaction.isPresent()) {
+      return transaction.get().route(name.in(context.database()));
+    }
     Engine engine = context.engine();
     return context
         .scope()
@@ -188,6 +194,9 @@ public final class Inserts {
   private StorageInsert begin(InsertRoute table) {
     InsertSettings settings = settings(context, table);
     Optional<ProducerSequence> sequence = sequence();
+    if (table.transaction().isPresent() && (sequence.isPresent() || fromSpool())) {
+      throw TransactionErrors.unsupported("the inserts of producers and spools");
+    }
     if (sequence.isPresent()) {
       return table.begin(settings, sequence.get());
     }
@@ -246,6 +255,7 @@ public final class Inserts {
   /** A Distributed table needs no async inserts: its sender batches. */
   private boolean queues(Insert insert, InsertRoute table) {
     return QueuedInsert.wanted(insert, context)
+        && table.transaction().isEmpty()
         && table.table().table().isPresent()
         && !fromSpool()
         && sequence().isEmpty();

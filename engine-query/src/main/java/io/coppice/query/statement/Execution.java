@@ -1,5 +1,6 @@
 package io.coppice.query.statement;
 
+import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Query;
@@ -32,6 +33,7 @@ import java.util.Optional;
 public record Execution(
     Context context,
     SessionState session,
+    SessionTransaction transaction,
     InsertData data,
     Optional<StagedSelect.Request> stage,
     boolean countsChanges) {
@@ -42,6 +44,10 @@ public record Execution(
    * @param entersHere false if another server has resolved the statement already
    */
   public StatementResult run(Statement given, boolean entersHere) throws IOException {
+    return transaction.run(context, given, () -> resolveAndRun(given, entersHere));
+  }
+
+  private StatementResult resolveAndRun(Statement given, boolean entersHere) throws IOException {
     ExpectedTables.of(context, given);
     DatabaseStatements databases = new DatabaseStatements(context);
     Statement resolved =
@@ -59,6 +65,10 @@ public record Execution(
     }
     if (declaration.effect().changes()) {
       context.snapshot().release();
+    }
+    if (logged && context.snapshot().transaction().isPresent()) {
+      throw TransactionErrors.unsupported(
+          "statements that go through the log of a Replicated database");
     }
     if (logged) {
       return StatementResult.of(databases.submit(statement));

@@ -48,6 +48,7 @@ import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.SyncDatabaseReplica;
 import io.coppice.language.statement.SyncReplica;
 import io.coppice.language.statement.SystemCommand;
+import io.coppice.language.statement.TransactionControl;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UndropTable;
 import io.coppice.language.statement.UpdateRows;
@@ -113,6 +114,9 @@ public final class StatementDeclarations {
         declare(AccessStatement.SetRole.class, SESSION, NONE)
             .needsNothing()
             .runs((run, set) -> StatementResult.of(run.session().setRole(run.context(), set))),
+        declare(TransactionControl.class, SESSION, NONE)
+            .needsNothing()
+            .runs((run, control) -> run.transaction().control(run.context(), control)),
         declare(UseDatabase.class, SESSION, NONE)
             .needs((rules, use) -> rules.requireShown(List.of(use.database())))
             .runs((run, use) -> StatementResult.of(run.session().use(run.context(), use))));

@@ -1,6 +1,7 @@
 package io.coppice.query.statement;
 
 import io.coppice.engine.Engine;
+import io.coppice.engine.Transaction;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.DeleteRows;
@@ -13,6 +14,7 @@ import io.coppice.query.context.Context;
 import io.coppice.query.resolve.MutationResolver;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** The statements that change one table in place: ALTER, DELETE, UPDATE, TRUNCATE and OPTIMIZE. */
@@ -40,6 +42,11 @@ final class TableStatements {
   private <S extends Statement> StatementResult change(
       S statement, boolean counts, Consumer<S> uncounted) throws IOException {
     context.snapshot().release(); // the results of its subqueries are constants now
+    Optional<Transaction> transaction = context.snapshot().transaction();
+    if (transaction.isPresent()) {
+      long found = transaction.get().change(statement);
+      return StatementResult.written(counts ? found : 0);
+    }
     if (counts) {
       return StatementResult.written(engine.changeRows(statement));
     }
@@ -75,9 +82,12 @@ final class TableStatements {
     return change(new UpdateRows(table, resolved, context.settings()), counts, engine::updateRows);
   }
 
-  void truncate(TruncateTable truncate) {
+  void truncate(TruncateTable truncate) throws IOException {
     new Safeguards(context).check(truncate);
-    engine.truncateTable(full(truncate.table()), truncate.ifExists(), context.settings());
+    change(
+        new TruncateTable(full(truncate.table()), truncate.ifExists(), false, context.settings()),
+        false,
+        one -> engine.truncateTable(one.table(), one.ifExists(), one.settings()));
   }
 
   void optimize(OptimizeTable optimize) {

@@ -36,7 +36,8 @@ public enum FindingKind {
   INCOMPLETE_BACKUPS("incomplete backups"),
   FAILED_BACKUPS("failed backups"),
   UNFINISHED_RESTORES("unfinished restores"),
-  CONFIGURATION("problems with the configuration");
+  CONFIGURATION("problems with the configuration"),
+  IDLE_TRANSACTIONS("idle transactions");
 
   private final String plural;
 

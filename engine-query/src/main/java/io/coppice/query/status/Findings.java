@@ -9,6 +9,7 @@ import io.coppice.engine.DiskUsage;
 import io.coppice.engine.ReplicatedDatabases;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
+import io.coppice.engine.Transactions;
 import io.coppice.engine.ViewRefresh;
 import io.coppice.engine.backup.UnfinishedRestores;
 import io.coppice.engine.batch.InsertRefusals;
@@ -53,6 +54,7 @@ final class Findings {
   private static final long DELAY_ERROR_SECONDS = 300;
 
   private static final long SPOOL_WARNING_SECONDS = 60;
+  private static final long IDLE_WARNING_SECONDS = 60;
   private static final long STUCK_SECONDS = 10;
   private static final int FAILED_TRIES = 3;
 
@@ -93,6 +95,17 @@ final class Findings {
           }
         });
     return all;
+  }
+
+  void ofTransaction(Transactions.Status open) {
+    if (open.idle().toSeconds() >= IDLE_WARNING_SECONDS) {
+      add(
+          FindingKind.IDLE_TRANSACTIONS,
+          Fact.warning(
+              "Transaction %d has been idle for %d s. It keeps old parts, and %d uncommitted bytes."
+                  .formatted(open.id(), open.idle().toSeconds(), open.sizeBytes()),
+              "Commit it, or end its session; see system.transactions."));
+    }
   }
 
   void ofBreakage(String reason) {

@@ -98,6 +98,7 @@ public final class ServerStatus {
     Findings findings = new Findings(engine.config().profile());
     engine.breakage().ifPresent(findings::ofBreakage);
     findings.ofDisk(engine.diskUsage());
+    engine.transactions().status().forEach(findings::ofTransaction);
     findings.ofDatabases(engine.ddl().databases().statuses(), engine.ddl().gate().lags());
     engine.access().staleness().ifPresent(findings::ofStaleAccess);
     engine.ddl().databases().setAsideTables().forEach(findings::ofSetAside);

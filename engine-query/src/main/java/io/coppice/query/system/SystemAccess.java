@@ -73,7 +73,7 @@ public final class SystemAccess {
     rule(
         Rule.REVEALING,
         "errors warnings backups coppice_status database_replicas distributed_ddl_queue zookeeper"
-            + " zookeeper_log remote_data_paths orphaned_objects");
+            + " zookeeper_log remote_data_paths orphaned_objects transactions");
     rule(Rule.OWN, "processes query_log");
     rule(Rule.ENTITIES, String.join(" ", AccessTables.KINDS.keySet()));
   }

@@ -213,6 +213,7 @@ public final class SystemTables {
     sources.put("distributed_ddl_queue", DdlQueueTable::rows);
     sources.put("backups", BackupsTable::rows);
     sources.put("coppice_producers", ProducersTable::rows);
+    sources.put("transactions", TransactionsTable::rows);
     sources.put("coppice_removal_marks", SystemTables::removalMarks);
     sources.put("coppice_shared_parts", SharedPartsTable::rows);
     sources.put("coppice_status", SystemTables::status);

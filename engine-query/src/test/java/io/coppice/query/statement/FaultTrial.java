@@ -319,9 +319,21 @@ final class FaultTrial {
       }
     }
 
-    /** Each statement has a connection of its own. */
+    /**
+     * Each statement has a connection of its own. So has a transaction, with a line for each
+     * statement.
+     */
     private String sql(String sql) throws IOException {
-      return Texts.tsv(new Session(engine), engine.allocator(), sql);
+      Session session = new Session(engine);
+      try {
+        String rows = "";
+        for (String one : sql.split(";\n", -1)) {
+          rows = Texts.tsv(session, engine.allocator(), one);
+        }
+        return rows;
+      } finally {
+        session.end();
+      }
     }
 
     void restart(boolean powerCut) {

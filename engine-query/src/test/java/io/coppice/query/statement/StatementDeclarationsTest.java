@@ -30,6 +30,7 @@ class StatementDeclarationsTest {
       SET max_threads = 1
       SET ROLE DEFAULT
       USE default
+      COMMIT
       SELECT 1
       EXPLAIN SELECT 1
       SHOW TABLES
@@ -137,7 +138,8 @@ class StatementDeclarationsTest {
         assertThat(failure(session, local(sample)).equals(Optional.of(ErrorCode.READONLY)))
             .as(sample)
             .isEqualTo(
-                !sample.matches("(SET|USE|SELECT|EXPLAIN|SHOW|EXISTS|DESCRIBE|KILL QUERY) .*"));
+                !sample.matches(
+                    "(SET|USE|SELECT|EXPLAIN|SHOW|EXISTS|DESCRIBE|KILL QUERY) .*|COMMIT"));
       }
     }
   }

@@ -66,6 +66,8 @@ class StatementFaultsTest {
           "INSERT INTO t" + PRODUCING + THREE + "; SYSTEM DROP PRODUCER 'p' FROM TABLE t",
           "INSERT INTO t" + PRODUCING + THREE + "; SYSTEM SET PRODUCER 'p' TO 2 IN TABLE t",
           "INSERT INTO t" + PRODUCING + THREE + "; SYSTEM COPY PRODUCERS FROM TABLE t TO TABLE u",
+          "BEGIN;\nDELETE FROM t WHERE k % 2 = 0;\nINSERT INTO t (k) VALUES (56);\nTRUNCATE TABLE u;\nCOMMIT",
+          "BEGIN;\nINSERT INTO source (k) VALUES (57);\nALTER TABLE u REPLACE PARTITION 1 FROM t;\nCOMMIT",
           "CREATE DATABASE e",
           "DROP DATABASE d",
           "RENAME DATABASE d TO e",
@@ -264,7 +266,8 @@ class StatementFaultsTest {
   Stream<DynamicTest> everyStatementHappensWholeOrNotAtAll() {
     int steps = Integer.getInteger("coppice.steps", Sweep.size(0, 3));
     return all().stream()
-        .filter(script -> script.matches(".*(" + System.getProperty("coppice.case", "") + ").*"))
+        .filter(
+            script -> script.matches("(?s).*(" + System.getProperty("coppice.case", "") + ").*"))
         .map(script -> DynamicTest.dynamicTest(script, () -> trySteps(tables, script, steps)));
   }
 
@@ -276,7 +279,8 @@ class StatementFaultsTest {
     SplittableRandom random = new SplittableRandom(FIRST_SEED);
     return Stream.concat(
             MOVES.stream(), all().stream().filter(script -> random.nextInt(share) == 0))
-        .filter(script -> script.matches(".*(" + System.getProperty("coppice.case", "") + ").*"))
+        .filter(
+            script -> script.matches("(?s).*(" + System.getProperty("coppice.case", "") + ").*"))
         .map(
             script -> DynamicTest.dynamicTest(script, () -> trySteps(tieredTables, script, steps)));
   }
@@ -394,7 +398,7 @@ class StatementFaultsTest {
     Set<String> known = new HashSet<>();
     LEFT_OUT.keySet().forEach(names -> known.addAll(List.of(names.split(" "))));
     for (String script : Stream.concat(all().stream(), MOVES.stream()).toList()) {
-      for (String sql : script.split("; ")) {
+      for (String sql : script.split(";\\s")) {
         Statement statement = Script.one(sql).statement();
         known.add(statement.getClass().getSimpleName());
         if (statement instanceof Alter alter) {

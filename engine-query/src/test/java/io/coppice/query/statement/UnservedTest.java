@@ -28,8 +28,6 @@ class UnservedTest {
         "CREATE DICTIONARY d (a UInt64) PRIMARY KEY a SOURCE(MYSQL(TABLE t)) LAYOUT(FLAT) LIFETIME(0)",
         "the source MYSQL"
       },
-      {"BEGIN TRANSACTION", "a transaction"},
-      {"ROLLBACK", "a transaction"},
       {
         "SELECT sparkbar(2)(number, number) FROM numbers(3)",
         "aggregate function sparkbar is not supported"

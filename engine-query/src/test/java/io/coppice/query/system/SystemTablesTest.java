@@ -57,7 +57,7 @@ class SystemTablesTest {
                       .name()
                       .matches(
                           "backups|moves|remote_data_paths|orphaned_objects|distribution_queue|distributed_ddl_queue|asynchronous_inserts|merges|mutations|errors|detached_parts|data_skipping_indices|projections|projection_parts"
-                              + "|coppice_producers|coppice_shared_parts|database_replicas|users|roles|grants|role_grants|row_policies|settings_profile.*|quota.*|current_roles|enabled_roles"
+                              + "|transactions|coppice_producers|coppice_shared_parts|database_replicas|users|roles|grants|role_grants|row_policies|settings_profile.*|quota.*|current_roles|enabled_roles"
                               + "|dictionaries|view_refreshes|clusters|processes|query_log|.*metric_log|asynchronous_metrics|macros|replica.*|zookeeper_.*|warnings")
                   ? "0"
                   : "1");

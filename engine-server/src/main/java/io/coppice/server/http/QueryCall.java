@@ -3,11 +3,13 @@ package io.coppice.server.http;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.InsertResult;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TransactionControl;
 import io.coppice.language.statement.UseDatabase;
 import io.coppice.parts.text.BatchWriter;
 import io.coppice.parts.text.DataFormat;
@@ -168,6 +170,10 @@ final class QueryCall {
                   .of(statement));
       if (Session.runsQuery(statement)) {
         hangUp = asked.hangUp();
+      }
+      if (statement instanceof TransactionControl && asked.parameter("session_id").isEmpty()) {
+        throw new EngineException(
+            ErrorCode.INVALID_TRANSACTION, "a transaction over HTTP needs a session_id");
       }
       Session in = Session.changesSession(statement) ? lasting : session;
       try (QueryResult result =

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
+import io.coppice.engine.Transaction;
 import io.coppice.engine.access.UserLimits;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.query.Session;
@@ -19,6 +20,7 @@ import java.util.Optional;
 final class Sessions {
   private static final int MAX_FOR_USER = 10_000;
   private static final int LONGEST_SECONDS = 3600;
+  private static final Duration FAILED_TRANSACTION_KEPT = Duration.ofDays(1);
 
   private final TimeSource time;
   private final Admission admission;
@@ -60,7 +62,7 @@ final class Sessions {
           first,
           () -> {
             counted.close();
-            first.dropTemporaryTables();
+            first.end();
           });
     }
     String seconds = asked.parameter("session_timeout").orElse("60");
@@ -101,9 +103,18 @@ final class Sessions {
     long now = time.monotonicNanos();
     for (Iterator<Kept> all = kept.values().iterator(); all.hasNext(); ) {
       Kept one = all.next();
-      if (!one.used() && now - one.untilNanos() >= 0) {
+      long overdueNanos = now - one.untilNanos();
+      if (one.used() || overdueNanos < 0) {
+        continue;
+      }
+      Optional<Transaction> open = one.session().transaction();
+      // In a new session, the client's next statements would be committed one by one.
+      if (open.isPresent() && overdueNanos < FAILED_TRANSACTION_KEPT.toNanos()) {
+        open.get()
+            .fail(new EngineException(ErrorCode.TIMEOUT_EXCEEDED, "its session has timed out"));
+      } else {
         one.counted().close();
-        one.session().dropTemporaryTables();
+        one.session().end();
         all.remove();
       }
     }
@@ -115,6 +126,7 @@ final class Sessions {
         new Kept(
             session, kept.get(key).counted(), false, time.monotonicNanos() + timeout.toNanos()));
     if (timeout.isZero()) {
+      session.end();
       endExpired();
     }
   }

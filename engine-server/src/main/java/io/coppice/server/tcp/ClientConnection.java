@@ -140,7 +140,7 @@ final class ClientConnection implements AutoCloseable {
         try {
           answer(client);
         } finally {
-          client.session().dropTemporaryTables();
+          client.session().end();
         }
       } catch (RuntimeException | StackOverflowError | OutOfMemoryError e) {
         connection.whileWaiting(() -> {});

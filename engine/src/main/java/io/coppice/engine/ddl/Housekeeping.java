@@ -3,6 +3,7 @@ package io.coppice.engine.ddl;
 import io.coppice.base.duty.Scheduler;
 import io.coppice.engine.Engine;
 import io.coppice.engine.ReplicationConfig;
+import io.coppice.engine.Transactions;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.scan.LinkedParts;
 import io.coppice.engine.view.ManagedStorage;
@@ -10,7 +11,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Deletes old parts and dropped tables once a second, and repeats failed steps. Thread-safe. */
-public record Housekeeping(EngineResources resources, TableRegistry registry) {
+public record Housekeeping(
+    EngineResources resources, TableRegistry registry, Transactions transactions) {
   private static final long CLEANING_MILLIS = 1000;
   private static final System.Logger LOG = System.getLogger(Engine.class.getName());
 
@@ -65,6 +67,7 @@ public record Housekeeping(EngineResources resources, TableRegistry registry) {
         .others()
         .forEach(disk -> disk.localPath().ifPresent(LinkedParts::removeAbandoned));
     resources.config().path().ifPresent(any -> resources.space().check());
+    transactions.failIdle();
     finishCommits();
     registry.dropped().deleteDue();
     registry.lock().get().retryDrops();

@@ -518,6 +518,11 @@ public final class TableDisks {
     return counted(of(part), MoveChooser.sizeBytes(part));
   }
 
+  /** Reserves room on the disk that has a directory of the table. */
+  public Reservation reserveBeside(String directory, long sizeBytes) {
+    return counted(spread() ? holding(directory) : home, sizeBytes);
+  }
+
   private Reservation counted(Member member, long sizeBytes) {
     member.disk().reserve(sizeBytes);
     return new Reservation(member.disk(), sizeBytes);

@@ -68,6 +68,14 @@ public final class InsertPipeline {
 
   /** Begins an insert of rows with the columns of a definition, which later ALTERs change. */
   public TableInsert begin(TableState.Present present, InsertSettings settings) {
+    return begin(present, settings, temporary -> target.commit(temporary, present, settings));
+  }
+
+  /** The same with another commit, which is made for the insert's temporary name. */
+  public TableInsert begin(
+      TableState.Present present,
+      InsertSettings settings,
+      Function<String, TableInsert.Commit> commit) {
     admit(settings);
     waitForParts(settings);
     table.begin();
@@ -75,13 +83,7 @@ public final class InsertPipeline {
     boolean begun = false;
     try {
 
-      TableInsert insert =
-          open(
-              present,
-              settings,
-              target.deduplicationWindow(),
-              temporary -> target.commit(temporary, present, settings),
-              this::end);
+      TableInsert insert = open(present, settings, target.deduplicationWindow(), commit, this::end);
       begun = true;
       return insert;
     } finally {

@@ -198,6 +198,10 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     return merges;
   }
 
+  public TableMutations mutating() {
+    return mutating;
+  }
+
   public TableMoves moves() {
     return moves;
   }
@@ -336,7 +340,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   public void truncate(Map<String, Literal> settings) throws IOException {
     table.refuseIfReadOnly("truncate");
     try (DiskSpace.Loan room = context.resources().space().lendIfFull()) {
-      table.using(removals::change);
+      noteRemoval();
       dropAllParts(settings);
       deleteDropped();
     }
@@ -378,7 +382,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     boolean frees = alter.commands().stream().allMatch(AbstractMergeTreeStorage::freesSpace);
     try (DiskSpace.Loan room = frees ? context.resources().space().lendIfFull() : () -> {}) {
       if (!table.readOnly() && alter.commands().stream().anyMatch(DdlStatements::removesRows)) {
-        table.using(removals::change);
+        noteRemoval();
       }
       run(alter, changed);
     }
@@ -597,24 +601,32 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
 
   @Override
   public void deleteRows(DeleteRows delete, ChangedRows changed) throws IOException {
-    TableProtection.requireWritable(table, "delete from");
-    requireMode("DELETE FROM", DeclaredProjections.DELETING, DeclaredProjections::afterDelete);
+    Alter.Update update = asUpdate(delete);
     if (!table.readOnly()) {
-      table.using(removals::change);
+      noteRemoval();
     }
     dropIgnoredRows();
-    Alter.Update update =
-        new Alter.Update(
-            List.of(
-                new CreateTable.Assignment(
-                    VirtualColumns.ROW_EXISTS, Literal.IntegerLiteral.of(0))),
-            delete.partition(),
-            delete.where());
     if (patches(delete)) {
       updates.run(update, delete.settings(), changed);
     } else {
       mutate(List.of(update), delete.settings(), ChangeKeys.LIGHTWEIGHT_DELETES_SYNC, changed);
     }
+  }
+
+  /** The command that marks the rows of a DELETE. Throws if the table does not allow that. */
+  public Alter.Update asUpdate(DeleteRows delete) {
+    TableProtection.requireWritable(table, "delete from");
+    requireMode("DELETE FROM", DeclaredProjections.DELETING, DeclaredProjections::afterDelete);
+    return new Alter.Update(
+        List.of(
+            new CreateTable.Assignment(VirtualColumns.ROW_EXISTS, Literal.IntegerLiteral.of(0))),
+        delete.partition(),
+        delete.where());
+  }
+
+  /** Changes the {@link #removalMark}, before a user's statement takes rows out. */
+  public void noteRemoval() throws IOException {
+    table.using(removals::change);
   }
 
   /**
@@ -683,7 +695,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   }
 
   /** Refuses commands about rows that do not fit a definition. */
-  void checkRows(TableDefinition definition, List<Alter.Command> commands) {
+  public void checkRows(TableDefinition definition, List<Alter.Command> commands) {
     RowRules.check(definition, commands);
     for (Alter.Command command : commands) {
       TableMutations.partition(command)

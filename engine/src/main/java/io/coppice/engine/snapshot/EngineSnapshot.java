@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -39,6 +40,9 @@ public final class EngineSnapshot implements AutoCloseable {
   private final Map<ReplicatedTable, MoveWatch.Mark> moveMarks;
   private final Map<Table, Predicate<PartName>> confirmed = new ConcurrentHashMap<>();
   private volatile boolean tooOld;
+
+  /** Set before the snapshot is used. */
+  private Function<TableVersion, Optional<HeldTable>> uncommitted = table -> Optional.empty();
 
   @GuardedBy("this")
   private final Map<Storage, HeldTable> parts = new LinkedHashMap<>();
@@ -62,6 +66,10 @@ public final class EngineSnapshot implements AutoCloseable {
     this.withHidden = withHidden;
     this.quorums = quorums;
     this.moveMarks = moveMarks;
+  }
+
+  void seeing(Function<TableVersion, Optional<HeldTable>> own) {
+    uncommitted = own;
   }
 
   public CatalogVersion catalog() {
@@ -123,13 +131,17 @@ public final class EngineSnapshot implements AutoCloseable {
     return parts.computeIfAbsent(
         table.storage(),
         storage ->
-            storage
-                .table()
-                .orElseThrow()
-                .storage()
-                .state()
-                .publisher()
-                .hold(version, withHidden)
+            uncommitted
+                .apply(table)
+                .or(
+                    () ->
+                        storage
+                            .table()
+                            .orElseThrow()
+                            .storage()
+                            .state()
+                            .publisher()
+                            .hold(version, withHidden))
                 .orElseThrow(() -> deleted(table)));
   }
 

@@ -2,18 +2,22 @@ package io.coppice.engine.snapshot;
 
 import io.coppice.base.duty.Cancellation;
 import io.coppice.engine.catalog.CatalogLock;
+import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Routes;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.replicated.plan.MoveWatch;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Publishes the catalog of an engine, and opens its snapshots. Thread-safe. */
 public final class SnapshotSource {
@@ -85,6 +89,24 @@ public final class SnapshotSource {
       }
       Cancellation.current().check();
     }
+  }
+
+  /**
+   * Opens a snapshot for a statement of a transaction. The caller closes it.
+   *
+   * @param uncommitted holds the rows of a table that the transaction has changed
+   */
+  public EngineSnapshot open(
+      VersionStore.Version pinned, Function<TableVersion, Optional<HeldTable>> uncommitted) {
+    EngineSnapshot snapshot =
+        new EngineSnapshot(
+            this, pinned, catalogIn(pinned), false, new QuorumChecks(), new ConcurrentHashMap<>());
+    snapshot.seeing(uncommitted);
+    return snapshot;
+  }
+
+  public CatalogVersion catalogIn(VersionStore.Version version) {
+    return version.get(catalog);
   }
 
   /** Announces that policies or grants are about to follow a rename. Under the catalog's lock. */

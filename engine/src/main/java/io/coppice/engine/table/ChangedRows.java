@@ -65,7 +65,7 @@ public final class ChangedRows implements Closeable {
   }
 
   /** The condition of a DELETE or UPDATE, with that of its IN PARTITION. */
-  static Expression condition(TableState table, Alter.Command command) {
+  public static Expression condition(TableState table, Alter.Command command) {
     Expression where =
         command instanceof Alter.Delete delete ? delete.where() : ((Alter.Update) command).where();
     Optional<PartitionId> partition = TableMutations.partition(command);

@@ -6,7 +6,6 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.set.Part;
-import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.TableDefinition;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,28 +23,47 @@ public final class HeldTable implements AutoCloseable {
   private final TableState table;
   private final TableState.Present schema;
   private final List<Part> parts;
-  private final PartSnapshot lease;
+  private final Runnable releasing;
   private final boolean restoring;
   private final Optional<PartName> unloaded;
   private final AtomicInteger users = new AtomicInteger(1);
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /** Takes over the lease, and one count among the table's readers. */
+  /**
+   * @param releasing gives the parts back
+   */
   HeldTable(
       TableState table,
       TableState.Present schema,
       List<Part> parts,
-      PartSnapshot lease,
+      Runnable releasing,
       boolean restoring) {
     this.table = table;
     this.schema = schema;
     this.parts = parts;
-    this.lease = lease;
+    this.releasing = releasing;
     this.restoring = restoring;
     this.unloaded = table.hooks().unloadedPart();
   }
 
-  TableState.Present schema() {
+  /**
+   * The same table with the parts that a transaction sees. It holds this one's parts too, and runs
+   * a step when it is released.
+   */
+  public HeldTable with(List<Part> others, Runnable released) {
+    Runnable own = use();
+    return new HeldTable(
+        table,
+        schema,
+        others,
+        () -> {
+          released.run();
+          own.run();
+        },
+        restoring);
+  }
+
+  public TableState.Present schema() {
     return schema;
   }
 
@@ -128,17 +146,21 @@ public final class HeldTable implements AutoCloseable {
         loaded.add(read);
       }
     }
+    return new Scan.Source.Held(loaded, use()::run);
+  }
+
+  /** Counts a user, until the result is run. */
+  private Runnable use() {
     if (users.getAndUpdate(count -> count == 0 ? 0 : count + 1) == 0) {
       throw new IllegalStateException("the snapshot is closed");
     }
     AtomicBoolean released = new AtomicBoolean();
-    return new Scan.Source.Held(loaded, () -> release(released));
+    return () -> release(released);
   }
 
   private void release(AtomicBoolean done) {
     if (!done.getAndSet(true) && users.decrementAndGet() == 0) {
-      lease.close();
-      table.endReading();
+      releasing.run();
     }
   }
 

@@ -6,6 +6,7 @@ import io.coppice.engine.disks.TableDisks;
 import io.coppice.merge.run.MergeTask;
 import io.coppice.merge.select.MergeDecision;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import java.io.IOException;
 import java.util.List;
@@ -22,6 +23,7 @@ final class MergeRun implements BackgroundTask {
   private final MergeTask task;
   private final TableDisks.Reservation space;
   private final RowIds rowIds;
+  private final boolean removesRows;
   private final long startedMillis;
   private final long startedNanos;
 
@@ -38,6 +40,7 @@ final class MergeRun implements BackgroundTask {
       MergeTask task,
       TableDisks.Reservation space,
       RowIds rowIds,
+      boolean removesRows,
       long startedMillis,
       long startedNanos) {
     this.merges = merges;
@@ -48,6 +51,7 @@ final class MergeRun implements BackgroundTask {
     this.task = task;
     this.space = space;
     this.rowIds = rowIds;
+    this.removesRows = removesRows;
     this.startedMillis = startedMillis;
     this.startedNanos = startedNanos;
   }
@@ -62,6 +66,11 @@ final class MergeRun implements BackgroundTask {
 
   MergeDecision.Merge merge() {
     return merge;
+  }
+
+  /** The sources and their patches, unless a user has asked to take rows out. */
+  List<Part> unchangedSources() {
+    return removesRows ? List.of() : held.parts();
   }
 
   MergeTask task() {

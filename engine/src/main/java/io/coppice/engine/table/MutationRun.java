@@ -8,6 +8,7 @@ import io.coppice.merge.mutate.MutationTask;
 import io.coppice.merge.run.MergeTask;
 import io.coppice.merge.select.MergeKind;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import java.io.IOException;
 import java.util.List;
@@ -60,6 +61,11 @@ final class MutationRun implements BackgroundTask {
 
   List<Long> numbers() {
     return numbers;
+  }
+
+  /** The source and its patches, unless a mutation has changed the part. */
+  List<Part> unchangedSources() {
+    return task.isUntouched() || !numbers.contains(result.mutation()) ? held.parts() : List.of();
   }
 
   MutationChain task() {

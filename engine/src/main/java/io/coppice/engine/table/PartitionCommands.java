@@ -90,6 +90,7 @@ public final class PartitionCommands {
     private final Map<TableState, List<Part>> staged = new LinkedHashMap<>();
     private final List<Directory> temporary = new ArrayList<>();
     private final List<Directory> replaced = new ArrayList<>();
+    private Runnable lastCheck = () -> {};
 
     private String path(TableState table, String directory) {
       return Layout.store(table.uuid()) + "/" + directory;
@@ -155,15 +156,7 @@ public final class PartitionCommands {
     void copy(TableState from, Part part, TableState to) throws IOException {
       long block = to.nextBlock();
       PartName old = part.name();
-      if (part.loaded().orElseThrow().markFormat().rows()
-          && !to.definition().settings().adaptive()) {
-        throw EngineException.of(
-            ErrorCode.BAD_ARGUMENTS,
-            "part %s has adaptive granularity and table %s has index_granularity_bytes = 0; use"
-                + " INSERT SELECT",
-            old,
-            to.name().text());
-      }
+      requireGranularityFits(part, to);
       PartName name = new PartName(old.partition(), block, block, old.level(), 0, old.days());
       String directory = CLONING + name.text();
       temporary.add(new Directory(to, directory));
@@ -211,7 +204,11 @@ public final class PartitionCommands {
       try {
         if (!renames.isEmpty()) {
           commit(
-              of, renames, files, () -> TablePublisher.together(staged.keySet(), this::activate));
+              of,
+              lastCheck,
+              renames,
+              files,
+              () -> TablePublisher.together(staged.keySet(), this::activate));
         }
         done = true;
       } finally {
@@ -243,10 +240,15 @@ public final class PartitionCommands {
 
   /** Renames directories of parts at once, and says so to their sets. */
   private void commit(
-      List<TableState> of, Map<String, String> renames, Map<String, String> files, IoAction then) {
+      List<TableState> of,
+      Runnable lastCheck,
+      Map<String, String> renames,
+      Map<String, String> files,
+      IoAction then) {
     catalog.change(
         "change parts of table " + of.get(0).name().text(),
         () -> {
+          lastCheck.run();
           for (TableState table : of) {
             if (!table.isOpen()) {
               throw EngineException.of(
@@ -304,6 +306,34 @@ public final class PartitionCommands {
     first.exclusively(() -> second.exclusively(work));
   }
 
+  /**
+   * What a transaction does to a table.
+   *
+   * @param placed the directories of new parts, by the names that they get
+   */
+  public record Outcome(TableState table, Map<PartName, String> placed, List<Part> dropped) {}
+
+  /**
+   * Changes the parts of several tables at once. The caller has the tables exclusively.
+   *
+   * @param lastCheck runs while no definition can change
+   */
+  public void commit(List<Outcome> outcomes, Runnable lastCheck) throws IOException {
+    change(
+        outcomes.stream().map(Outcome::table).toList(),
+        change -> {
+          change.lastCheck = lastCheck;
+          for (Outcome one : outcomes) {
+            for (Part part : one.dropped()) {
+              change.drop(one.table(), part);
+            }
+            for (Map.Entry<PartName, String> part : one.placed().entrySet()) {
+              change.place(one.table(), part.getValue(), part.getKey());
+            }
+          }
+        });
+  }
+
   /** Takes all rows out of a table. */
   public void truncate(TableState table) throws IOException {
     table.exclusively(() -> drop(table, withRows(table, name -> true), false));
@@ -332,6 +362,7 @@ public final class PartitionCommands {
     DroppedParts list = DroppedParts.of(names);
     commit(
         List.of(table),
+        () -> {},
         Map.of(),
         Map.of(Layout.store(table.uuid()) + "/" + list.file(), list.text()),
         () -> {
@@ -641,16 +672,21 @@ public final class PartitionCommands {
     checkAlike(from, table);
     List<Part> source = leaving(from, replace.partition());
     if (replace.replace() && source.isEmpty()) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS,
-          "table %s has no %s: replacing would only drop what %s has; use DROP to do so, or set %s"
-              + " = 1",
-          from.name().text(),
-          replace.partition().text(),
-          table.name().text(),
-          ChangeKeys.ALLOW_REPLACE_PARTITION_FROM_EMPTY_SOURCE);
+      throw emptySource(from, table, replace.partition());
     }
     return source;
+  }
+
+  public static EngineException emptySource(
+      TableState from, TableState table, PartitionId partition) {
+    return EngineException.of(
+        ErrorCode.BAD_ARGUMENTS,
+        "table %s has no %s: replacing would only drop what %s has; use DROP to do so, or set %s"
+            + " = 1",
+        from.name().text(),
+        partition.text(),
+        table.name().text(),
+        ChangeKeys.ALLOW_REPLACE_PARTITION_FROM_EMPTY_SOURCE);
   }
 
   /** Whether a command is a REPLACE PARTITION whose source fits, and has no rows of it. */
@@ -725,6 +761,17 @@ public final class PartitionCommands {
                 }
               });
         });
+  }
+
+  public static void requireGranularityFits(Part part, TableState to) {
+    if (part.loaded().orElseThrow().markFormat().rows() && !to.definition().settings().adaptive()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "part %s has adaptive granularity and table %s has index_granularity_bytes = 0; use"
+              + " INSERT SELECT",
+          part.name(),
+          to.name().text());
+    }
   }
 
   /** Parts of one table are parts of another when both have the same columns and keys. */

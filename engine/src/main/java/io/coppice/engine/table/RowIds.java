@@ -16,16 +16,16 @@ import java.util.Map;
  * <p>Both are stored while the table has patch parts, whatever its settings say. Offsets are never
  * stored alone, because rows of different blocks would get equal pairs.
  */
-record RowIds(boolean stored) {
+public record RowIds(boolean stored) {
   /** The row ids that a merge or mutation must store if it begins now. */
-  static RowIds of(TableState table) {
+  public static RowIds of(TableState table) {
     return new RowIds(
         MutationOptions.of(table.create().settings()).blockOffset()
             || table.partSet().active().stream().anyMatch(part -> part.name().patch()));
   }
 
   /** The table's settings as the merge or mutation must see them. */
-  Map<String, Literal> applyTo(Map<String, Literal> settings) {
+  public Map<String, Literal> applyTo(Map<String, Literal> settings) {
     Map<String, Literal> applied = new LinkedHashMap<>(settings);
     applied.put(
         PartKeys.ENABLE_BLOCK_OFFSET_COLUMN.name(), Literal.IntegerLiteral.of(stored ? 1 : 0));

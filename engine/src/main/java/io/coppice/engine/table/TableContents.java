@@ -39,4 +39,17 @@ public final class TableContents {
   List<Part> visible() {
     return hidden.isEmpty() ? active.parts() : active.parts().stream().filter(this::shows).toList();
   }
+
+  /**
+   * Whether a part, which may be of a later moment, is one of those shown here or only a merge of
+   * them.
+   */
+  public boolean hasRowsOf(Part part) {
+    return isNoOlderThan(part.change()) && hidden.stream().allMatch(part.name()::disjoint);
+  }
+
+  /** Whether these contents include a change of the table's {@link PartSet}. */
+  public boolean isNoOlderThan(long change) {
+    return change <= active.change();
+  }
 }

@@ -49,6 +49,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -207,6 +208,18 @@ public final class TableMerges {
     }
   }
 
+  /** Cancels the merges of some parts. */
+  public void cancelUsing(Set<PartName> parts) {
+    lock.lock();
+    try {
+      running.stream()
+          .filter(run -> !Collections.disjoint(run.sources(), parts))
+          .forEach(MergeRun::cancel);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   private static PartName unmutated(PartName name) {
     return Mutations.through(name, 0);
   }
@@ -227,10 +240,11 @@ public final class TableMerges {
       away.addAll(failed);
       active.stream().filter(moving).forEach(away::add);
       Set<PartName> resting = resting(table.partSet().active());
-      MergeDecision decision = chooser(present).next(situation(present, away, Optional.empty()));
+      MergeDecision decision =
+          chooser(present).next(situation(present, away, Optional.empty(), true));
       if (decision.merge().filter(merge -> merge.disturbs(resting)).isPresent()) {
         away.addAll(resting);
-        decision = chooser(present).next(situation(present, away, Optional.empty()));
+        decision = chooser(present).next(situation(present, away, Optional.empty(), true));
       }
       if (decision.merge().isEmpty()) {
         decision = ofPatches(present, active, away).orElse(decision);
@@ -262,7 +276,7 @@ public final class TableMerges {
     counts.values().removeIf(count -> count == 1);
     for (String partition : counts.keySet()) {
       MergeDecision decision =
-          chooser(present).next(situation(present, away, Optional.of(partition)));
+          chooser(present).next(situation(present, away, Optional.of(partition), true));
       if (decision.merge().isPresent()) {
         return Optional.of(decision);
       }
@@ -307,11 +321,15 @@ public final class TableMerges {
    * @param partition the only one that is looked at; without it all are but those of patches
    */
   private MergeSituation situation(
-      TableState.Present present, Set<PartName> away, Optional<String> partition)
+      TableState.Present present,
+      Set<PartName> away,
+      Optional<String> partition,
+      boolean inBackground)
       throws IOException {
     List<CandidatePart> candidates = new ArrayList<>();
     long now = time.wallMillis();
-    for (Part part : table.settledParts()) {
+    List<Part> settled = table.settledParts();
+    for (Part part : settled) {
       if (partition.map(part.name().partition()::equals).orElse(!part.name().patch())) {
         candidates.add(candidate(part, present.definition(), now));
       }
@@ -325,8 +343,13 @@ public final class TableMerges {
     if (!candidates.isEmpty() && candidates.get(0).name().patch()) {
       borders.addAll(Patches.borders(candidates.get(0).name(), active(), away));
     }
+    MergePredicate predicate = new TablePredicate(waiting, borders, OptionalLong.empty(), others);
     return situation(
-        candidates, new TablePredicate(waiting, borders, OptionalLong.empty(), others), now);
+        candidates,
+        inBackground
+            ? SnapshotBorders.around(predicate, settled, table.publisher().pinned())
+            : predicate,
+        now);
   }
 
   /** The table as it is for who has its own reasons against merges. */
@@ -421,6 +444,7 @@ public final class TableMerges {
                 task,
                 space.get(),
                 rowIds,
+                asked.cleanup() || !asked.deduplicateBy().isEmpty(),
                 time.wallMillis(),
                 time.monotonicNanos());
         lock.lock();
@@ -561,7 +585,7 @@ public final class TableMerges {
       Check.invariant(
           covered <= run.sources().size(), "%s covers parts that it was not made of", name);
       partLog.merged(run.info(time.monotonicNanos()));
-      table.partSet().add(written, name);
+      table.partSet().addUnchanged(written, name, run.unchangedSources());
     } finally {
       partLog.forget(name);
       table.commits().readLock().unlock();
@@ -701,7 +725,8 @@ public final class TableMerges {
       try {
         used = inUse.among(active()); // what is decided by is what is waited for
         TableState.Present present = table.presentIfOpen();
-        decision = choice.of(chooser(present), situation(present, used, options.partition()));
+        decision =
+            choice.of(chooser(present), situation(present, used, options.partition(), false));
         if (decision.merge().isPresent()) {
           run = begin(present, decision.merge().get(), options);
         }

@@ -803,7 +803,7 @@ public final class TableMutations {
             table.name().text(),
             run.source());
       }
-      table.partSet().add(written, run.result());
+      table.partSet().addUnchanged(written, run.result(), run.unchangedSources());
     } finally {
       // A part that a failed commit has left counts too, because a restart may find it.
       if (table.partSet().part(run.result()).isPresent()) {

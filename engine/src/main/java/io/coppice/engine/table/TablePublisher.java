@@ -22,7 +22,7 @@ public final class TablePublisher {
 
   // Guarded by the monitor of the store.
   private TableState.Present schema;
-  private PartSet.Version active = new PartSet.Version(List.of(), 0);
+  private PartSet.Version active = new PartSet.Version(List.of(), 0, 0);
   private final Set<PartName> hidden = new HashSet<>();
   private boolean paused;
 
@@ -31,6 +31,7 @@ public final class TablePublisher {
     this.store = table.resources().versions();
     this.schema = schema;
     this.slot = store.slot(TableContents.class, contents(schema));
+    table.partSet().pin(part -> pinned().stream().anyMatch(one -> one.active.has(part)));
     table
         .partSet()
         .observe(
@@ -130,6 +131,15 @@ public final class TablePublisher {
             });
   }
 
+  /** The contents that open transactions see. */
+  List<TableContents> pinned() {
+    return store.pinned().stream().map(this::contentsIn).distinct().toList();
+  }
+
+  public TableContents contentsIn(VersionStore.Version version) {
+    return version.get(slot);
+  }
+
   /** Whether the table has not changed since a version. */
   public boolean isCurrent(VersionStore.Version version) {
     return version.get(slot).equals(store.current().get(slot));
@@ -155,7 +165,17 @@ public final class TablePublisher {
           table
               .partSet()
               .hold(contents.active)
-              .map(lease -> new HeldTable(table, contents.schema, parts, lease, restoring));
+              .map(
+                  lease ->
+                      new HeldTable(
+                          table,
+                          contents.schema,
+                          parts,
+                          () -> {
+                            lease.close();
+                            table.endReading();
+                          },
+                          restoring));
       return held;
     } finally {
       if (held.isEmpty()) {

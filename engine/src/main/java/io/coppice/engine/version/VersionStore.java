@@ -25,6 +25,7 @@ public final class VersionStore {
   // Guarded by the monitor.
   private Version next = current;
   private int depth;
+  private final List<Version> pinned = new ArrayList<>();
 
   /** The values of all listed slots at one moment. Immutable. */
   public static final class Version {
@@ -98,6 +99,20 @@ public final class VersionStore {
 
   public Version current() {
     return current;
+  }
+
+  /** The current version, whose parts the tables keep until {@link #unpin}. */
+  public synchronized Version pin() {
+    pinned.add(current);
+    return current;
+  }
+
+  public synchronized void unpin(Version version) {
+    pinned.remove(version);
+  }
+
+  public synchronized List<Version> pinned() {
+    return List.copyOf(pinned);
   }
 
   /** Runs changes of slots, and publishes them as one version. */

@@ -187,7 +187,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
     RunningInserts.Entry counted = table.context().running().enter(storage, table.routes());
     FeedingInsert insert;
     try {
-      insert = storage.insertAlone(table.version(), settings, options);
+      insert = table.beginAlone(settings, options);
     } catch (RuntimeException | Error e) {
       counted.close();
       throw e;
@@ -468,7 +468,8 @@ public final class ViewFeed implements GatheredBlock.Observer {
               branch.named.definition().columns(),
               table.definition().columns(),
               List.of(rows),
-              committing),
+              committing,
+              table.transaction()),
           branch.view.target().definition(),
           recuts ? even::add : target);
       even.flush();

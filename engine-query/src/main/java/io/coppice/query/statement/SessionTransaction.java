@@ -1,0 +1,185 @@
+package io.coppice.query.statement;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.ddl.DdlStatements;
+import io.coppice.engine.Transaction;
+import io.coppice.engine.catalog.CatalogLock;
+import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.table.PartitionCommands;
+import io.coppice.engine.transaction.TransactionErrors;
+import io.coppice.engine.transaction.WriteSet;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTemporaryTable;
+import io.coppice.language.statement.DeleteRows;
+import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.OnCluster;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.TransactionControl;
+import io.coppice.language.statement.TruncateTable;
+import io.coppice.language.statement.UpdateRows;
+import io.coppice.query.context.Context;
+import java.io.IOException;
+import java.util.Optional;
+
+/**
+ * The transaction of a session, and the way in which each statement runs beside it. The copies of a
+ * session for single requests share it.
+ */
+public final class SessionTransaction {
+  private volatile Optional<Transaction> last = Optional.empty();
+
+  /** What a statement is to a transaction. */
+  private enum Role {
+    /** It touches no table. */
+    APART,
+    READ,
+    WRITE,
+    /** It takes effect at once, so it runs only before the first write. */
+    DEFINITION,
+    REFUSED
+  }
+
+  /** The transaction that has begun and not ended. */
+  public Optional<Transaction> open() {
+    return last.filter(Transaction::isOpen);
+  }
+
+  StatementResult control(Context context, TransactionControl statement) {
+    boolean begins = statement.kind() == TransactionControl.Kind.BEGIN;
+    Optional<Transaction> open = open();
+    if (begins == open.isPresent()) {
+      throw new EngineException(
+          ErrorCode.INVALID_TRANSACTION,
+          begins ? "the session has a transaction already" : "the session has no transaction");
+    }
+    switch (statement.kind()) {
+      case BEGIN -> last = Optional.of(begin(context));
+      case COMMIT -> open.get().commit();
+      case ROLLBACK -> open.get().rollback();
+    }
+    return StatementResult.DONE;
+  }
+
+  private static Transaction begin(Context context) {
+    return context
+        .engine()
+        .transactions()
+        .begin(context.login().map(any -> context.userName()), context.settings());
+  }
+
+  /** Runs a statement in the session's transaction, in one of its own, or without any. */
+  StatementResult run(Context context, Statement statement, CatalogLock.Step<StatementResult> work)
+      throws IOException {
+    Optional<Transaction> open = open();
+    if (open.isPresent()) {
+      return run(open.get(), context, statement, work);
+    }
+    if (!ChangeKeys.IMPLICIT_TRANSACTION.in(context.settings()) || !changesRows(statement)) {
+      return work.run();
+    }
+    try (Transaction own = begin(context)) {
+      StatementResult result = run(own, context, statement, work);
+      context.snapshot().release();
+      own.commit();
+      return result;
+    }
+  }
+
+  private static StatementResult run(
+      Transaction transaction,
+      Context context,
+      Statement statement,
+      CatalogLock.Step<StatementResult> work)
+      throws IOException {
+    Role role = role(statement);
+    if (role == Role.APART) {
+      return work.run();
+    }
+    try (Transaction.Use use = transaction.use()) {
+      transaction.requireUsable();
+      if (role == Role.REFUSED) {
+        throw TransactionErrors.unsupported(
+            "this statement; it runs queries, INSERT, DELETE, UPDATE, TRUNCATE, and DROP or REPLACE PARTITION");
+      }
+      if (role == Role.DEFINITION) {
+        return define(transaction, work);
+      }
+      transaction.flushAppenders();
+      context.snapshot().in(Optional.of(transaction));
+      if (role == Role.READ) {
+        return work.run();
+      }
+      requirePlainTables(transaction.catalog(), context, statement);
+      try {
+        return work.run();
+      } catch (IOException | RuntimeException | Error e) {
+        transaction.fail(e);
+        throw e;
+      }
+    }
+  }
+
+  private static StatementResult define(
+      Transaction transaction, CatalogLock.Step<StatementResult> work) throws IOException {
+    if (transaction.hasWrites()) {
+      throw TransactionErrors.unsupported("DDL after a write; commit first");
+    }
+    StatementResult result = work.run();
+    transaction.renew();
+    return result;
+  }
+
+  private static void requirePlainTables(
+      CatalogVersion catalog, Context context, Statement statement) {
+    for (TableName name :
+        statement instanceof Insert insert
+            ? insert.table().stream().toList()
+            : DdlStatements.tables(statement)) {
+      if (context.scope().temporary().find(name).isPresent()) {
+        throw TransactionErrors.unsupported("changes of the temporary table " + name.text());
+      }
+      Optional<TableVersion> table = catalog.find(name.in(context.database()));
+      if (statement instanceof Insert) {
+        table.ifPresent(one -> WriteSet.requireInsertable(catalog, one));
+      } else {
+        table.ifPresent(one -> WriteSet.changeable(catalog, one));
+      }
+    }
+  }
+
+  private static Role role(Statement statement) {
+    if (changesRows(statement)) {
+      boolean served =
+          statement instanceof Alter alter
+              ? alter.commands().stream().allMatch(WriteSet::serves)
+              : statement instanceof Insert insert
+                  ? insert.function().isEmpty()
+                  : !(statement instanceof OnCluster);
+      return served ? Role.WRITE : Role.REFUSED;
+    }
+    return switch (StatementDeclarations.of(
+            statement instanceof OnCluster on ? on.statement() : statement)
+        .effect()) {
+      case SESSION, CANCEL -> Role.APART;
+      case READ, CHECK -> Role.READ;
+      case DDL -> Role.DEFINITION;
+      case CHANGE -> statement instanceof CreateTemporaryTable ? Role.DEFINITION : Role.REFUSED;
+    };
+  }
+
+  private static boolean changesRows(Statement statement) {
+    return statement instanceof Insert
+        || statement instanceof DeleteRows
+        || statement instanceof UpdateRows
+        || statement instanceof TruncateTable
+        || (statement instanceof OnCluster on && changesRows(on.statement()))
+        || (statement instanceof Alter alter
+            && alter.commands().stream()
+                .anyMatch(
+                    command -> WriteSet.serves(command) || PartitionCommands.serves(command)));
+  }
+}

@@ -1,0 +1,193 @@
+package io.coppice.query.statement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.SimTime;
+import io.coppice.engine.Appender;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.Transaction;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
+import java.io.IOException;
+import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What two sessions see of a transaction, and what it refuses. */
+class TransactionsTest {
+  private static final String ALL = "SELECT arraySort(groupArray(k * 100 + v)) FROM t";
+  private static final String BEFORE = "[100,200,300]";
+
+  private final SimTime time = new SimTime(1_700_000_000_000L);
+  private final Engine engine =
+      Engine.open(EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0).withTime(time));
+  private final Session own = new Session(engine);
+  private final Session other = new Session(engine);
+
+  @BeforeEach
+  void fill() throws IOException {
+    run(
+        own,
+        "CREATE TABLE t (k Int32, v Int32) PARTITION BY k % 2 ORDER BY k; INSERT INTO t VALUES (1, 0), (2, 0); INSERT INTO t VALUES (3, 0)");
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  /** Runs statements, and returns the rows of the last. */
+  private String run(Session session, String statements) throws IOException {
+    String rows = "";
+    for (String sql : statements.split("; ", -1)) {
+      rows = Texts.tsv(session, engine.allocator(), sql).strip();
+    }
+    return rows;
+  }
+
+  private void fails(String statements, ErrorCode code) {
+    assertThatThrownBy(() -> run(own, statements))
+        .isInstanceOfSatisfying(
+            EngineException.class, e -> assertThat(e.code()).as(e.getMessage()).isEqualTo(code));
+  }
+
+  @Test
+  void aFailedLoadLeavesTheDeletedRows() throws IOException {
+    fails(
+        "BEGIN; DELETE FROM t WHERE 1; INSERT INTO t SELECT 5, throwIf(number = 0) FROM numbers(1)",
+        ErrorCode.FUNCTION_THROW_IF_VALUE_IS_NON_ZERO);
+    fails(ALL, ErrorCode.INVALID_TRANSACTION);
+    fails("COMMIT", ErrorCode.INVALID_TRANSACTION);
+    assertThat(run(own, ALL)).isEqualTo(BEFORE);
+  }
+
+  @Test
+  void aMergeSinceTheSnapshotIsRepeatedAtTheCommit() throws IOException {
+    run(own, "BEGIN; UPDATE t SET v = 7 WHERE k = 1");
+    run(other, "OPTIMIZE TABLE t FINAL; INSERT INTO t VALUES (5, 0); DELETE FROM t WHERE k = 2");
+    assertThat(run(own, ALL)).isEqualTo("[107,200,300]");
+    assertThat(run(own, "COMMIT; " + ALL)).isEqualTo("[107,300,500]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "UPDATE t SET v = 8 WHERE k = 1",
+        "BEGIN; DELETE FROM t WHERE k = 1; COMMIT",
+        "TRUNCATE TABLE t",
+        "OPTIMIZE TABLE t FINAL DEDUPLICATE",
+        "ALTER TABLE t ADD COLUMN c Int8",
+        "RENAME TABLE t TO u",
+        "DROP TABLE t",
+        "DETACH TABLE t; ATTACH TABLE t",
+        "CREATE MATERIALIZED VIEW w ORDER BY k POPULATE AS SELECT k FROM t"
+      })
+  void theFirstCommitWins(String between) throws IOException {
+    run(own, "BEGIN; UPDATE t SET v = 7 WHERE k = 1; INSERT INTO t VALUES (4, 0)");
+    run(other, between);
+    fails("COMMIT", ErrorCode.SERIALIZATION_ERROR);
+  }
+
+  @Test
+  void aPartitionIsReplacedByUncommittedRows() throws IOException {
+    run(
+        own,
+        "BEGIN; CREATE TABLE u AS t; INSERT INTO u SELECT k, 9 FROM t; DELETE FROM u WHERE k IN (SELECT max(k) FROM u); ALTER TABLE t REPLACE PARTITION 1 FROM u; TRUNCATE TABLE u");
+    assertThat(run(other, ALL)).isEqualTo(BEFORE);
+    assertThat(run(own, "COMMIT; " + ALL)).isEqualTo("[109,200]");
+  }
+
+  @Test
+  void aViewReadsTheTransaction() throws IOException {
+    run(
+        own,
+        "CREATE TABLE n (k Int32) ENGINE = Null; CREATE MATERIALIZED VIEW w ORDER BY k AS SELECT k, v FROM n JOIN t USING k");
+    assertThat(
+            run(
+                own,
+                "BEGIN; UPDATE t SET v = 7 WHERE 1; INSERT INTO n VALUES (2); SELECT v FROM w"))
+        .isEqualTo("7");
+    assertThat(run(own, "ROLLBACK; SELECT v FROM w")).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "INSERT INTO m VALUES (1)",
+        "TRUNCATE TABLE m",
+        "INSERT INTO feeding VALUES (1)",
+        "INSERT INTO temporary VALUES (1)",
+        "DROP TABLE m",
+        "ALTER TABLE t DETACH PARTITION 1",
+        "SYSTEM STOP MERGES"
+      })
+  void aRefusalChangesNothing(String refused) throws IOException {
+    run(
+        own,
+        "CREATE TABLE m (k Int8) ENGINE = Memory; INSERT INTO m VALUES (5); CREATE TEMPORARY TABLE temporary (k Int8); CREATE TABLE feeding (k Int8) ORDER BY k; CREATE MATERIALIZED VIEW w TO m AS SELECT k FROM feeding; BEGIN; INSERT INTO t VALUES (4, 0)");
+    fails(refused, ErrorCode.NOT_IMPLEMENTED);
+    assertThat(run(own, "COMMIT; " + ALL)).isEqualTo("[100,200,300,400]");
+    assertThat(run(own, "SELECT sum(k) FROM m")).isEqualTo("5");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void manyInsertsBecomeFewParts(boolean reading) throws IOException {
+    try (Transaction transaction = own.begin()) {
+      for (int i = 1; i <= 100; i++) {
+        own.update("INSERT INTO t VALUES (4, ?)", i);
+        if (reading) {
+          assertThat(own.query(Integer.class, "SELECT max(v) FROM t")).containsExactly(i);
+        }
+      }
+      transaction.commit();
+    }
+    assertThat(engine.table("t").parts()).hasSize(4);
+    assertThat(run(own, "SELECT sum(v) FROM t")).isEqualTo("5050");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anAppenderAndAnOpenResultBelongToIt(boolean commits) throws IOException {
+    Transaction transaction = own.begin();
+    Appender appender = transaction.appender("t");
+    appender.append(4, 1);
+    try (QueryResult early = own.execute("SELECT sum(v) FROM t")) {
+      appender.append(6, 2);
+      run(own, commits ? "COMMIT" : "ROLLBACK");
+      assertThat(early.rows().toList(Long.class)).containsExactly(1L);
+    }
+    assertThat(run(other, ALL)).isEqualTo(commits ? "[100,200,300,401,602]" : BEFORE);
+  }
+
+  @Test
+  void anImplicitTransactionTakesAFailedUpdateBack() throws IOException {
+    fails(
+        "SET implicit_transaction = 1; UPDATE t SET v = intDiv(6, k - 3) WHERE 1",
+        ErrorCode.ILLEGAL_DIVISION);
+    assertThat(run(own, "UPDATE t SET v = 1 WHERE k = 2; " + ALL)).isEqualTo("[100,201,300]");
+  }
+
+  @Test
+  void anIdleTransactionFails() throws IOException {
+    run(own, "BEGIN; TRUNCATE TABLE t");
+    time.advance(Duration.ofMinutes(2));
+    assertThat(run(other, "SELECT idle, tables FROM system.transactions"))
+        .isEqualTo("120\t['default.t']");
+    assertThat(run(other, "SELECT * FROM system.coppice_status")).contains("idle for 120 s");
+    time.advance(Duration.ofMinutes(9));
+    engine.transactions().failIdle();
+    fails("INSERT INTO t VALUES (4, 0)", ErrorCode.INVALID_TRANSACTION);
+    assertThat(engine.transactions().status()).isEmpty();
+    assertThat(run(own, "ROLLBACK; " + ALL)).isEqualTo(BEFORE);
+  }
+}

@@ -1,0 +1,357 @@
+package io.coppice.engine;
+
+import io.coppice.base.check.Internal;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
+import io.coppice.base.time.TimeSource;
+import io.coppice.engine.catalog.CatalogLock;
+import io.coppice.engine.insert.InsertIds;
+import io.coppice.engine.insert.PartIds;
+import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.transaction.TransactionErrors;
+import io.coppice.engine.transaction.WriteSet;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.engine.view.Tables;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.write.PartBuilder;
+import io.coppice.parts.write.WrittenPart;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/**
+ * Changes of plain MergeTree tables that take effect together, or not at all. Its statements read
+ * one snapshot and their own writes.
+ *
+ * <pre>{@code
+ * try (Transaction transaction = session.begin()) {
+ *   session.update("DELETE FROM events WHERE day = yesterday()");
+ *   transaction.appender("events").append(day, 42);
+ *   transaction.commit();
+ * }
+ * }</pre>
+ *
+ * <p>Closing it without {@link #commit} rolls it back. After a write has failed, it can only be
+ * rolled back. One thread at a time uses it, and any may close it.
+ */
+public final class Transaction implements AutoCloseable {
+  private final Transactions owner;
+  private final long id;
+  private final Optional<String> user;
+  private final Duration maxIdle;
+  private final TimeSource time;
+  private final long begunNanos;
+  private final List<Appender> appenders = new CopyOnWriteArrayList<>();
+  private final AtomicInteger running = new AtomicInteger();
+  private volatile long usedNanos;
+
+  /** Held while the writes are used, and to change the next fields. */
+  private final ReentrantLock lock = new ReentrantLock();
+
+  private volatile WriteSet writes;
+  private volatile Optional<Throwable> failure = Optional.empty();
+  private volatile boolean ended;
+  private boolean released;
+
+  Transaction(Transactions owner, long id, Optional<String> user, Duration maxIdle) {
+    this.owner = owner;
+    this.id = id;
+    this.user = user;
+    this.maxIdle = maxIdle;
+    this.time = owner.context().resources().config().time();
+    this.begunNanos = time.monotonicNanos();
+    this.usedNanos = begunNanos;
+    this.writes = new WriteSet(owner.context(), owner.snapshots());
+  }
+
+  /** Whether it is neither committed nor closed. One that has failed stays open until then. */
+  public boolean isOpen() {
+    return !ended;
+  }
+
+  /** Inserts a batch, which is borrowed for the call, into a table and its views. */
+  public void insert(String table, VectorSchemaRoot batch) throws IOException {
+    flushAppenders();
+    insert(Tables.inDefault(Engine.tableName(table)), InsertSettings.DEFAULT, batch);
+  }
+
+  void insert(TableName table, InsertSettings settings, VectorSchemaRoot batch) throws IOException {
+    requireNoUser();
+    try (Use use = use();
+        StorageInsert insert = route(table).begin(settings).withoutDeduplication()) {
+      insert.add(batch);
+      insert.finish();
+    } catch (IOException | RuntimeException | Error e) {
+      fail(e);
+      throw e;
+    }
+  }
+
+  private void requireNoUser() {
+    if (user.isPresent()) {
+      throw new EngineException(
+          ErrorCode.ACCESS_DENIED,
+          "the transaction of a user takes rows only by INSERT, which checks the grants");
+    }
+  }
+
+  /**
+   * An appender whose rows belong to this transaction, which closes it. The rows that it calls
+   * committed are in the transaction.
+   */
+  public Appender appender(String table) {
+    return appender(table, AppenderSettings.DEFAULT);
+  }
+
+  /** As {@link #appender(String)}, with other settings. */
+  public Appender appender(String table, AppenderSettings settings) {
+    requireNoUser();
+    if (settings.sequence().isPresent()) {
+      throw TransactionErrors.unsupported("the inserts of producers");
+    }
+    TableName name = Tables.inDefault(Engine.tableName(table));
+    return withWrites(
+        all -> {
+          Appender appender =
+              Appender.open(
+                  all.route(name).table(),
+                  settings,
+                  owner.context().resources(),
+                  batch -> insert(name, settings.insert(), batch));
+          appenders.add(appender);
+          return appender;
+        });
+  }
+
+  /**
+   * Makes all writes durable and visible, and ends the transaction. If it fails, none has taken
+   * effect.
+   *
+   * @throws EngineException SERIALIZATION_ERROR after a conflict, when the transaction can be run
+   *     again; UNKNOWN_STATUS_OF_TRANSACTION if the disk has failed and the writes may still take
+   *     effect
+   */
+  public void commit() {
+    try (Use use = use()) {
+      requireUsable();
+      appenders.forEach(Appender::close);
+      withWrites(
+          all -> {
+            ended = true;
+            all.commit();
+            return all;
+          });
+    } finally {
+      close();
+    }
+  }
+
+  /** Ends the transaction without its writes. It does nothing if the transaction has ended. */
+  public void rollback() {
+    close();
+  }
+
+  @Override
+  public void close() {
+    ended = true;
+    release();
+    appenders.forEach(Appender::awaitStopped);
+  }
+
+  private void release() {
+    lock.lock();
+    try (Cancellation.Binding finishing = Cancellation.shield()) {
+      if (!released) {
+        released = true;
+        owner.forget(this);
+        appenders.forEach(Appender::abandon);
+        writes.close();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Gives up all writes, because one has failed. Later statements and the commit report that. */
+  @Internal
+  public void fail(Throwable cause) {
+    lock.lock();
+    try {
+      failure = failure.or(() -> Optional.of(cause));
+      release();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Throws unless it takes statements. */
+  @Internal
+  public void requireUsable() {
+    if (ended) {
+      throw new EngineException(ErrorCode.INVALID_TRANSACTION, "the transaction has ended");
+    }
+    if (failure.isPresent()) {
+      Throwable cause = failure.get();
+      boolean conflict =
+          cause instanceof EngineException known && known.code() == ErrorCode.SERIALIZATION_ERROR;
+      throw new EngineException(
+          conflict ? ErrorCode.SERIALIZATION_ERROR : ErrorCode.INVALID_TRANSACTION,
+          "the transaction has failed, and can only be rolled back: " + cause.getMessage(),
+          cause);
+    }
+  }
+
+  private interface Step<T> {
+    T run(WriteSet writes) throws IOException;
+  }
+
+  /** A step that fails may be half done, so the transaction fails with it. */
+  private <T> T withWrites(Step<T> step) {
+    lock.lock();
+    try {
+      requireUsable();
+      return step.run(writes);
+    } catch (IOException e) {
+      EngineException known = IoFailures.ofWrite("write the parts of a transaction", e);
+      fail(known);
+      throw known;
+    } catch (RuntimeException | Error e) {
+      fail(e);
+      throw e;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** A time in which the transaction is not idle. */
+  @Internal
+  public interface Use extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  /** Counts work for the transaction. */
+  @Internal
+  public Use use() {
+    running.incrementAndGet();
+    return () -> {
+      usedNanos = time.monotonicNanos();
+      running.decrementAndGet();
+    };
+  }
+
+  /** Waits until the transaction has the rows of its appenders. */
+  @Internal
+  public void flushAppenders() {
+    appenders.forEach(Appender::flush);
+  }
+
+  /** The names and definitions of its snapshot. */
+  @Internal
+  public CatalogVersion catalog() {
+    return writes.catalog();
+  }
+
+  /** What a statement sees that begins now. The caller closes it. */
+  @Internal
+  public EngineSnapshot snapshot() {
+    return owner.snapshots().open(writes.version(), table -> withWrites(all -> all.hold(table)));
+  }
+
+  /** The route of an insert that belongs to it. The name has its database. */
+  @Internal
+  public InsertRoute route(TableName table) {
+    return withWrites(all -> all.route(table)).in(this);
+  }
+
+  /** See {@code WriteSet.change}. */
+  @Internal
+  public long change(Statement statement) {
+    return withWrites(all -> all.change(statement));
+  }
+
+  /** Whether it has written, or has an appender. */
+  @Internal
+  public boolean hasWrites() {
+    return !writes.isEmpty() || !appenders.isEmpty();
+  }
+
+  /** Takes a new snapshot after DDL. It must have no writes. */
+  @Internal
+  public void renew() {
+    withWrites(
+        old -> {
+          writes = new WriteSet(owner.context(), owner.snapshots());
+          old.close();
+          return old;
+        });
+  }
+
+  /** The last step of an insert into one table: its rows join the writes. */
+  TableInsert.Commit staging(TableVersion table, String temporary) {
+    return new TableInsert.Commit() {
+      @Override
+      public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks) {
+        return new TableInsert.Committed(
+            withWrites(all -> all.add(table, temporary, written)), List.of(), 0);
+      }
+
+      @Override
+      public InsertResult finishWithIds(
+          PartBuilder builder, Optional<CatalogLock.Step<PartIds>> ids, TableInsert.Finish alone)
+          throws IOException {
+        if (ids.isPresent() || !withWrites(all -> all.gather(table, builder))) {
+          return alone.run();
+        }
+        owner.context().resources().statistics().count(Event.INSERTED_ROWS, builder.rowCount());
+        return new InsertResult(builder.rowCount(), List.of(), 0, 0, 0);
+      }
+
+      @Override
+      public InsertIds ids() {
+        throw TransactionErrors.unsupported(
+            "the deduplication of table %s; set deduplicate_insert = 'disable'"
+                .formatted(table.name().text()));
+      }
+
+      @Override
+      public boolean plain() {
+        return true;
+      }
+    };
+  }
+
+  private Duration idle() {
+    return running.get() > 0 ? Duration.ZERO : Duration.ofNanos(time.monotonicNanos() - usedNanos);
+  }
+
+  void failIfIdle() {
+    if (!maxIdle.isZero() && idle().compareTo(maxIdle) > 0 && lock.tryLock()) {
+      try {
+        fail(
+            EngineException.of(
+                ErrorCode.TIMEOUT_EXCEEDED,
+                "it was idle for longer than %s = %d",
+                ChangeKeys.COPPICE_TRANSACTION_IDLE_TIMEOUT,
+                maxIdle.toSeconds()));
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  Transactions.Status status() {
+    return new Transactions.Status(
+        id, user, Duration.ofNanos(time.monotonicNanos() - begunNanos), idle(), writes.sizes());
+  }
+}

@@ -1,0 +1,84 @@
+package io.coppice.engine;
+
+import io.coppice.base.check.Internal;
+import io.coppice.engine.snapshot.SnapshotSource;
+import io.coppice.engine.view.StorageContext;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.statement.TableName;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The open transactions of an engine. Thread-safe. */
+@Internal
+public final class Transactions {
+  private final StorageContext context;
+  private final SnapshotSource snapshots;
+  private final AtomicLong lastId = new AtomicLong();
+  private final Set<Transaction> open = ConcurrentHashMap.newKeySet();
+
+  /**
+   * An open transaction.
+   *
+   * @param written the size of its uncommitted parts in each table
+   */
+  public record Status(
+      long id, Optional<String> user, Duration age, Duration idle, Map<TableName, Long> written) {
+    /** The size of all its uncommitted parts. */
+    public long sizeBytes() {
+      return written.values().stream().mapToLong(Long::longValue).sum();
+    }
+  }
+
+  public Transactions(StorageContext context, SnapshotSource snapshots) {
+    this.context = context;
+    this.snapshots = snapshots;
+  }
+
+  StorageContext context() {
+    return context;
+  }
+
+  SnapshotSource snapshots() {
+    return snapshots;
+  }
+
+  /** Begins one under the settings of a session. */
+  public Transaction begin(Optional<String> user, Map<String, Literal> settings) {
+    Transaction transaction =
+        new Transaction(
+            this,
+            lastId.incrementAndGet(),
+            user,
+            ChangeKeys.COPPICE_TRANSACTION_IDLE_TIMEOUT.in(settings));
+    open.add(transaction);
+    return transaction;
+  }
+
+  void forget(Transaction transaction) {
+    open.remove(transaction);
+  }
+
+  /** All that hold a snapshot, the oldest first. */
+  public List<Status> status() {
+    return open.stream()
+        .map(Transaction::status)
+        .sorted(Comparator.comparingLong(Status::id))
+        .toList();
+  }
+
+  /** Ends those that seem abandoned. */
+  public void failIdle() {
+    open.forEach(Transaction::failIfIdle);
+  }
+
+  void closeAll() {
+    open.forEach(Transaction::close);
+  }
+}

@@ -1,0 +1,192 @@
+package io.coppice.engine.transaction;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.engine.InsertSettings;
+import io.coppice.engine.insert.PlainCommit;
+import io.coppice.engine.mergetree.MergeTreeStorage;
+import io.coppice.engine.runtime.Cleanup;
+import io.coppice.engine.table.RowIds;
+import io.coppice.engine.table.TableState;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.PartKeys;
+import io.coppice.merge.run.MergeOptions;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.write.PartBuilder;
+import io.coppice.parts.write.PartitionLimit;
+import io.coppice.parts.write.WrittenPart;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The rows that one transaction adds to one table. Small inserts are gathered in memory, and small
+ * parts are merged. Confined to one thread at a time.
+ */
+final class AddedRows {
+  private static final int MAX_INSERT_ROWS = 10_000;
+  private static final long MAX_INSERT_BYTES = 1 << 20;
+
+  /** Fewer than a block has, so that only {@link #flush} writes. */
+  private static final int MAX_GATHERED_ROWS = 500_000;
+
+  private static final long MAX_GATHERED_BYTES = 16 << 20;
+
+  /** Larger parts are left to the merges after the commit. */
+  private static final long MAX_MERGED_BYTES = 4 << 20;
+
+  private static final int MERGED_AT_ONCE = 8;
+
+  private final MergeTreeStorage storage;
+  private final TableState.Present schema;
+  private final PrivateParts files;
+
+  /** By partition, in the order of their inserts. */
+  private final Map<String, List<Part>> parts = new TreeMap<>();
+
+  /** Null while no rows are gathered. */
+  private PartBuilder gathered;
+
+  private String temporary;
+
+  AddedRows(MergeTreeStorage storage, TableState.Present schema, PrivateParts files) {
+    this.storage = storage;
+    this.schema = schema;
+    this.files = files;
+  }
+
+  /** The parts get other block numbers at the commit, so they must not store these. */
+  Map<String, Literal> settings() {
+    Map<String, Literal> settings = new RowIds(false).applyTo(schema.entry().create().settings());
+    settings.put(PartKeys.ENABLE_BLOCK_NUMBER_COLUMN.name(), Literal.IntegerLiteral.of(0));
+    return settings;
+  }
+
+  /** Copies the rows of an insert if they are few and not written yet. */
+  boolean gather(PartBuilder insert) throws IOException {
+    if (insert.pendingPartition(MAX_INSERT_ROWS, MAX_INSERT_BYTES).isEmpty()) {
+      return false;
+    }
+    if (gathered == null) {
+      temporary = storage.state().temporary();
+      InsertSettings settings = InsertSettings.DEFAULT.withPartitions(PartitionLimit.NONE);
+      gathered =
+          storage.builder(
+              in ->
+                  storage
+                      .inserts()
+                      .builder(schema.definition(), in, 0, settings, files.surroundings()),
+              temporary);
+    }
+    gathered.addPending(insert);
+    if (gathered.rowCount() > MAX_GATHERED_ROWS
+        || gathered.heldBytes()
+            > Math.min(MAX_GATHERED_BYTES, storage.state().allocator().getHeadroom() / 8)) {
+      flush();
+    }
+    return true;
+  }
+
+  private void flush() throws IOException {
+    if (gathered != null) {
+      try {
+        take(temporary, gathered.finish());
+      } finally {
+        dropGathered();
+      }
+    }
+  }
+
+  void dropGathered() {
+    PartBuilder last = gathered;
+    gathered = null;
+    if (last != null) {
+      last.close();
+      Cleanup.run("delete the temporary files of an insert", last::deleteStaged);
+    }
+  }
+
+  /** Takes over the parts of an insert, and returns the names that they have until the commit. */
+  List<PartName> add(String ofInsert, List<WrittenPart> written) throws IOException {
+    flush();
+    return take(ofInsert, written);
+  }
+
+  private List<PartName> take(String ofInsert, List<WrittenPart> written) throws IOException {
+    TableState table = storage.state();
+    List<PartName> names = new ArrayList<>();
+    for (WrittenPart part : written) {
+      String directory = table.temporary();
+      table.directory().rename(PlainCommit.prefix(ofInsert) + part.name(), directory);
+      PartName name = numbered(part.name());
+      names.add(name);
+      add(files.adopt(directory, name));
+    }
+    return names;
+  }
+
+  /** The name with the table's next block number. */
+  PartName numbered(PartName name) {
+    long block = storage.state().nextBlock();
+    return new PartName(name.partition(), block, block, name.level(), 0, name.days());
+  }
+
+  void add(Part part) throws IOException {
+    List<Part> partition = parts.computeIfAbsent(part.name().partition(), any -> new ArrayList<>());
+    partition.add(part);
+    while (mergeLast(
+        partition, MERGED_AT_ONCE, partition.get(partition.size() - 1).name().level())) {
+      Cancellation.current().check();
+    }
+  }
+
+  /** Merges the small parts at the end of a partition, if so many are of no higher level. */
+  private boolean mergeLast(List<Part> partition, int minCount, long maxLevel) throws IOException {
+    int first = partition.size();
+    while (first > 0
+        && partition.get(first - 1).name().level() <= maxLevel
+        && partition.get(first - 1).loaded().orElseThrow().sizeBytes() < MAX_MERGED_BYTES) {
+      first--;
+    }
+    List<Part> last = partition.subList(first, partition.size());
+    if (last.size() < minCount || storage.merges().stopped() || schema.definition().oldSyntax()) {
+      return false;
+    }
+    PartName end = last.get(last.size() - 1).name();
+    long level = 1 + last.stream().mapToLong(part -> part.name().level()).max().orElseThrow();
+    Part merged =
+        files.merge(
+            last.stream().map(part -> part.loaded().orElseThrow()).toList(),
+            new PartName(end.partition(), last.get(0).name().minBlock(), end.maxBlock(), level),
+            settings(),
+            MergeOptions.Ttl.LEFT);
+    last.forEach(files::discard);
+    last.clear();
+    partition.add(merged);
+    return true;
+  }
+
+  /** All rows as parts. */
+  List<Part> parts() throws IOException {
+    flush();
+    return parts.values().stream().flatMap(List::stream).toList();
+  }
+
+  /** As {@link #parts}, with few small ones. */
+  List<Part> finish() throws IOException {
+    flush();
+    for (List<Part> partition : parts.values()) {
+      mergeLast(partition, MERGED_AT_ONCE / 2, Long.MAX_VALUE);
+    }
+    return parts();
+  }
+
+  void replace(Part part, Optional<Part> successor) {
+    List<Part> partition = parts.get(part.name().partition());
+    successor.ifPresentOrElse(
+        next -> partition.set(partition.indexOf(part), next), () -> partition.remove(part));
+  }
+}

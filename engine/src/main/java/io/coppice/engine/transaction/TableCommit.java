@@ -1,0 +1,213 @@
+package io.coppice.engine.transaction;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.background.PartReservations;
+import io.coppice.engine.store.Mutations;
+import io.coppice.engine.store.Patches;
+import io.coppice.engine.table.PartitionCommands;
+import io.coppice.engine.table.TableState;
+import io.coppice.engine.view.RunningInserts;
+import io.coppice.language.expression.Literal;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartState;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Fits the writes of a transaction to the parts that their table has now: {@link #prepare}, then
+ * {@link #lock}. Closing it lets merges and other writers go on. Confined to one thread.
+ */
+final class TableCommit implements AutoCloseable {
+  private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
+
+  private final TableWrites writes;
+  private final TableState table;
+  private final PartReservations inUse;
+
+  /** The directory that replaces each active part; empty if no row is left. */
+  private final Map<Part, Optional<String>> successors = new LinkedHashMap<>();
+
+  private final Map<PartName, String> added = new LinkedHashMap<>();
+  private final List<PartName> arriving = new ArrayList<>();
+  private final RunningInserts.Entry counted;
+  private List<PartName> reserved = List.of();
+  private boolean user;
+  private boolean locked;
+
+  TableCommit(TableWrites writes) {
+    this.writes = writes;
+    this.table = writes.table;
+    this.inUse = writes.storage.merges().inUse();
+    this.counted = writes.storage.context().running().enter(writes.storage);
+  }
+
+  /** Writes all that the commit needs, while inserts go on. */
+  void prepare() throws IOException {
+    user = table.tryBegin();
+    writes.requireSameDefinition();
+    for (Part part : writes.added.finish()) {
+      if (TableWrites.rows(part) > 0) {
+        added.put(part.name(), writes.files.forCommit(part));
+      }
+    }
+    if (writes.changed.isEmpty()) {
+      return;
+    }
+    for (Map.Entry<Part, List<Part>> holder : reserve().entrySet()) {
+      Optional<Part> next = successor(holder.getKey(), holder.getValue());
+      successors.put(
+          holder.getKey(),
+          next.isEmpty() ? Optional.empty() : Optional.of(writes.files.forCommit(next.get())));
+    }
+    writes.storage.noteRemoval();
+  }
+
+  /**
+   * The active parts that have changed rows, each with the parts of the snapshot that it was made
+   * of.
+   */
+  private Map<Part, List<Part>> holders() {
+    Map<Part, List<Part>> holders = new LinkedHashMap<>();
+    writes
+        .changed
+        .keySet()
+        .forEach(old -> holders.put(writes.unchangedHolder(old), new ArrayList<>()));
+    for (Part old : writes.original()) {
+      table.partSet().covering(old.name()).map(holders::get).ifPresent(sources -> sources.add(old));
+    }
+    return holders;
+  }
+
+  /** Waits for the merges and mutations of the {@link #holders}, and keeps further ones out. */
+  private Map<Part, List<Part>> reserve() throws IOException {
+    while (true) {
+      Cancellation.current().check();
+      writes.requireSameDefinition();
+      Map<Part, List<Part>> holders = holders();
+      List<PartName> names = holders.keySet().stream().map(Part::name).toList();
+      if (names.stream().anyMatch(this::awaitsMutation)) {
+        writes.storage.mutating().finishAll();
+      } else if (!inUse.take(names)) {
+        writes
+            .storage
+            .merges()
+            .cancelUsing(
+                holders.keySet().stream()
+                    .filter(one -> left(holders.get(one)).isEmpty())
+                    .map(Part::name)
+                    .collect(Collectors.toSet()));
+        awaitFreed(inUse.among(names));
+      } else if (holders.keySet().stream().allMatch(one -> one.state() == PartState.ACTIVE)) {
+        reserved = names;
+        return holders;
+      } else {
+        inUse.free(names);
+      }
+    }
+  }
+
+  private boolean awaitsMutation(PartName part) {
+    return !table.mutations().pending(part).isEmpty();
+  }
+
+  private void awaitFreed(Set<PartName> used) {
+    try {
+      if (!used.isEmpty()) {
+        inUse.awaitFreed(used, LOOK_AGAIN, table.resources().config().time());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private List<Part> left(List<Part> sources) {
+    return sources.stream()
+        .flatMap(old -> writes.successor(old).stream())
+        .filter(part -> TableWrites.rows(part) > 0)
+        .toList();
+  }
+
+  /** A merge that has run since the snapshot is repeated on the changed rows. */
+  private Optional<Part> successor(Part holder, List<Part> sources) throws IOException {
+    List<Part> left = left(sources);
+    if (left.isEmpty()
+        || Mutations.through(holder.name(), 0)
+            .equals(Mutations.through(sources.get(0).name(), 0))) {
+      return left.stream().findFirst();
+    }
+    if (!writes.snapshot.isNoOlderThan(table.partSet().lastRemoval())) {
+      throw writes.conflict("a part was taken out after the transaction began");
+    }
+    Map<String, Literal> settings = writes.settings();
+    return Optional.of(
+        writes.files.merge(
+            left.stream().map(writes::read).toList(),
+            holder.name(),
+            settings,
+            writes.storage.merges().options(settings).ttl()));
+  }
+
+  /** Keeps all writers out, looks for conflicts, and numbers the parts. */
+  PartitionCommands.Outcome lock() {
+    table.commits().writeLock().lock();
+    locked = true;
+    writes.requireSameDefinition();
+    table.refuseIfClosedByRestore(ErrorCode.TABLE_IS_READ_ONLY, "commit to");
+    Map<PartName, String> placed = new LinkedHashMap<>();
+    List<Part> dropped = new ArrayList<>();
+    List<Part> patches = Patches.among(table.partSet().active());
+    successors.forEach(
+        (holder, next) -> {
+          if (holder.state() != PartState.ACTIVE
+              || awaitsMutation(holder.name())
+              || !Patches.of(holder.name(), patches, Long.MAX_VALUE).stream()
+                  .allMatch(writes.snapshot::hasRowsOf)) {
+            throw writes.conflict(
+                "another statement may have changed rows of part "
+                    + holder.name()
+                    + " after the transaction began");
+          }
+          next.ifPresentOrElse(
+              directory ->
+                  placed.put(
+                      arrive(Mutations.through(holder.name(), table.nextBlock())), directory),
+              () -> {
+                arrive(holder.name());
+                dropped.add(holder);
+              });
+        });
+    added.forEach((name, directory) -> placed.put(arrive(writes.added.numbered(name)), directory));
+    return new PartitionCommands.Outcome(table, placed, dropped);
+  }
+
+  /**
+   * No merge may choose a part before it is published, because a new snapshot could still lack it.
+   */
+  private PartName arrive(PartName name) {
+    arriving.add(table.arriving().add(() -> name));
+    return name;
+  }
+
+  @Override
+  public void close() {
+    table.arriving().remove(arriving);
+    if (locked) {
+      table.commits().writeLock().unlock();
+    }
+    inUse.free(reserved);
+    counted.close();
+    if (user) {
+      table.end();
+    }
+    writes.storage.lookForWork();
+  }
+}

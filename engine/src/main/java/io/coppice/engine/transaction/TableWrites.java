@@ -1,0 +1,256 @@
+package io.coppice.engine.transaction;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.engine.mergetree.MergeTreeStorage;
+import io.coppice.engine.store.PartitionIds;
+import io.coppice.engine.store.Patches;
+import io.coppice.engine.table.ChangedRows;
+import io.coppice.engine.table.HeldTable;
+import io.coppice.engine.table.MutationLookups;
+import io.coppice.engine.table.PartitionCommands;
+import io.coppice.engine.table.RowIds;
+import io.coppice.engine.table.TableContents;
+import io.coppice.engine.table.TableState;
+import io.coppice.engine.version.VersionStore;
+import io.coppice.expression.compile.Effects;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.PartitionId;
+import io.coppice.parts.expression.Aliases;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.BatchStream;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.apache.arrow.vector.BaseVariableWidthVector;
+import org.apache.arrow.vector.VectorSchemaRoot;
+
+/**
+ * One table as a transaction has changed it: the parts of its snapshot, their private successors,
+ * and added rows. Confined to one thread at a time.
+ */
+final class TableWrites {
+  final MergeTreeStorage storage;
+  final TableState table;
+  final TableContents snapshot;
+  final PrivateParts files;
+  final AddedRows added;
+
+  /** The successors of the snapshot's parts that have changed; empty where no row is left. */
+  final Map<Part, Optional<Part>> changed = new LinkedHashMap<>();
+
+  private final HeldTable held;
+  private final TableState.Present schema;
+  private final List<Part> patches;
+
+  TableWrites(MergeTreeStorage storage, VersionStore.Version version) {
+    this.storage = storage;
+    this.table = storage.state();
+    this.snapshot = table.publisher().contentsIn(version);
+    this.held = table.publisher().hold(version, false).orElseThrow();
+    this.schema = held.schema();
+    this.patches = Patches.among(held.storedParts());
+    this.files = new PrivateParts(storage, schema);
+    this.added = new AddedRows(storage, schema, files);
+  }
+
+  EngineException conflict(String what) {
+    return TransactionErrors.conflict(schema.entry().name(), what);
+  }
+
+  void requireSameDefinition() {
+    TableState.Present now = table.present();
+    if (!table.isOpen()
+        || !now.entry().equals(schema.entry())
+        || now.dataVersion() != schema.dataVersion()) {
+      throw TransactionErrors.redefined(schema.entry().name());
+    }
+  }
+
+  /**
+   * The active part that has the rows of a part of the snapshot. Throws if another writer has
+   * changed them.
+   */
+  Part unchangedHolder(Part old) {
+    PartSet parts = table.partSet();
+    return parts
+        .covering(old.name())
+        .filter(snapshot::hasRowsOf)
+        .orElseThrow(
+            () ->
+                conflict(
+                    "another statement has changed rows of part "
+                        + old.name()
+                        + " after the transaction began"));
+  }
+
+  /** What the transaction sees in the place of a part of the snapshot. */
+  Optional<Part> successor(Part old) {
+    return changed.getOrDefault(old, Optional.of(old));
+  }
+
+  /** The parts of the snapshot that have rows, without patches. */
+  List<Part> original() {
+    return held.storedParts().stream()
+        .filter(part -> !part.name().patch() && rows(part) > 0)
+        .toList();
+  }
+
+  static long rows(Part part) {
+    return part.loaded().orElseThrow().rowCount();
+  }
+
+  /** A part with its patches. */
+  LoadedPart read(Part part) {
+    return schema.seen(part, Patches.of(part.name(), patches, Long.MAX_VALUE));
+  }
+
+  Map<String, Literal> settings() {
+    return RowIds.of(table).applyTo(schema.entry().create().settings());
+  }
+
+  /** The rows that a statement sees which begins now. The caller closes them. */
+  HeldTable hold() throws IOException {
+    List<Part> all = new ArrayList<>(added.parts());
+    held.storedParts().forEach(old -> successor(old).ifPresent(all::add));
+    all.sort(Comparator.comparing(Part::name));
+    return held.with(all, files.read());
+  }
+
+  private interface Rewrite {
+    Optional<Part> of(Part part, Map<String, Literal> settings) throws IOException;
+  }
+
+  private void rewrite(Predicate<PartName> chosen, Rewrite rewrite) throws IOException {
+    for (Part old : original()) {
+      Optional<Part> part = successor(old).filter(one -> chosen.test(one.name()));
+      if (part.isPresent()) {
+        unchangedHolder(old); // the commit would find it too, after all the work
+        changed.put(old, rewrite.of(part.get(), settings()));
+        files.discard(part.get());
+      }
+    }
+    for (Part part : added.parts()) {
+      if (chosen.test(part.name())) {
+        added.replace(part, rewrite.of(part, added.settings()));
+        files.discard(part);
+      }
+    }
+  }
+
+  void drop(PartitionId partition) throws IOException {
+    rewrite(meant(partition), (part, settings) -> Optional.empty());
+  }
+
+  private Predicate<PartName> meant(PartitionId partition) {
+    return PartitionIds.meant(schema.definition(), partition, table.allocator());
+  }
+
+  /** Runs a DELETE or UPDATE, and returns how many rows its condition has found. */
+  long mutate(Alter.Command given, boolean deletes) throws IOException {
+    storage.checkRows(schema.definition(), List.of(given));
+    List<Alter.Command> commands =
+        new MutationLookups(table).bound("", part -> true, (key, digest) -> digest, List.of(given));
+    Expression condition = ChangedRows.condition(table, commands.get(0));
+    Map<String, Long> found = count(condition);
+    boolean random = Effects.variesByEvaluation(Aliases.expand(schema.definition(), condition));
+    rewrite(
+        name ->
+            random
+                ? table.concerns(given, name, schema.definition())
+                : found.containsKey(name.text()),
+        (part, settings) -> {
+          if (deletes && !random && found.get(part.name().text()) == rows(part)) {
+            return Optional.empty();
+          }
+          Part whole = asRead(part);
+          Part result = files.mutate(whole, read(whole), commands, settings);
+          files.discard(whole);
+          return Optional.of(result);
+        });
+    return found.values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  /** The rows that pass a condition, by the names of their parts. */
+  private Map<String, Long> count(Expression condition) throws IOException {
+    Map<String, Long> counts = new HashMap<>();
+    try (HeldTable now = hold();
+        BatchStream rows =
+            now.scan(any -> true)
+                .usingColumnCache(false)
+                .in(files.surroundings())
+                .columns("_part")
+                .where(condition)
+                .asWritten(true)
+                .open(table.allocator())) {
+      while (rows.next()) {
+        Cancellation.current().check();
+        VectorSchemaRoot batch = rows.batch(); // all of one part
+        if (batch.getRowCount() > 0) {
+          byte[] name = ((BaseVariableWidthVector) batch.getVector(0)).get(0);
+          counts.merge(
+              new String(name, StandardCharsets.UTF_8), (long) batch.getRowCount(), Long::sum);
+        }
+      }
+    }
+    return counts;
+  }
+
+  /** The part itself, or a private one into which its patches are written. */
+  private Part asRead(Part part) throws IOException {
+    if (!schema.changes(part).isEmpty()) {
+      storage.mutating().finishChanges();
+      throw conflict(
+          "part " + part.name() + " had yet to follow an ALTER when the transaction began");
+    }
+    return Patches.of(part.name(), patches, Long.MAX_VALUE).isEmpty()
+        ? part
+        : files.mutate(part, read(part), List.of(), settings());
+  }
+
+  /** Runs REPLACE PARTITION. */
+  void replace(TableWrites from, PartitionId partition, boolean mayBeEmpty) throws IOException {
+    PartitionCommands.refuseAll(partition, "REPLACE");
+    PartitionCommands.checkAlike(from.table, table);
+    Predicate<PartName> meant = meant(partition);
+    List<Part> copies = new ArrayList<>();
+    try (HeldTable source = from.hold()) {
+      for (Part part : source.storedParts()) {
+        if (!part.name().patch() && rows(part) > 0 && meant.test(part.name())) {
+          Part whole = from.asRead(part);
+          copies.add(files.copy(from.files, whole, added.numbered(part.name())));
+          if (!whole.equals(part)) {
+            from.files.discard(whole);
+          }
+        }
+      }
+    }
+    if (copies.isEmpty() && !mayBeEmpty) {
+      throw PartitionCommands.emptySource(from.table, table, partition);
+    }
+    drop(partition);
+    for (Part copy : copies) {
+      added.add(copy);
+    }
+  }
+
+  /** Deletes what is not committed. */
+  void close() {
+    try (held) {
+      added.dropGathered();
+      files.discardAll();
+    }
+  }
+}

@@ -1,0 +1,30 @@
+package io.coppice.engine.transaction;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.statement.TableName;
+
+/** The errors of transactions. Stateless. */
+public final class TransactionErrors {
+  private TransactionErrors() {}
+
+  /** A conflict, after which the whole transaction can be run again. */
+  static EngineException conflict(TableName table, String what) {
+    return EngineException.of(
+        ErrorCode.SERIALIZATION_ERROR,
+        "table %s: %s; run the transaction again",
+        table.text(),
+        what);
+  }
+
+  static EngineException redefined(TableName table) {
+    return conflict(
+        table,
+        "it or one of its views was altered, renamed or dropped after the transaction began");
+  }
+
+  /** The refusal of something that a rollback could not undo. */
+  public static EngineException unsupported(String what) {
+    return EngineException.of(ErrorCode.NOT_IMPLEMENTED, "a transaction does not support %s", what);
+  }
+}

@@ -1,0 +1,293 @@
+package io.coppice.engine.transaction;
+
+import io.coppice.engine.InsertRoute;
+import io.coppice.engine.SmallEngines;
+import io.coppice.engine.alter.MutationSettings;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.mergetree.MergeTreeStorage;
+import io.coppice.engine.resources.ViewCommitGate;
+import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.snapshot.SnapshotSource;
+import io.coppice.engine.table.HeldTable;
+import io.coppice.engine.table.PartitionCommands;
+import io.coppice.engine.version.VersionStore;
+import io.coppice.engine.view.NullStorage;
+import io.coppice.engine.view.Routes;
+import io.coppice.engine.view.StorageContext;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.engine.view.Tables;
+import io.coppice.engine.view.ViewStorage;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.DeleteRows;
+import io.coppice.language.statement.PartitionId;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.TruncateTable;
+import io.coppice.language.statement.UpdateRows;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.write.PartBuilder;
+import io.coppice.parts.write.WrittenPart;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/**
+ * The snapshot of a transaction, and all that it has written. Confined to one thread at a time, but
+ * for {@link #sizes}.
+ */
+public final class WriteSet {
+  private final StorageContext context;
+  private final SnapshotSource snapshots;
+  private final VersionStore.Version version;
+  private final CatalogVersion catalog;
+
+  /** In the order in which statements take the locks of tables. */
+  private final Map<UUID, TableWrites> tables = new ConcurrentSkipListMap<>();
+
+  /** The routes that inserts have taken. */
+  private final Map<TableName, InsertRoute> routes = new HashMap<>();
+
+  /** Takes the snapshot of this moment. */
+  public WriteSet(StorageContext context, SnapshotSource snapshots) {
+    this.context = context;
+    this.snapshots = snapshots;
+    this.version = context.resources().versions().pin();
+    this.catalog = snapshots.catalogIn(version);
+  }
+
+  public VersionStore.Version version() {
+    return version;
+  }
+
+  public CatalogVersion catalog() {
+    return catalog;
+  }
+
+  public boolean isEmpty() {
+    return tables.isEmpty();
+  }
+
+  /** The size of the uncommitted parts of each table. */
+  public Map<TableName, Long> sizes() {
+    Map<TableName, Long> sizes = new LinkedHashMap<>();
+    tables.values().forEach(one -> sizes.put(one.table.name(), one.files.sizeBytes()));
+    return sizes;
+  }
+
+  /** The rows of a table, if it was written to. The caller closes them. */
+  public Optional<HeldTable> hold(TableVersion table) throws IOException {
+    TableWrites writes = tables.get(table.entry().uuid());
+    if (writes == null) {
+      return Optional.empty();
+    }
+    List<HeldTable> held = new ArrayList<>();
+    writes.table.using(() -> held.add(writes.hold()));
+    return Optional.of(held.get(0));
+  }
+
+  /** Throws unless a transaction can insert into a table and into the targets of its views. */
+  public static void requireInsertable(CatalogVersion catalog, TableVersion table) {
+    for (TableVersion one : catalog.routes().reached(table)) {
+      if (!(one.storage() instanceof ViewStorage || one.storage() instanceof NullStorage)) {
+        plain(one);
+      }
+    }
+  }
+
+  /** The table that holds the rows of a name. Throws unless a transaction can change them. */
+  public static TableVersion changeable(CatalogVersion catalog, TableVersion table) {
+    TableVersion holder = catalog.routes().of(Tables.holder(table.storage()));
+    plain(holder);
+    return holder;
+  }
+
+  private TableVersion changeable(TableName name) {
+    return changeable(catalog, catalog.require(name));
+  }
+
+  private static MergeTreeStorage plain(TableVersion table) {
+    if (table.storage() instanceof MergeTreeStorage plain
+        && !SmallEngines.isAnyJoin(table.create())) {
+      return plain;
+    }
+    throw TransactionErrors.unsupported(
+        "changes of %s, which is not a plain MergeTree table".formatted(table.name().text()));
+  }
+
+  private TableWrites writes(TableVersion table) {
+    MergeTreeStorage storage = plain(table);
+    if (!storage.state().isOpen()) {
+      throw TransactionErrors.redefined(table.name());
+    }
+    TableWrites writes =
+        tables.computeIfAbsent(storage.uuid(), any -> new TableWrites(storage, version));
+    writes.requireSameDefinition();
+    return writes;
+  }
+
+  /** The route of an insert in the snapshot. Throws unless all its tables can take part. */
+  public InsertRoute route(TableName name) {
+    return routes.computeIfAbsent(
+        name,
+        any -> {
+          TableVersion table = catalog.require(name);
+          context.ddl().gate().awaitRoutes(name);
+          requireInsertable(catalog, table);
+          InsertRoute route = new InsertRoute(table, catalog.routes(), context);
+          requireSame(route);
+          return route;
+        });
+  }
+
+  /** A view that has come since the snapshot would miss the rows. */
+  private void requireSame(InsertRoute route) {
+    Routes now = snapshots.catalog().routes();
+    TableName name = route.version().name();
+    if (!now.find(name)
+        .map(table -> entries(now, table))
+        .equals(Optional.of(entries(route.routes(), route.version())))) {
+      throw TransactionErrors.redefined(name);
+    }
+  }
+
+  private static List<TableEntry> entries(Routes routes, TableVersion table) {
+    return routes.reached(table).stream().map(TableVersion::entry).toList();
+  }
+
+  /** See {@code AddedRows.gather}. */
+  public boolean gather(TableVersion table, PartBuilder insert) throws IOException {
+    return writes(table).added.gather(insert);
+  }
+
+  /** Takes over the parts of an insert, and returns the names that they have until the commit. */
+  public List<PartName> add(TableVersion table, String temporary, List<WrittenPart> written)
+      throws IOException {
+    return writes(table).added.add(temporary, written);
+  }
+
+  /** Whether a transaction can run a command. */
+  public static boolean serves(Alter.Command command) {
+    return command instanceof Alter.Delete
+        || command instanceof Alter.Update
+        || (command instanceof Alter.DropPartition drop
+            && !drop.detached()
+            && !(drop.partition() instanceof PartitionId.Part))
+        || (command instanceof Alter.ReplacePartition copy && copy.replace());
+  }
+
+  /**
+   * Runs a DELETE, UPDATE, TRUNCATE or ALTER whose tables have their databases. Returns how many
+   * rows its conditions have found.
+   */
+  public long change(Statement statement) throws IOException {
+    if (statement instanceof DeleteRows delete) {
+      return change(
+          delete.table(),
+          List.of(plain(changeable(delete.table())).asUpdate(delete)),
+          delete.settings(),
+          true);
+    }
+    if (statement instanceof UpdateRows update) {
+      return change(update.table(), List.of(update.update()), update.settings(), false);
+    }
+    if (statement instanceof TruncateTable truncate) {
+      return truncate.ifExists() && catalog.names().noneMatch(truncate.table()::equals)
+          ? 0
+          : change(
+              truncate.table(),
+              List.of(new Alter.DropPartition(new PartitionId.All(), false)),
+              Map.of(),
+              false);
+    }
+    Alter alter = (Alter) statement;
+    return change(alter.table(), alter.commands(), alter.settings(), false);
+  }
+
+  private long change(
+      TableName name,
+      List<Alter.Command> commands,
+      Map<String, Literal> settings,
+      boolean marksDeleted)
+      throws IOException {
+    context.ddl().gate().await(List.of(name));
+    TableVersion table = changeable(name);
+    TableWrites writes = writes(table);
+    writes.table.refuseIfReadOnly("change rows of");
+    context.alters().check(writes.storage, commands);
+    MutationSettings session =
+        new MutationSettings(table.definition(), settings, context.resources().config().time());
+    long found = 0;
+    writes.table.begin();
+    try {
+      for (Alter.Command command : commands) {
+        if (command instanceof Alter.DropPartition drop) {
+          writes.drop(drop.partition());
+        } else if (command instanceof Alter.ReplacePartition copy) {
+          context.ddl().gate().admitParts(name);
+          writes.replace(
+              writes(changeable(copy.from())),
+              copy.partition(),
+              ChangeKeys.ALLOW_REPLACE_PARTITION_FROM_EMPTY_SOURCE.in(settings));
+        } else {
+          found +=
+              writes.mutate(
+                  session.pinned(command), marksDeleted || command instanceof Alter.Delete);
+        }
+      }
+    } finally {
+      writes.table.end();
+    }
+    return found;
+  }
+
+  /** Makes all writes durable and visible at once. */
+  public void commit() throws IOException {
+    if (isEmpty()) {
+      return;
+    }
+    List<TableCommit> commits = new ArrayList<>();
+    try {
+      for (TableWrites writes : tables.values()) {
+        TableCommit commit = new TableCommit(writes);
+        commits.add(commit);
+        commit.prepare();
+      }
+      routes.values().forEach(context.ddl().gate()::noteCommit);
+      try (ViewCommitGate.Pass beforeOrAfterBackup = context.resources().viewCommits().enter()) {
+        new PartitionCommands(context.resources(), context.catalog())
+            .commit(commits.stream().map(TableCommit::lock).toList(), this::requireSameDefinitions);
+      }
+    } finally {
+      commits.forEach(TableCommit::close);
+    }
+  }
+
+  private void requireSameDefinitions() {
+    tables.values().forEach(TableWrites::requireSameDefinition);
+    routes.values().forEach(this::requireSame);
+  }
+
+  /** Gives the snapshot up, and deletes what is not committed. */
+  public void close() {
+    context.resources().versions().unpin(version);
+    for (TableWrites writes : tables.values()) {
+      writes.close();
+      if (!writes.changed.isEmpty() && writes.table.tryBegin()) {
+        try {
+          writes.storage.deleteDropped();
+        } finally {
+          writes.table.end();
+        }
+      }
+    }
+    tables.clear();
+  }
+}
