@@ -8,6 +8,8 @@ import java.sql.RowIdLifetime;
 
 /** What the driver and the dialect can do. A limit of 0 means none. */
 abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
+  abstract boolean hasTransactions();
+
   @Override
   public final boolean allProceduresAreCallable() {
     return false;
@@ -235,7 +237,7 @@ abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
 
   @Override
   public final boolean supportsMultipleTransactions() {
-    return false;
+    return hasTransactions();
   }
 
   @Override
@@ -550,22 +552,23 @@ abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
 
   @Override
   public final int getDefaultTransactionIsolation() {
-    return Connection.TRANSACTION_NONE;
+    return hasTransactions() ? Connection.TRANSACTION_REPEATABLE_READ : Connection.TRANSACTION_NONE;
   }
 
   @Override
   public final boolean supportsTransactions() {
-    return false;
+    return hasTransactions();
   }
 
   @Override
   public final boolean supportsTransactionIsolationLevel(int level) {
-    return isolates(level);
+    return isolates(level, hasTransactions());
   }
 
   /** A statement sees only what others have committed, and the next one sees newer changes. */
-  static boolean isolates(int level) {
-    return level == Connection.TRANSACTION_NONE
+  static boolean isolates(int level, boolean transactions) {
+    return level
+            == (transactions ? Connection.TRANSACTION_REPEATABLE_READ : Connection.TRANSACTION_NONE)
         || level == Connection.TRANSACTION_READ_UNCOMMITTED
         || level == Connection.TRANSACTION_READ_COMMITTED;
   }
@@ -577,7 +580,7 @@ abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
 
   @Override
   public final boolean supportsDataManipulationTransactionsOnly() {
-    return false;
+    return hasTransactions();
   }
 
   @Override

@@ -23,6 +23,7 @@ import java.util.Properties;
  * @param keep whether a named temporary database outlives its last connection
  * @param login the user and the password, which may be empty
  * @param standardTypeNames whether listings of columns have the type names of standard SQL
+ * @param transactions whether statements without auto-commit belong to a transaction
  */
 record ConnectionUrl(
     String location,
@@ -31,7 +32,8 @@ record ConnectionUrl(
     Map<String, String> settings,
     boolean keep,
     UserLogin login,
-    boolean standardTypeNames) {
+    boolean standardTypeNames,
+    boolean transactions) {
   static final String PREFIX = "jdbc:coppice:";
 
   /** The same for jOOQ, which chooses its dialect by the word between two colons. */
@@ -73,6 +75,7 @@ record ConnectionUrl(
           "give either jvm_timezone or session_timezone");
     }
     boolean standardTypeNames = takeFlag(options, "standard_type_names");
+    boolean transactions = takeFlag(options, "transactions");
     boolean keep = takeFlag(options, "keep");
     String location = location(halves[0]);
     Check.argument(!keep || location.startsWith("temp:"), "the option keep is for temp:NAME");
@@ -84,7 +87,8 @@ record ConnectionUrl(
         "%s names a host, but this driver opens a directory; reach a server with ClickHouse's"
             + " driver",
         halves[0].replaceFirst("//.*@", "//"));
-    return new ConnectionUrl(location, engine, database, options, keep, login, standardTypeNames);
+    return new ConnectionUrl(
+        location, engine, database, options, keep, login, standardTypeNames, transactions);
   }
 
   /**

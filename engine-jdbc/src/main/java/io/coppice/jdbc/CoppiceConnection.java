@@ -2,6 +2,7 @@ package io.coppice.jdbc;
 
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
+import io.coppice.engine.Transaction;
 import io.coppice.engine.access.UserLimits;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.SetSettings;
@@ -18,6 +19,7 @@ import java.sql.NClob;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLNonTransientException;
 import java.sql.SQLWarning;
@@ -37,12 +39,15 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 
 /**
  * A {@link Session} behind JDBC. Its statements start one at a time, and any number of results may
  * be open. Thread-safe.
  */
 final class CoppiceConnection extends Unwrappable implements Connection {
+  private static final AtomicBoolean LOGGED = new AtomicBoolean();
+
   private final String url;
   private final Engine engine;
   private final Closeable release;
@@ -53,6 +58,9 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   private final Properties clientInfo = new Properties();
   private volatile boolean standardTypeNames;
   private volatile boolean readOnly;
+  private volatile boolean transactions;
+  private volatile SQLWarning warning;
+  private boolean warned;
   private volatile boolean autoCommit = true;
   private volatile int isolation = TRANSACTION_NONE;
   private volatile int networkTimeoutMillis;
@@ -78,6 +86,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   void configure(ConnectionUrl options) throws SQLException {
     standardTypeNames = options.standardTypeNames();
+    useTransactions(options.transactions());
     if (options.database().isPresent()) {
       setSchema(options.database().get());
     }
@@ -87,6 +96,15 @@ final class CoppiceConnection extends Unwrappable implements Connection {
           options.settings().forEach((n, text) -> settings.put(n, Session.settingValue(n, text)));
           return settings.isEmpty() ? null : session.execute(new SetSettings(settings));
         });
+  }
+
+  void useTransactions(boolean on) {
+    transactions = on;
+    isolation = on ? TRANSACTION_REPEATABLE_READ : TRANSACTION_NONE;
+  }
+
+  boolean hasTransactions() {
+    return transactions;
   }
 
   boolean standardTypeNames() {
@@ -114,6 +132,21 @@ final class CoppiceConnection extends Unwrappable implements Connection {
       return Errors.translated(call);
     } finally {
       sessionLock.unlock();
+    }
+  }
+
+  /** As {@link #exclusively}, for a statement. Without auto-commit it may begin a transaction. */
+  <T> T running(Errors.Call<T> statement) throws SQLException {
+    try {
+      return exclusively(
+          () -> {
+            if (transactions && !autoCommit && session.transaction().isEmpty()) {
+              session.begin();
+            }
+            return statement.run();
+          });
+    } catch (SQLFeatureNotSupportedException e) {
+      throw session.transaction().isPresent() ? Errors.keepingConnection(e) : e;
     }
   }
 
@@ -217,18 +250,33 @@ final class CoppiceConnection extends Unwrappable implements Connection {
     return sql;
   }
 
-  // There are no transactions. Frameworks may mark their bounds, but nothing is ever undone.
+  // Without the option transactions, frameworks may mark their bounds, but nothing is undone.
 
   @Override
   public void setAutoCommit(boolean on) throws SQLException {
     exclusively(
         () -> {
           if (on != autoCommit) {
+            if (on) {
+              session.transaction().ifPresent(Transaction::commit);
+            }
             session.takeChanged();
             autoCommit = on;
           }
+          if (!on && !transactions && !warned) {
+            warn();
+          }
           return null;
         });
+  }
+
+  private void warn() {
+    warned = true;
+    warning = new SQLWarning("auto-commit is off, but " + Errors.NO_TRANSACTIONS, "01000");
+    if (!LOGGED.getAndSet(true)) {
+      System.getLogger(CoppiceConnection.class.getName())
+          .log(System.Logger.Level.WARNING, warning.getMessage());
+    }
   }
 
   @Override
@@ -239,37 +287,48 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   @Override
   public void commit() throws SQLException {
-    endTransaction();
+    endTransaction(Transaction::commit);
   }
 
   @Override
   public void rollback() throws SQLException {
-    if (endTransaction()) {
+    if (endTransaction(Transaction::rollback)) {
       // Not the state 0A000, for which pools discard the connection.
       throw new SQLNonTransientException(
-          "nothing was rolled back, and the changes since the last commit stay: Coppice has no"
-              + " transactions; each statement is committed when it returns",
+          "nothing was rolled back, and the changes since the last commit stay: "
+              + Errors.NO_TRANSACTIONS,
           "25000",
           ErrorCode.NOT_IMPLEMENTED.number());
     }
   }
 
-  /** Whether anything may have changed in it. */
-  private boolean endTransaction() throws SQLException {
-    if (getAutoCommit()) {
-      throw Errors.noTransactions("auto-commit is on");
-    }
-    return exclusively(session::takeChanged);
+  /** Returns whether anything may have changed that was not in a transaction. */
+  private boolean endTransaction(Consumer<Transaction> end) throws SQLException {
+    return exclusively(
+        () -> {
+          Optional<Transaction> open = session.transaction();
+          if (autoCommit && open.isEmpty()) {
+            throw refused("a commit or rollback while auto-commit is on");
+          }
+          open.ifPresent(end);
+          return session.takeChanged() && !transactions;
+        });
+  }
+
+  private SQLException refused(String what) {
+    return transactions
+        ? Errors.keepingConnection(Errors.unsupported(what))
+        : Errors.unsupported(what);
   }
 
   @Override
   public void rollback(Savepoint savepoint) throws SQLException {
-    throw Errors.noTransactions("there are no savepoints");
+    throw refused("a savepoint");
   }
 
   @Override
   public Savepoint setSavepoint() throws SQLException {
-    throw Errors.noTransactions("there are no savepoints");
+    throw refused("a savepoint");
   }
 
   @Override
@@ -279,16 +338,18 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   @Override
   public void releaseSavepoint(Savepoint savepoint) throws SQLException {
-    throw Errors.noTransactions("there are no savepoints");
+    throw refused("a savepoint");
   }
 
   @Override
   public void setTransactionIsolation(int level) throws SQLException {
     requireOpen();
-    if (!Capabilities.isolates(level)) {
-      throw Errors.noTransactions("no isolation level above READ COMMITTED can be set");
+    if (!Capabilities.isolates(level, transactions)) {
+      throw refused(
+          "an isolation level above "
+              + (transactions ? "REPEATABLE READ" : "READ COMMITTED, without transactions=true,"));
     }
-    isolation = level;
+    isolation = transactions ? TRANSACTION_REPEATABLE_READ : level;
   }
 
   @Override
@@ -300,7 +361,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   @Override
   public void setHoldability(int holdability) throws SQLException {
     if (holdability != getHoldability()) {
-      throw Errors.noTransactions("result sets cannot close at a commit");
+      throw refused("a result set that closes at a commit");
     }
   }
 
@@ -360,12 +421,13 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   @Override
   public SQLWarning getWarnings() throws SQLException {
     requireOpen();
-    return null;
+    return warning;
   }
 
   @Override
   public void clearWarnings() throws SQLException {
     requireOpen();
+    warning = null;
   }
 
   @Override
@@ -426,7 +488,8 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   @Override
   public Clob createClob() throws SQLException {
-    throw Errors.probed("a Clob, instead of a String,");
+    throw Errors.keepingConnection(
+        Errors.unsupported("a Clob, instead of a String,")); // Hibernate tries it at its start
   }
 
   @Override
@@ -518,7 +581,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
                 failure = e;
               }
             }
-            session.dropTemporaryTables();
+            session.end();
             if (failure != null) {
               throw failure;
             }

@@ -16,6 +16,7 @@ public final class CoppiceDataSource implements DataSource {
   private final Engine engine;
   private volatile PrintWriter logWriter;
   private volatile int loginTimeoutSeconds;
+  private volatile boolean transactions;
 
   public CoppiceDataSource(Engine engine) {
     this.engine = engine;
@@ -35,6 +36,7 @@ public final class CoppiceDataSource implements DataSource {
                   engine.config().path().map(path -> ConnectionUrl.PREFIX + path);
               return new CoppiceConnection(url.orElse(null), engine, login.open(engine), () -> {});
             });
+    connection.useTransactions(transactions);
     connection.admit();
     return connection;
   }
@@ -43,6 +45,11 @@ public final class CoppiceDataSource implements DataSource {
   @Override
   public Connection getConnection(String user, String password) throws SQLException {
     return open(new UserLogin(user, password));
+  }
+
+  /** Gives later connections transactions, as the option {@code transactions} of a URL does. */
+  public void setTransactions(boolean on) {
+    transactions = on;
   }
 
   @Override

@@ -461,4 +461,9 @@ final class CoppiceDatabaseMetaData extends Capabilities {
   public ResultSet getClientInfoProperties() throws SQLException {
     return none("NAME MAX_LEN# DEFAULT_VALUE DESCRIPTION");
   }
+
+  @Override
+  boolean hasTransactions() {
+    return connection.hasTransactions();
+  }
 }

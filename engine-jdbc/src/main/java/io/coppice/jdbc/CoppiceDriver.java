@@ -80,7 +80,7 @@ public final class CoppiceDriver implements Driver {
   @Override
   public DriverPropertyInfo[] getPropertyInfo(String url, Properties given) {
     return Stream.concat(
-            Stream.of("database", "jvm_timezone", "keep", "standard_type_names"),
+            Stream.of("database", "jvm_timezone", "keep", "standard_type_names", "transactions"),
             ConnectionUrl.ENGINE_OPTIONS.stream())
         .map(name -> new DriverPropertyInfo(name, given == null ? null : given.getProperty(name)))
         .toArray(DriverPropertyInfo[]::new);
@@ -96,7 +96,7 @@ public final class CoppiceDriver implements Driver {
     return versionNumber(1);
   }
 
-  /** False, because that would need SQL-92 with joins and transactions. */
+  /** False, because that would need all of SQL-92. */
   @Override
   public boolean jdbcCompliant() {
     return false;

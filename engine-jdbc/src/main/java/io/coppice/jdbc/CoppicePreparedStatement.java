@@ -119,7 +119,7 @@ final class CoppicePreparedStatement extends ParameterSetters {
     long rowsEach = all.rowCount() / batchSize;
     clearBatch();
     try {
-      QueryResult done = cancellably(() -> connection.exclusively(all::execute));
+      QueryResult done = cancellably(() -> connection.running(all::execute));
       boolean duplicates = done.inserted().orElseThrow().duplicateRows() > 0;
       Arrays.fill(counts, !duplicates ? rowsEach : done.writtenRows() == 0 ? 0 : SUCCESS_NO_INFO);
       return counts;

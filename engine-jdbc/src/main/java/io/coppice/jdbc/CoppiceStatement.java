@@ -80,7 +80,7 @@ class CoppiceStatement extends Unwrappable implements Statement {
   }
 
   private QueryResult start(Errors.Call<QueryResult> statement) throws SQLException {
-    return connection.exclusively(
+    return connection.running(
         () -> {
           Runnable restore = connection.session().alsoOnNote(warnings::add);
           try {

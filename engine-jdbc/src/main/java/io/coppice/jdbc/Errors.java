@@ -10,10 +10,14 @@ import java.sql.SQLFeatureNotSupportedException;
 import java.sql.SQLIntegrityConstraintViolationException;
 import java.sql.SQLSyntaxErrorException;
 import java.sql.SQLTimeoutException;
+import java.sql.SQLTransactionRollbackException;
 import java.sql.SQLTransientException;
 
 /** SQLExceptions whose vendor code is ClickHouse's error code. Stateless. */
 final class Errors {
+  static final String NO_TRANSACTIONS =
+      "the connection has no transactions, so each statement is committed when it returns; add transactions=true to its URL";
+
   private Errors() {}
 
   /** Work with the engine. */
@@ -58,6 +62,9 @@ final class Errors {
     if (code == ErrorCode.TIMEOUT_EXCEEDED) {
       return new SQLTimeoutException(message, state, number, cause);
     }
+    if (code == ErrorCode.SERIALIZATION_ERROR) {
+      return new SQLTransactionRollbackException(message, state, number, cause);
+    }
     return switch (state.substring(0, 2)) {
       case "0A" -> new SQLFeatureNotSupportedException(message, state, number, cause);
       case "22" -> new SQLDataException(message, state, number, cause);
@@ -97,6 +104,7 @@ final class Errors {
           "42000";
       case TOO_MANY_PARTS, MEMORY_LIMIT_EXCEEDED -> "53000";
       case QUERY_WAS_CANCELLED, TIMEOUT_EXCEEDED -> "57014";
+      case SERIALIZATION_ERROR -> "40001";
       case UNKNOWN_STATUS_OF_INSERT -> "40003";
       default -> code.name().startsWith("CANNOT_PARSE") ? "22018" : "HY000";
     };
@@ -107,18 +115,10 @@ final class Errors {
         of(ErrorCode.NOT_IMPLEMENTED, what + " is not supported", null);
   }
 
-  /** For what Hibernate tries at its start. HikariCP discards a connection for the state 0A000. */
-  static SQLFeatureNotSupportedException probed(String what) {
-    ErrorCode code = ErrorCode.NOT_IMPLEMENTED;
+  /** The same error with another state, because HikariCP discards a connection for 0A000. */
+  static SQLFeatureNotSupportedException keepingConnection(SQLFeatureNotSupportedException e) {
     return new SQLFeatureNotSupportedException(
-        what + " is not supported (" + code + ")", "HYC00", code.number());
-  }
-
-  static SQLException noTransactions(String what) {
-    return of(
-        ErrorCode.NOT_IMPLEMENTED,
-        what + ": Coppice has no transactions; each statement is committed when it returns",
-        null);
+        e.getMessage(), "HYC00", e.getErrorCode(), e.getCause());
   }
 
   /** For a call that JDBC does not allow at this moment, or with these arguments. */

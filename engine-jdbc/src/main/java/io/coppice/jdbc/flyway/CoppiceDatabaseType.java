@@ -7,7 +7,9 @@ import org.flywaydb.core.api.ResourceProvider;
 import org.flywaydb.core.api.configuration.Configuration;
 import org.flywaydb.core.internal.database.base.BaseDatabaseType;
 import org.flywaydb.core.internal.database.base.Database;
+import org.flywaydb.core.internal.jdbc.ExecutionTemplate;
 import org.flywaydb.core.internal.jdbc.JdbcConnectionFactory;
+import org.flywaydb.core.internal.jdbc.PlainExecutionTemplate;
 import org.flywaydb.core.internal.jdbc.StatementInterceptor;
 import org.flywaydb.core.internal.parser.Parser;
 import org.flywaydb.core.internal.parser.ParserContext;
@@ -56,6 +58,13 @@ public final class CoppiceDatabaseType extends BaseDatabaseType {
   public Parser createParser(
       Configuration configuration, ResourceProvider resources, ParsingContext context) {
     return new ScriptParser(configuration, context);
+  }
+
+  /** A migration mixes DDL with writes, which a transaction refuses. */
+  @Override
+  public ExecutionTemplate createTransactionalExecutionTemplate(
+      java.sql.Connection connection, boolean rollbackOnException) {
+    return new PlainExecutionTemplate(true);
   }
 
   /** Splits a migration into statements. Strings have backslash escapes, and names backquotes. */

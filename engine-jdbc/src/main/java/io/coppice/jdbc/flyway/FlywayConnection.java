@@ -18,6 +18,11 @@ final class FlywayConnection extends Connection<FlywayDatabase> {
 
   FlywayConnection(FlywayDatabase database, java.sql.Connection connection) {
     super(database, connection);
+    try {
+      connection.setAutoCommit(true); // Flyway restores it at the end
+    } catch (SQLException e) {
+      throw new org.flywaydb.core.api.FlywayException("can't turn auto-commit on", e);
+    }
   }
 
   @Override

@@ -1,0 +1,161 @@
+package io.coppice.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.GeneratedValue;
+import jakarta.persistence.Id;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.sql.Statement;
+import java.util.List;
+import org.flywaydb.core.Flyway;
+import org.hibernate.SessionFactory;
+import org.hibernate.cfg.Configuration;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+
+/** The option {@code transactions}, alone and under Spring. */
+class JdbcTransactionsTest {
+  private final HikariDataSource pool = new HikariDataSource();
+  private final JdbcTemplate jdbc = new JdbcTemplate(pool);
+
+  @BeforeEach
+  void open(@TempDir Path directory) {
+    pool.setJdbcUrl("jdbc:coppice:" + directory + "?transactions=true");
+  }
+
+  @AfterEach
+  void close() {
+    pool.close();
+  }
+
+  @Entity(name = "Sale")
+  static class Sale {
+    @Id @GeneratedValue Long id;
+    int amount;
+  }
+
+  /** A service. */
+  @EnableTransactionManagement
+  public static class Loader {
+    @Transactional
+    public void load(Runnable steps, boolean fails) {
+      steps.run();
+      if (fails) {
+        throw new IllegalStateException("the load has failed");
+      }
+    }
+  }
+
+  /** Runs steps that replace the amount 1 by 2, first with an exception. */
+  private void reloads(PlatformTransactionManager manager, Runnable steps) {
+    try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
+      context.registerBean(PlatformTransactionManager.class, () -> manager);
+      context.register(Loader.class);
+      context.refresh();
+      Loader loader = context.getBean(Loader.class);
+      assertThatThrownBy(() -> loader.load(steps, true))
+          .isExactlyInstanceOf(IllegalStateException.class)
+          .hasMessage("the load has failed");
+      assertThat(amounts()).containsExactly(1);
+      loader.load(steps, false);
+      assertThat(amounts()).containsExactly(2);
+    }
+  }
+
+  private List<Integer> amounts() {
+    return jdbc.queryForList("SELECT amount FROM Sale", Integer.class);
+  }
+
+  @Test
+  void aFailedMethodOfJdbcTemplateChangesNothing() {
+    jdbc.execute("CREATE TABLE Sale ORDER BY () AS SELECT 1 AS amount");
+    reloads(
+        new DataSourceTransactionManager(pool),
+        () -> {
+          assertThat(jdbc.update("DELETE FROM Sale WHERE amount = ?", 1)).isOne();
+          jdbc.batchUpdate("INSERT INTO Sale VALUES (?)", List.<Object[]>of(new Object[] {2}));
+          assertThatThrownBy(() -> jdbc.execute("DROP TABLE Sale"))
+              .rootCause()
+              .hasMessageContaining("DDL after a write");
+        });
+  }
+
+  @Test
+  void aFailedMethodOfJpaChangesNothing() {
+    Configuration mapping =
+        new Configuration()
+            .addAnnotatedClass(Sale.class)
+            .setProperty("hibernate.hbm2ddl.halt_on_error", "true")
+            .setProperty("hibernate.hbm2ddl.auto", "create-drop");
+    mapping.getProperties().put("jakarta.persistence.nonJtaDataSource", pool);
+    try (SessionFactory factory = mapping.buildSessionFactory()) {
+      jdbc.execute("INSERT INTO Sale (id, amount) VALUES (0, 1)");
+      EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
+      reloads(
+          new JpaTransactionManager(factory),
+          () -> {
+            entities.remove(entities.find(Sale.class, 0L));
+            Sale sale = new Sale();
+            entities.persist(sale);
+            entities.flush();
+            sale.amount = 2;
+            entities.flush();
+          });
+    }
+  }
+
+  @Test
+  void theSecondOfTwoChangesFailsWith40001() throws SQLException {
+    jdbc.execute("CREATE TABLE Sale ORDER BY () AS SELECT 1 AS amount");
+    String raise = "UPDATE Sale SET amount = amount + 1 WHERE 1";
+    try (Connection connection = pool.getConnection();
+        Statement statement = connection.createStatement()) {
+      connection.setAutoCommit(false);
+      statement.execute(raise);
+      jdbc.execute(raise);
+      assertThatThrownBy(connection::commit)
+          .isInstanceOfSatisfying(
+              SQLTransactionRollbackException.class,
+              e -> assertThat(e.getSQLState()).isEqualTo("40001"));
+      connection.rollback();
+      statement.execute(raise);
+      connection.setAutoCommit(true);
+    }
+    assertThat(amounts()).containsExactly(3);
+  }
+
+  @Test
+  void flywayMigratesThroughAPoolWithoutAutoCommit() {
+    pool.setAutoCommit(false);
+    assertThat(Flyway.configure().dataSource(pool).load().migrate().migrationsExecuted)
+        .isEqualTo(3);
+    assertThat(Flyway.configure().dataSource(pool).load().migrate().migrationsExecuted).isZero();
+    assertThat(jdbc.queryForObject("SELECT count() FROM orders", Integer.class)).isOne();
+  }
+
+  @Test
+  void aConnectionWithoutTheOptionWarns() throws SQLException {
+    try (Connection connection = DriverManager.getConnection("jdbc:coppice:")) {
+      connection.setAutoCommit(false);
+      assertThat(connection.getWarnings().getMessage()).contains("transactions=true");
+    }
+  }
+}
