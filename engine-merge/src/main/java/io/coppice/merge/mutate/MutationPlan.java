@@ -92,6 +92,44 @@ record MutationPlan(
     return planner.plan();
   }
 
+  /**
+   * The steps of earlier commands, and then those of later ones for only the rows that these match.
+   *
+   * @param checking the definition by which the later commands compute defaults and aliases
+   */
+  static MutationPlan ofTrial(
+      LoadedPart part,
+      TableDefinition table,
+      List<Command> earlier,
+      TableDefinition checking,
+      List<Command> later,
+      Surroundings surroundings) {
+    Planner first = new Planner(part::holds, table, surroundings);
+    earlier.stream().filter(MutationPlan::serves).forEach(first::add);
+    Planner second = new Planner(part::holds, checking, surroundings);
+    second.staleAliases = true;
+    later.stream().filter(MutationPlan::serves).forEach(second::add);
+    Optional<Expression> matched = second.plan().touched();
+    if (matched.isPresent()) {
+      first.refreshAliases(matched.get());
+      first.steps.add(
+          new RowStep.Delete(
+              first.compiler.compile(
+                  FunctionCall.of(
+                      "if",
+                      matched.get(),
+                      Literal.IntegerLiteral.of(0),
+                      Literal.IntegerLiteral.of(1)))));
+    }
+    if (first.written.containsKey(VirtualColumns.ROW_EXISTS)) {
+      first.dropMarked();
+    }
+    first.steps.addAll(second.steps);
+    first.conditions.addAll(second.conditions);
+    first.everyPart |= second.everyPart;
+    return first.plan();
+  }
+
   /** Finds out whether commands can be carried out on parts of a table. */
   static void check(TableDefinition table, List<Command> commands, Surroundings surroundings) {
     Set<String> stored = new TreeSet<>();
@@ -122,6 +160,9 @@ record MutationPlan(
     private boolean deletes;
     private boolean everyPart;
     private boolean ttl;
+
+    /** Whether the rows are read with other aliases than those of this table. */
+    private boolean staleAliases;
 
     Planner(Predicate<String> held, TableDefinition table, Surroundings surroundings) {
       this.held = held;
@@ -230,7 +271,7 @@ record MutationPlan(
 
     /** ALIAS columns that an expression uses are computed again from what steps have changed. */
     private void refreshAliases(Expression expression) {
-      if (written.isEmpty()) {
+      if (written.isEmpty() && !staleAliases) {
         return;
       }
       for (String name : dependencies.named(expression)) {
@@ -385,16 +426,20 @@ record MutationPlan(
       return expires;
     }
 
+    private void dropMarked() {
+      steps.add(
+          new RowStep.Delete(
+              compiler.compile(
+                  FunctionCall.of("not", Expression.Identifier.of(VirtualColumns.ROW_EXISTS)))));
+    }
+
     MutationPlan plan() {
       boolean expires = expire();
       if (expires
           && marksDeleted(steps)
           && table.ttl().stream().anyMatch(r -> r.kind() == TableDefinition.TtlKind.GROUP_BY)) {
         // Deleted rows must not be summed into their groups.
-        steps.add(
-            new RowStep.Delete(
-                compiler.compile(
-                    FunctionCall.of("not", Expression.Identifier.of(VirtualColumns.ROW_EXISTS)))));
+        dropMarked();
       }
       Optional<Expression> touched =
           everyPart

@@ -2,42 +2,56 @@ package io.coppice.merge.mutate;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.io.IOException;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 
-/** Computes what a mutation would write, and writes nothing. Stateless. */
-public final class TrialMutation {
-  private TrialMutation() {}
-
-  /** Throws what the commands about rows would throw for the rows of a part that they match. */
-  public static void run(
-      LoadedPart part,
-      TableDefinition table,
-      List<Command> commands,
-      MutationOptions options,
-      Surroundings surroundings,
-      BufferAllocator allocator)
+/** Computes what a mutation would write to a part, and writes nothing. */
+public record TrialMutation(
+    LoadedPart part, TableDefinition table, Surroundings surroundings, BufferAllocator allocator) {
+  /**
+   * Throws what commands would throw for the rows that they match.
+   *
+   * @param earlier the unfinished commands, whose own failures do not count
+   * @param checking the definition by which {@code commands} compute defaults and aliases
+   */
+  public void run(List<Command> earlier, TableDefinition checking, List<Command> commands)
       throws IOException {
-    MutationPlan plan =
-        MutationPlan.of(
-            part,
-            table,
-            commands.stream().filter(MutationPlan::serves).toList(),
-            options,
-            surroundings);
+    try {
+      run(MutationPlan.ofTrial(part, table, earlier, checking, commands, surroundings), table);
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      if (!fail(earlier)) {
+        throw e;
+      }
+      run(List.of(), checking, commands); // as after KILL MUTATION
+    }
+    if (earlier.isEmpty()) {
+      MutationPlan plan =
+          MutationPlan.ofTrial(part, table, earlier, checking, commands, surroundings);
+      if (plan.touched().filter(where -> usesOtherAlias(where, checking)).isPresent()) {
+        run(plan, checking); // the unchecked condition may have missed rows
+      }
+    }
+  }
+
+  private void run(MutationPlan plan, TableDefinition reading) throws IOException {
     if (plan.steps().isEmpty()) {
       return;
     }
     Scan all =
         Scan.of(part)
-            .table(table)
+            .table(reading)
             .in(surroundings)
             .columns(List.copyOf(plan.inputs()))
             .asWritten(true)
@@ -49,6 +63,24 @@ public final class TrialMutation {
           plan.steps().forEach(block::apply);
         }
       }
+    }
+  }
+
+  private boolean usesOtherAlias(Expression where, TableDefinition checking) {
+    TableDependencies dependencies = TableDependencies.of(table);
+    return dependencies.closure(dependencies.named(where), any -> true).stream()
+        .flatMap(name -> table.column(name).stream())
+        .anyMatch(
+            one -> one.defaultKind() == DefaultKind.ALIAS && !checking.columns().contains(one));
+  }
+
+  private boolean fail(List<Command> commands) throws IOException {
+    try {
+      run(MutationPlan.ofTrial(part, table, commands, table, List.of(), surroundings), table);
+      return false;
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return true;
     }
   }
 }

@@ -146,6 +146,47 @@ class ReplicaChangesTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ALTER TABLE t UPDATE at = '1969-07-20 20:17:00' WHERE 1",
+        "ALTER TABLE t UPDATE n = 7 WHERE 1",
+        "ALTER TABLE t UPDATE n = intDiv(1, n) WHERE 1",
+        "ALTER TABLE t MATERIALIZE COLUMN s",
+        "DELETE FROM t WHERE k = 3"
+      })
+  void anEarlierMutationDoesNotStopARepairOfWrappedSeconds(String earlier) throws IOException {
+    try (TestReplica a = open("a", REPLICATED)) {
+      a.run(
+          "ALTER TABLE t ADD COLUMN at DateTime64(3), ADD COLUMN u UInt32 ALIAS toUnixTimestamp(at), ADD COLUMN s UInt32 MATERIALIZED u",
+          "INSERT INTO t (k, at) SETTINGS coppice_function_rules = 'former' SELECT number, '1969-01-01 00:00:00' FROM numbers(9)",
+          "SYSTEM STOP MERGES t",
+          "SET mutations_sync = 0, lightweight_deletes_sync = 0");
+      a.refuses(ErrorCode.DECIMAL_OVERFLOW, "ALTER TABLE t DELETE WHERE u < 100");
+      a.run(
+          earlier + " SETTINGS coppice_function_rules = 'former'",
+          "ALTER TABLE t UPDATE at = '2000-01-01 00:00:00' WHERE k = 1");
+      a.refuses(
+          ErrorCode.DECIMAL_OVERFLOW,
+          "ALTER TABLE t UPDATE at = '1960-01-01 00:00:00' WHERE k = 1");
+    }
+  }
+
+  @Test
+  void aLaggingReplicaTakesAMutationOfSeconds() throws IOException {
+    try (TestReplica a = open("a", REPLICATED);
+        TestReplica b = open("b", REPLICATED)) {
+      a.run(
+          "ALTER TABLE t ADD COLUMN at DateTime64(3), ADD COLUMN u UInt32 MATERIALIZED toUnixTimestamp(at) SETTINGS alter_sync = 2",
+          "SYSTEM STOP FETCHES t");
+      b.run("INSERT INTO t (k) VALUES (1)");
+      a.run(
+          "ALTER TABLE t UPDATE at = '1970-01-01 00:05:00' WHERE 1 SETTINGS mutations_sync = 0",
+          "SYSTEM START FETCHES t");
+      b.awaits("SELECT u FROM t", "300");
+    }
+  }
+
   @Test
   void aReplicaWithAStoppedLogTakesInsertsAfterAConversion() throws IOException {
     try (TestReplica a = open("a", REPLICATED)) {

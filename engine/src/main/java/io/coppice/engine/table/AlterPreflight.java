@@ -99,16 +99,12 @@ public final class AlterPreflight {
             one.parsedCommands().ifPresent(all::addAll);
           }
         }
-        all.addAll(commands);
-        TrialMutation.run(
-            seen(part, List.of(), before),
-            checking,
-            concerning(all, part),
-            MutationOptions.of(table.create().settings()),
+        Surroundings now =
             Surroundings.on(table.resources().config().time())
                 .atThisMoment()
-                .among(table.objects()),
-            table.allocator());
+                .among(table.objects());
+        new TrialMutation(seen(part, List.of(), before), before, now, table.allocator())
+            .run(concerning(all, part), checking, concerning(commands, part));
       }
     }
   }
