@@ -110,6 +110,10 @@ final class ReadGuard {
       return relation;
     }
     List<String> path = context.accessPath(name);
+    List<String> own = List.of(name.database().orElse(context.database()), name.table());
+    if (context.access().user().filter(user -> user.hidesInnerTable(own)).isPresent()) {
+      context.access().require(Privilege.SELECT, own);
+    }
     requireRestrictionsApply(context, name);
     return around(
         context,

@@ -116,6 +116,20 @@ class KeptRestrictionsTest {
     assertThat(db.ann("SELECT sum(k) FROM " + database + "." + inner)).isEqualTo("4");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"SELECT", "ALL"})
+  void aHiddenInnerTableIsReadThroughItsView(String privilege) {
+    db.admin(
+        "CREATE MATERIALIZED VIEW d.v ENGINE = MergeTree ORDER BY k POPULATE AS SELECT * FROM d.t");
+    String inner =
+        "d.`" + db.admin("SELECT name FROM system.tables WHERE name LIKE '.inner%'") + "`";
+    db.admin("REVOKE " + privilege + " ON " + inner + " FROM ann");
+    assertThat(db.ann("SELECT sum(k) FROM d.v")).isEqualTo("6");
+    assertThat(db.ann("DESCRIBE d.v")).contains("tenant");
+    db.annFails(ErrorCode.ACCESS_DENIED, "SELECT k FROM " + inner);
+    db.annFails(ErrorCode.ACCESS_DENIED, "SELECT k FROM merge(d, 'inner')");
+  }
+
   @Test
   void aDetachedViewKeepsItsDefiner() {
     db.ann("CREATE VIEW own.v DEFINER = CURRENT_USER AS SELECT * FROM d.t; DETACH VIEW own.v");

@@ -188,6 +188,12 @@ public final class Rights {
     return both.minus(at(table));
   }
 
+  /** The rights of a table without one privilege. */
+  Rights except(Privilege privilege) {
+    BitSet bits = privilege.bits(2);
+    return combine(new Rights(bits, bits, NONE.children), BitSet::andNot, BitSet::andNot, false);
+  }
+
   private Rights withoutChildren() {
     return new Rights(granted, grantable, NONE.children);
   }

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.access.Clause;
 import io.coppice.language.access.EntityKind;
 import io.coppice.language.access.EntityName;
+import io.coppice.language.access.Privilege;
 import io.coppice.language.access.ProfileElement;
 import io.coppice.language.access.Ref;
 import io.coppice.language.expression.Expression;
@@ -41,6 +42,7 @@ public final class UserAccess {
   private final List<ProfileElement.Setting> constraints;
   private final List<Entity> quotas;
   private final Permissions permissions;
+  private final Set<List<String>> hiddenInnerTables = new HashSet<>();
   private final List<List<String>> restrictedInnerTables;
 
   /**
@@ -76,7 +78,13 @@ public final class UserAccess {
     Rights stored = holders.stream().map(Entity::rights).reduce(Rights.NONE, Rights::plus);
     Rights left = stored;
     for (Map.Entry<List<String>, List<String>> view : innerTables.entrySet()) {
-      left = left.without(view.getKey(), stored.revokedOn(view.getValue()));
+      Rights revoked = stored.revokedOn(view.getValue());
+      if (revoked.has(Privilege.SELECT, List.of())) {
+        // As with a target after TO, the view stays readable.
+        hiddenInnerTables.add(view.getValue());
+        revoked = revoked.except(Privilege.SELECT);
+      }
+      left = left.without(view.getKey(), revoked);
     }
     rights = left;
     for (Entity holder : holders) {
@@ -137,6 +145,11 @@ public final class UserAccess {
         state.find(parent.id()).ifPresent(this::apply);
       }
     }
+  }
+
+  /** Whether a table is an inner table that may be read only through its view. */
+  public boolean hidesInnerTable(List<String> table) {
+    return hiddenInnerTables.contains(table);
   }
 
   List<List<String>> restrictedInnerTables() {
