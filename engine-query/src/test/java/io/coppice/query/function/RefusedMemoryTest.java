@@ -181,11 +181,19 @@ class RefusedMemoryTest {
     }
   }
 
-  /** Some of the requests whose callers have not been refused yet. */
-  private List<Integer> some(List<Integer> requests, int tries) {
+  /**
+   * Some of the requests whose callers have not been refused yet. A statement may survive a
+   * refusal, so more follow until one has failed.
+   */
+  private Iterable<Integer> some(List<Integer> requests, int tries) {
     List<Integer> all = new ArrayList<>(requests);
     Collections.shuffle(all, random);
-    return all.stream().filter(tried::add).limit(Seeds.count(tries)).toList();
+    int enough = tried.size() + Seeds.count(tries);
+    return () ->
+        all.stream()
+            .takeWhile(any -> tried.size() < enough || refusals == 0)
+            .filter(tried::add)
+            .iterator();
   }
 
   private static int hashOfCallers() {
