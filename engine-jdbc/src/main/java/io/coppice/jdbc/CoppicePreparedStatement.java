@@ -1,5 +1,6 @@
 package io.coppice.jdbc;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Template;
 import io.coppice.query.InsertBatch;
@@ -87,7 +88,7 @@ final class CoppicePreparedStatement extends ParameterSetters {
   @Override
   public void addBatch() throws SQLException {
     if (!columnar) {
-      addToBatch(bound());
+      addToBatch(bound(), values);
       return;
     }
     requireValues();
@@ -115,10 +116,11 @@ final class CoppicePreparedStatement extends ParameterSetters {
       return super.executeLargeBatch();
     }
     InsertBatch all = rows;
-    long[] counts = new long[batchSize];
+    int size = batchSize;
     long rowsEach = all.rowCount() / batchSize;
     clearBatch();
     try {
+      long[] counts = Errors.translated(() -> Heap.longs(size));
       QueryResult done = cancellably(() -> connection.running(all::execute));
       boolean duplicates = done.inserted().orElseThrow().duplicateRows() > 0;
       Arrays.fill(counts, !duplicates ? rowsEach : done.writtenRows() == 0 ? 0 : SUCCESS_NO_INFO);

@@ -1,5 +1,6 @@
 package io.coppice.jdbc;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.language.text.Identifiers;
 import io.coppice.query.QueryResult;
@@ -223,14 +224,20 @@ class CoppiceStatement extends Unwrappable implements Statement {
 
   // Batches
 
-  final void addToBatch(Errors.Call<QueryResult> statement) throws SQLException {
+  /** Adds a statement, which keeps some values on the heap. */
+  final void addToBatch(Errors.Call<QueryResult> statement, Object... held) throws SQLException {
     requireOpen();
+    try {
+      Heap.taking(JdbcValues.sizeBytes(held));
+    } catch (RuntimeException | Error e) {
+      throw Errors.of(e);
+    }
     batch.add(statement);
   }
 
   @Override
   public final void addBatch(String sql) throws SQLException {
-    addToBatch(text(sql));
+    addToBatch(text(sql), sql);
   }
 
   @Override

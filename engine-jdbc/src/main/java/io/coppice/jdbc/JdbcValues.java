@@ -1,7 +1,9 @@
 package io.coppice.jdbc;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.row.ZonedDay;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
 import java.sql.Array;
@@ -19,6 +21,7 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Calendar;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -36,6 +39,9 @@ final class JdbcValues {
 
   private static final Pattern TIME_TEXT =
       Pattern.compile("(\\d{4}-\\d\\d-\\d\\d)?(?:(?:^|[ T])(\\d\\d:[\\d:.]+)(Z|[+-][\\d:]+)?)?");
+
+  private static final int OBJECT_BYTES = 40;
+  private static final int CHUNK_BYTES = 8192;
 
   private JdbcValues() {}
 
@@ -138,7 +144,7 @@ final class JdbcValues {
     if (in == null) {
       return null;
     }
-    byte[] bytes = Errors.translated(() -> in.readNBytes(most(length)));
+    byte[] bytes = Errors.translated(() -> readUpTo(in, most(length)));
     requireLength(bytes.length, length);
     return bytes;
   }
@@ -152,11 +158,29 @@ final class JdbcValues {
     int count = 0;
     while (count >= 0 && text.length() < most(length)) {
       int wanted = Math.min(chunk.length, most(length) - text.length());
-      count = Errors.translated(() -> in.read(chunk, 0, wanted));
+      count =
+          Errors.translated(
+              () -> {
+                if (text.capacity() - text.length() < wanted) {
+                  Heap.takingIfLarge(4L * text.capacity());
+                  text.ensureCapacity(text.length() + wanted);
+                }
+                return in.read(chunk, 0, wanted);
+              });
       text.append(chunk, 0, Math.max(count, 0));
     }
     requireLength(text.length(), length);
     return text.toString();
+  }
+
+  private static byte[] readUpTo(InputStream in, int maxBytes) throws IOException {
+    byte[] bytes = new byte[0];
+    int size = 0;
+    while (size == bytes.length && size < maxBytes) {
+      bytes = Heap.copyOf(bytes, (int) Math.min(maxBytes, Math.max(CHUNK_BYTES, 2L * size)));
+      size += in.readNBytes(bytes, size, bytes.length - size);
+    }
+    return size == bytes.length ? bytes : Heap.copyOf(bytes, size);
   }
 
   private static int most(long length) {
@@ -173,5 +197,22 @@ final class JdbcValues {
     if (types != null && !types.isEmpty()) {
       throw Errors.unsupported("a map of user-defined types");
     }
+  }
+
+  /** Roughly the heap that a parameter's value takes. */
+  static long sizeBytes(Object value) {
+    long size = OBJECT_BYTES;
+    if (value instanceof CharSequence text) {
+      size += text.length();
+    } else if (value instanceof byte[] bytes) {
+      size += bytes.length;
+    } else if (value instanceof Object[] elements) {
+      size += sizeBytes(Arrays.asList(elements));
+    } else if (value instanceof Collection<?> elements) {
+      size += elements.stream().mapToLong(JdbcValues::sizeBytes).sum();
+    } else if (value != null && value.getClass().isArray()) {
+      size += 8L * java.lang.reflect.Array.getLength(value);
+    }
+    return size;
   }
 }

@@ -1,5 +1,6 @@
 package io.coppice.query;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -44,6 +45,9 @@ final class BoundValues {
           .appendPattern("uuuu-MM-dd HH:mm:ss")
           .appendFraction(java.time.temporal.ChronoField.NANO_OF_SECOND, 0, 9, true)
           .toFormatter(Locale.ROOT);
+
+  /** A constant, with its share of what is built from it. */
+  private static final int NODE_BYTES = 200;
 
   private BoundValues() {}
 
@@ -112,11 +116,13 @@ final class BoundValues {
   }
 
   private static Expression inner(Object value, DataType type) {
+    Heap.taking(NODE_BYTES);
     return cast(stored(value, type.bare()), type);
   }
 
   /** The value of {@code ?}, whose type follows from its class. */
   static Expression untyped(Object value, ParameterUse use) {
+    Heap.taking(NODE_BYTES);
     if (value == null) {
       return new Literal.NullLiteral();
     } else if (value instanceof Number number) {

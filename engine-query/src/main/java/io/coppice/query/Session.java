@@ -436,13 +436,17 @@ public final class Session {
   }
 
   private static InputStream bytes(String text) {
+    Heap.takingIfLarge(text.length());
     return new ByteArrayInputStream(ByteText.bytes(text));
   }
 
   /** Carries out a statement of a script, as {@link #execute(String)} does. */
   public QueryResult execute(Script.Item item) throws IOException {
+    if (state.parameters().isEmpty()) {
+      return executeBound(item);
+    }
     String sql = item.text() + item.data().map(data -> " " + data).orElse("");
-    if (state.parameters().isEmpty() || !sql.contains("{")) {
+    if (!sql.contains("{")) {
       return executeBound(item);
     }
     Prepared prepared =

@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -64,6 +65,9 @@ public final class Appender implements AutoCloseable {
   /** The size of a batch is summed up at least once in so many rows. */
   private static final int MAX_UNMEASURED_ROWS = 16;
 
+  /** A batch takes at most one such share of the budget. There are two, which grow by doubling. */
+  private static final int HEAP_SHARES = 8;
+
   private final Storage table;
   private final AppenderSettings settings;
   private final EngineResources resources;
@@ -82,6 +86,7 @@ public final class Appender implements AutoCloseable {
   private CompletableFuture<Void> fillingDone = new CompletableFuture<>();
   private CompletableFuture<Void> writingDone = CompletableFuture.completedFuture(null);
   private int measureAtRows;
+  private long batchBytes;
   private long dueNanos;
   private long appendedRows;
   private long committedRows;
@@ -258,10 +263,13 @@ public final class Appender implements AutoCloseable {
   private void measure() {
     int rows = filling.rowCount();
     long bytes = filling.sizeBytes();
-    long rowsToGo = (settings.batchBytes() - bytes) / (bytes / rows + 1);
+    if (rows == 1) {
+      batchBytes = Math.min(settings.batchBytes(), Heap.limitBytes() / HEAP_SHARES);
+    }
+    long rowsToGo = (batchBytes - bytes) / (bytes / rows + 1);
     long step = Math.max(1, Math.min(MAX_UNMEASURED_ROWS, rowsToGo / 2));
     measureAtRows = (int) Math.min(settings.batchRows(), rows + step);
-    full = rows >= settings.batchRows() || bytes >= settings.batchBytes();
+    full = rows >= settings.batchRows() || bytes >= batchBytes;
     if (rows == 1) {
       Duration delay = Collections.min(List.of(settings.delay(), LONGEST_DELAY));
       dueNanos = time.monotonicNanos() + delay.toNanos();

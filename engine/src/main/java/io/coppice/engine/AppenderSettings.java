@@ -10,7 +10,7 @@ import java.util.Optional;
  *
  * @param columns in the order of a row's values; none for all that an INSERT without a list takes
  * @param batchRows a batch is written when it has so many rows
- * @param batchBytes or when its values take about so many bytes
+ * @param batchBytes or when its values take about so many bytes, or fewer if the heap is short
  * @param delay or when its first row has waited so long
  * @param insert how each batch is inserted
  * @param sequence numbers the rows, so that those that the table has are left out

@@ -34,8 +34,7 @@ final class CrowdedHost {
 
   /** Takes a URL, the file and the number of connections. */
   public static void main(String[] arguments) throws Exception {
-    byte[][] held =
-        new byte[(int) (Runtime.getRuntime().maxMemory() / 2 / PIECE_BYTES)][PIECE_BYTES - 16];
+    byte[][] held = halfOfTheHeap();
     ScheduledExecutorService allocating = Executors.newSingleThreadScheduledExecutor();
     var unused =
         allocating.scheduleWithFixedDelay(
@@ -70,6 +69,10 @@ final class CrowdedHost {
                     one.getCollectionTime(),
                     uptimeMillis()));
     Reference.reachabilityFence(held);
+  }
+
+  static byte[][] halfOfTheHeap() {
+    return new byte[(int) (Runtime.getRuntime().maxMemory() / 2 / PIECE_BYTES)][PIECE_BYTES - 16];
   }
 
   private static long uptimeMillis() {

@@ -106,6 +106,13 @@ class CrowdedHostTest {
   }
 
   @Test
+  void batchesParametersAndArraysOfJdbcAreRefused() throws Exception {
+    String url = "jdbc:coppice:" + directory.resolve("values");
+    assertThat(ForkedJvm.run(List.of("-XX:+UseG1GC"), LargeJavaValues.class, 256, 1024, url))
+        .contains("refused: INSERT", "refused: DELETE", "refused: SELECT");
+  }
+
+  @Test
   void everyStepOfAPlanHasAStatement() {
     assertThat(LargeStatements.STEPS.keySet())
         .containsExactlyInAnyOrderElementsOf(steps(PlanNode.class).distinct().toList());

@@ -28,6 +28,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Lambda;
 import io.coppice.language.expression.Expression.Parenthesized;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.NullableType;
@@ -381,6 +382,7 @@ public final class ExpressionCompiler {
             : Optional.empty();
     List<TypedExpression> arguments = new ArrayList<>();
     for (Expression argument : call.arguments()) {
+      ExpressionRewriter.announceChild(arguments.size());
       boolean isSet = set.isPresent() && arguments.size() == 1;
       // A branch that a constant condition rules out may have no value, as intDiv(1, 0).
       boolean ruledOut = name.equals("indexHint") || ShortCircuit.rulesOutNext(name, arguments);

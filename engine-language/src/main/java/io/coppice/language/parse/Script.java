@@ -1,5 +1,6 @@
 package io.coppice.language.parse;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Insert;
@@ -31,6 +32,7 @@ public final class Script {
   public Script(String text) {
     Parser.bound(text);
     this.text = text;
+    Heap.takingIfLarge(text.length());
     this.chars = CharStreams.fromString(text);
   }
 
@@ -152,6 +154,7 @@ public final class Script {
   }
 
   private String between(int from, int last) {
+    Heap.takingIfLarge(last - from);
     return last < from ? "" : chars.getText(Interval.of(from, last));
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.language.rewrite;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -28,7 +29,17 @@ public final class ExpressionRewriter {
 
   private static final AtomicLong PLACEHOLDERS = new AtomicLong();
 
+  private static final int ANNOUNCED_CHILDREN = 256;
+  private static final long CHILD_BYTES = 300;
+
   private ExpressionRewriter() {}
+
+  /** Announces to {@link Heap} what is built from a long list. A short one is never refused. */
+  public static void announceChild(int index) {
+    if (index >= ANNOUNCED_CHILDREN && index % ANNOUNCED_CHILDREN == 0) {
+      Heap.taking(ANNOUNCED_CHILDREN * CHILD_BYTES);
+    }
+  }
 
   /**
    * An expression with each child changed. It ignores scopes, so a change that looks names up or
@@ -41,6 +52,7 @@ public final class ExpressionRewriter {
     List<Expression> children = new ArrayList<>();
     boolean same = true;
     for (Expression child : expression.children()) {
+      announceChild(children.size());
       Expression changed = change.apply(child);
       same &= changed == child; // equal strings may be bound to different dictionaries
       children.add(changed);

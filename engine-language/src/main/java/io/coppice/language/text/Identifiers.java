@@ -1,5 +1,6 @@
 package io.coppice.language.text;
 
+import io.coppice.base.bytes.Heap;
 import java.util.Locale;
 import java.util.Set;
 
@@ -49,6 +50,7 @@ public final class Identifiers {
   }
 
   private static String quote(String text, char mark) {
+    Heap.takingIfLarge(4L * text.length()); // with the copies in the text around it
     StringBuilder out = new StringBuilder(text.length() + 2).append(mark);
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);

@@ -1,5 +1,6 @@
 package io.coppice.language.text;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Check;
 import java.io.ByteArrayOutputStream;
 
@@ -37,6 +38,7 @@ public final class Quoted {
     Check.argument(literal.length() >= 2, "quoted text '%s'", literal);
     char mark = literal.charAt(0);
     int end = literal.length() - 1;
+    Heap.takingIfLarge(2L * end);
     StringBuilder out = new StringBuilder(end);
     boolean bytes = false;
     for (int i = 1; i < end; i++) {

@@ -1,6 +1,7 @@
 package io.coppice.parts.row;
 
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.parts.dynamic.Bytes;
 import java.lang.reflect.GenericArrayType;
 import java.lang.reflect.Type;
@@ -11,6 +12,11 @@ import org.apache.arrow.vector.complex.ListVector;
 
 /** Arrays as List. Java arrays and other collections are converted. */
 class ArrayValues extends OffsetValues {
+  private static final int ANNOUNCED_ELEMENTS = 256;
+
+  /** About the size of an element as a Java object. */
+  private static final long ELEMENT_BYTES = 64;
+
   final ColumnValues elements;
 
   ArrayValues(ColumnValues elements) {
@@ -63,9 +69,21 @@ class ArrayValues extends OffsetValues {
     return list(row, Object.class);
   }
 
+  /** Announces the objects of some elements at a time, which spares most calls the cost. */
+  final void announce(int element) {
+    if (element % ANNOUNCED_ELEMENTS == 0 && element > 0) {
+      Heap.taking(
+          ANNOUNCED_ELEMENTS * ELEMENT_BYTES
+              + elements.sizeBytes(element)
+              - elements.sizeBytes(element - ANNOUNCED_ELEMENTS));
+    }
+  }
+
   private List<Object> list(int row, Type element) {
+    Heap.takingIfLarge(4L * (ends[row + 1] - ends[row]));
     List<Object> list = new ArrayList<>(ends[row + 1] - ends[row]);
     for (int i = ends[row]; i < ends[row + 1]; i++) {
+      announce(i);
       list.add(elements.getAs(i, element));
     }
     return list;
@@ -80,6 +98,7 @@ class ArrayValues extends OffsetValues {
               wanted instanceof GenericArrayType generic
                   ? generic.getGenericComponentType()
                   : boxed.getComponentType());
+      Heap.takingIfLarge(8L * list.size());
       Object array = java.lang.reflect.Array.newInstance(boxed.getComponentType(), list.size());
       for (int i = 0; i < list.size(); i++) {
         java.lang.reflect.Array.set(array, i, list.get(i));

@@ -1,6 +1,7 @@
 package io.coppice.parts.row;
 
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -12,7 +13,6 @@ import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ArrowMapping;
 import java.lang.reflect.Type;
 import java.time.ZoneId;
-import java.util.Arrays;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.arrow.memory.BufferAllocator;
@@ -285,7 +285,7 @@ public abstract class ColumnValues {
       int more = (int) Math.min(Vectors.MOST_BYTES, Math.max(row + 1L, 2L * capacity));
       grow(more);
       if (nullable) {
-        nulls = Arrays.copyOf(nulls, more);
+        nulls = Heap.copyOf(nulls, more);
       }
       capacity = more;
     }

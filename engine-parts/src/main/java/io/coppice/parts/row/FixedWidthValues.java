@@ -1,6 +1,7 @@
 package io.coppice.parts.row;
 
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.column.Vectors;
@@ -37,7 +38,7 @@ abstract class FixedWidthValues extends ColumnValues {
           rows,
           type().text());
     }
-    data = Arrays.copyOf(data, rows * width);
+    data = Heap.copyOf(data, rows * width);
   }
 
   @Override

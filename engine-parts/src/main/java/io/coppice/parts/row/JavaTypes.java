@@ -5,7 +5,7 @@ import java.lang.reflect.GenericArrayType;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.lang.reflect.WildcardType;
-import java.util.Arrays;
+import java.util.AbstractList;
 import java.util.Collection;
 import java.util.Optional;
 
@@ -46,8 +46,17 @@ final class JavaTypes {
     if (!value.getClass().isArray()) {
       return Optional.empty();
     }
-    Object[] all = new Object[java.lang.reflect.Array.getLength(value)];
-    Arrays.setAll(all, i -> java.lang.reflect.Array.get(value, i));
-    return Optional.of(Arrays.asList(all));
+    return Optional.of(
+        new AbstractList<Object>() {
+          @Override
+          public Object get(int index) {
+            return java.lang.reflect.Array.get(value, index);
+          }
+
+          @Override
+          public int size() {
+            return java.lang.reflect.Array.getLength(value);
+          }
+        });
   }
 }

@@ -40,6 +40,7 @@ final class MapValues extends ArrayValues {
     TupleValues pairs = (TupleValues) elements;
     Map<Object, Object> map = new LinkedHashMap<>();
     for (int i = ends[row]; i < ends[row + 1]; i++) {
+      announce(i);
       Object key = pairs.element(0).getAs(i, JavaTypes.argument(wanted, 0));
       if (map.containsKey(key)) {
         throw EngineException.of(

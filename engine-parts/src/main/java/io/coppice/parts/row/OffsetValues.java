@@ -1,7 +1,7 @@
 package io.coppice.parts.row;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
-import java.util.Arrays;
 import java.util.Objects;
 import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.vector.FieldVector;
@@ -12,7 +12,7 @@ abstract class OffsetValues extends ColumnValues {
 
   @Override
   final void grow(int rows) {
-    ends = Arrays.copyOf(ends, rows + 1);
+    ends = Heap.copyOf(ends, rows + 1);
   }
 
   /** Loads the offsets, counted from the first of them, which is returned. */

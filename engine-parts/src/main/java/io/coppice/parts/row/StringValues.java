@@ -1,6 +1,7 @@
 package io.coppice.parts.row;
 
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
@@ -56,7 +57,7 @@ class StringValues extends OffsetValues {
             sizeBytes);
       }
       long more = Math.min(Vectors.MOST_BYTES, Math.max(sizeBytes, 2L * data.length));
-      data = Arrays.copyOf(data, (int) more);
+      data = Heap.copyOf(data, (int) more);
     }
   }
 
@@ -71,6 +72,7 @@ class StringValues extends OffsetValues {
   }
 
   private byte[] bytes(int row) {
+    Heap.takingIfLarge(ends[row + 1] - ends[row]);
     return Arrays.copyOfRange(data, ends[row], ends[row + 1]);
   }
 
@@ -168,6 +170,7 @@ class StringValues extends OffsetValues {
   }
 
   static String decoded(byte[] bytes, int from, int length) {
+    Heap.takingIfLarge(length);
     String text = new String(bytes, from, length, StandardCharsets.UTF_8);
     return text.indexOf(0xFFFD) < 0
         ? text

@@ -1,5 +1,6 @@
 package io.coppice.parts.write;
 
+import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
@@ -22,7 +23,6 @@ import io.coppice.parts.skip.SkipIndex;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings;
-import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -215,7 +215,7 @@ final class SkipIndexes {
     private final Compressor compressor;
     private final DirectBytes frame;
     private final long minFrameBytes;
-    private final ByteArrayOutputStream frames = new ByteArrayOutputStream();
+    private final ByteWriter frames = new ByteWriter();
     private final FileHash contentHash = new FileHash();
     private final MarkFile.Builder marks;
     private long contentBytes;
@@ -237,7 +237,7 @@ final class SkipIndexes {
       frame.clear();
       compressor.compress(chain, bytes, size, frame);
       byte[] made = frame.toByteArray();
-      frames.write(made, 0, made.length);
+      frames.bytes(made, 0, made.length);
     }
 
     @Override
@@ -452,6 +452,7 @@ final class SkipIndexes {
         builder.finish();
         release();
         target.flush();
+        Heap.takingIfLarge(target.frames.size());
         byte[] frames = target.frames.toByteArray();
         byte[] markContent = marks.build().content();
         // Within another file no name is too long, and nothing is empty.

@@ -1,5 +1,6 @@
 package io.coppice.query.analyze;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -58,6 +59,9 @@ record QueryShape(Query.Body body, List<Literal> values) {
   }
 
   private static final class Extraction {
+    /** An entry of the map, and the literal of its index. */
+    private static final int VALUE_BYTES = 200;
+
     private final Map<Literal, Integer> indexes = new LinkedHashMap<>();
 
     Query.Body query(Query.Body body) {
@@ -125,6 +129,7 @@ record QueryShape(Query.Body body, List<Literal> values) {
     }
 
     private int index(Literal value) {
+      Heap.taking(VALUE_BYTES);
       return indexes.computeIfAbsent(value, any -> indexes.size());
     }
   }
