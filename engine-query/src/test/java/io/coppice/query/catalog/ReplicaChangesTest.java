@@ -173,16 +173,17 @@ class ReplicaChangesTest {
   }
 
   @Test
-  void aLaggingReplicaTakesAMutationOfSeconds() throws IOException {
+  void aReplicaRefusesAMutationOfSecondsThatItCannotCheck() throws IOException {
     try (TestReplica a = open("a", REPLICATED);
         TestReplica b = open("b", REPLICATED)) {
       a.run(
           "ALTER TABLE t ADD COLUMN at DateTime64(3), ADD COLUMN u UInt32 MATERIALIZED toUnixTimestamp(at) SETTINGS alter_sync = 2",
           "SYSTEM STOP FETCHES t");
       b.run("INSERT INTO t (k) VALUES (1)");
-      a.run(
-          "ALTER TABLE t UPDATE at = '1970-01-01 00:05:00' WHERE 1 SETTINGS mutations_sync = 0",
-          "SYSTEM START FETCHES t");
+      String update =
+          "ALTER TABLE t UPDATE at = '1970-01-01 00:05:00' WHERE 1 SETTINGS mutations_sync = 0";
+      a.refuses(ErrorCode.TIMEOUT_EXCEEDED, update);
+      a.run(update + ", coppice_function_rules = 'former'", "SYSTEM START FETCHES t");
       b.awaits("SELECT u FROM t", "300");
     }
   }

@@ -38,6 +38,7 @@ import io.coppice.engine.view.StorageContext;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.PartitionId;
@@ -95,7 +96,6 @@ import java.util.function.UnaryOperator;
  */
 public final class ReplicatedStorage extends AbstractMergeTreeStorage implements ReplicaHooks {
   private static final Duration FETCH_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration BRIEF_FETCH_TIMEOUT = Duration.ofSeconds(1);
 
   private final Replication replication;
   private final SharedDrops sharedDrops;
@@ -704,34 +704,21 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     }
     Tenure.Work check =
         () -> {
-          fetchForCheck(limit);
+          fetchForCheck(limit, ChangeKeys.COPPICE_ALLOW_VALUE_LOSS + " = 1");
           preflight.checkAlter(alteration, settings);
         };
     check.run(); // leaves little to do while inserts wait
     return Optional.of(check);
   }
 
-  /** A replica that stays behind still takes mutations. It checks them on the parts that it has. */
-  private void fetchBriefly() {
-    try {
-      protocol.sync(SyncMode.LIGHTWEIGHT, BRIEF_FETCH_TIMEOUT);
-    } catch (EngineException e) {
-      if (e.code() != ErrorCode.TIMEOUT_EXCEEDED) {
-        throw e;
-      }
-      Cancellation.current().check();
-    }
-  }
-
-  private void fetchForCheck(Duration limit) {
+  private void fetchForCheck(Duration limit, String forcing) {
     try {
       protocol.sync(SyncMode.LIGHTWEIGHT, Collections.min(List.of(limit, FETCH_TIMEOUT)));
     } catch (EngineException e) {
       throw e.code() == ErrorCode.TIMEOUT_EXCEEDED
           ? e.within(
               "can't check the values of parts that this replica lacks; run SYSTEM SYNC REPLICA first, or set "
-                  + ChangeKeys.COPPICE_ALLOW_VALUE_LOSS
-                  + " = 1")
+                  + forcing)
           : e;
     }
   }
@@ -759,7 +746,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
             unfinished -> {
               checkRows(commands);
               if (CheckedDefaults.concern(table.definition(), commands, settings)) {
-                fetchBriefly();
+                fetchForCheck(awaited.limit(), TypeKeys.COPPICE_FUNCTION_RULES + " = 'former'");
                 new AlterPreflight(table)
                     .checkDefaults(new TreeMap<>(unfinished).values(), commands, settings);
               }
