@@ -228,14 +228,17 @@ class DistributedInsertPeerTest {
           "CREATE TABLE e AS d",
           "SYSTEM STOP DISTRIBUTED SENDS",
           "INSERT INTO d " + ROWS.formatted(50_010, 50_000),
-          "INSERT INTO e " + ROWS.formatted(100_010, 10) + " ORDER BY ALL");
+          "INSERT INTO e " + ROWS.formatted(100_010, 10) + " ORDER BY ALL",
+          "INSERT INTO e SETTINGS insert_deduplication_token = 'claimed', max_block_size = 5, min_insert_block_size_rows = 5 "
+              + ROWS.formatted(100_020, 10)
+              + " ORDER BY number");
     }
     assertThat(ours.sql("SELECT count() FROM t")).isEqualTo("50010\n");
     try (ChdbPeer modern = ChdbPeer.start(data, chdbConfig(1))) {
       modern.run("SYSTEM FLUSH DISTRIBUTED d");
       modern.run("SYSTEM FLUSH DISTRIBUTED e");
     }
-    assertThat(ours.sql(ALL + "t ORDER BY k").strip().equals(expected(100_020, 1, 0))).isTrue();
+    assertThat(ours.sql(ALL + "t ORDER BY k").strip().equals(expected(100_030, 1, 0))).isTrue();
   }
 
   @Test

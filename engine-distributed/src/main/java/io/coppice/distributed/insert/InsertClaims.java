@@ -22,6 +22,10 @@ final class InsertClaims {
   private final InsertOptions options;
   private final Optional<String> token;
   private final long layout;
+
+  /** Tells the blocks of one token apart if the client sends each shard its own. */
+  private final String chosenShard;
+
   private final BlockContents contents = new BlockContents();
   private final List<SplitClaim> late = new ArrayList<>();
 
@@ -34,12 +38,23 @@ final class InsertClaims {
   InsertClaims(InsertTarget target, InsertOptions options, boolean byKey) {
     this.options = options;
     this.token = options.token().filter(any -> options.deduplicates());
+    this.chosenShard =
+        !byKey && target.cluster().shards().size() > 1 ? ":shard-" + options.shardId() : "";
     String text =
         byKey && token.isPresent()
-            ? target.cluster().shards().stream().map(Cluster.Shard::weight).toList()
-                + target.shardingKey().map(Expression::text).orElse("")
+            ? weights(target.cluster()) + target.shardingKey().map(Expression::text).orElse("")
             : "";
     this.layout = SipHash.hash128(text.getBytes(StandardCharsets.UTF_8)).low();
+  }
+
+  /** The weights up to the last shard that gets rows. */
+  static List<Integer> weights(Cluster cluster) {
+    List<Integer> all = cluster.shards().stream().map(Cluster.Shard::weight).toList();
+    int end = all.size();
+    while (end > 0 && all.get(end - 1) == 0) {
+      end--;
+    }
+    return all.subList(0, end);
   }
 
   void inAnyOrder(Set<String> varying) {
@@ -85,7 +100,7 @@ final class InsertClaims {
               true));
     }
     if (!alone && unordered.isEmpty() && options.checksBlocks()) {
-      claims.add(BlockContents.ordered(depth, identity()));
+      claims.add(BlockContents.ordered(depth, identity() + chosenShard));
     }
     return claims;
   }
@@ -94,7 +109,8 @@ final class InsertClaims {
   List<SplitClaim> ofAllBlocks() {
     return token.isEmpty()
         ? List.of()
-        : Stream.concat(late.stream(), contents.claim(options.depth(), identity()).stream())
+        : Stream.concat(
+                late.stream(), contents.claim(options.depth(), identity() + chosenShard).stream())
             .toList();
   }
 

@@ -1,7 +1,6 @@
 package io.coppice.distributed.insert;
 
 import io.coppice.base.hash.SipHash;
-import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.ShardSelector;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.CreateTable;
@@ -123,9 +122,7 @@ final class RepeatableSplit implements AutoCloseable {
       placement = placement(rows, steady, shards);
     } else if (options.token().isPresent() && variation.isRandom()) {
       // Other weights choose other shards, and so does a server that has no seed.
-      placement =
-          SEEDED
-              + target.cluster().shards().stream().map(Cluster.Shard::weight).toList().hashCode();
+      placement = SEEDED + InsertClaims.weights(target.cluster()).hashCode();
     }
     to.add(rows, shards);
     gathered.clear(0);

@@ -12,7 +12,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /** Files that can be sent as one INSERT. Confined to one thread. */
 final class Batch {
@@ -123,14 +122,7 @@ final class Batch {
         settings.put(BlockClaims.SETTING, new BlockClaims(claims).text());
       }
     } else if (!coppice && key.hasToken()) {
-      // ClickHouse would drop other rows that another server sends under a block's number.
-      settings.put(
-          RemoteSettings.TOKEN,
-          token(first)
-              + firstClaims().stream()
-                  .filter(claim -> claim.kind() == SplitClaim.Kind.BLOCKS && claim.binds())
-                  .map(claim -> ":rows-" + claim.note())
-                  .collect(Collectors.joining()));
+      settings.put(RemoteSettings.TOKEN, token(first));
     }
     if (!coppice) {
       settings.remove(InsertKeys.COPPICE_VARYING_COLUMNS.name());

@@ -17,7 +17,6 @@ public final class SendErrors {
   private static final Set<ErrorCode> REFUSED_ROWS =
       EnumSet.of(
           ErrorCode.VIOLATED_CONSTRAINT,
-          ErrorCode.DUPLICATE_DATA_PART,
           ErrorCode.INCORRECT_DATA,
           ErrorCode.SIZES_OF_ARRAYS_DONT_MATCH,
           ErrorCode.ILLEGAL_DIVISION,
@@ -72,6 +71,12 @@ public final class SendErrors {
   /** An expression names the row for which it has no value, whatever the code of its error. */
   private static final Pattern NAMES_ROW = Pattern.compile(" in row \\d+ of \\d+: ");
 
+  /**
+   * How Coppice refuses a retry. A part whose name is taken has the same code, and may pass later.
+   */
+  private static final Pattern UNSAFE_RETRY =
+      Pattern.compile("could lose or double rows|would count them again");
+
   /** The batch as a whole may be too much, where its files one by one are not. */
   private static final Set<ErrorCode> TOO_MUCH =
       EnumSet.of(
@@ -108,6 +113,8 @@ public final class SendErrors {
   static boolean refusesRows(EngineException error) {
     return REFUSED_ROWS.contains(error.code())
         || exceedsPartitions(error)
+        || (error.code() == ErrorCode.DUPLICATE_DATA_PART
+            && UNSAFE_RETRY.matcher(error.getMessage()).find())
         || (error.code().kind() == ErrorCode.Kind.USAGE
             && error.code().retry() == ErrorCode.Retry.NEVER
             && NAMES_ROW.matcher(error.getMessage()).find());

@@ -22,6 +22,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
@@ -42,6 +43,9 @@ final class Initiator implements AutoCloseable {
 
   private final BufferAllocator allocator = new RootAllocator();
   private final Cluster cluster;
+
+  /** Whether the rows come as from a query without a fixed order. */
+  boolean unordered;
 
   Initiator(Disk disk, Cluster cluster, ShardConnector connector, String settings)
       throws IOException {
@@ -94,6 +98,9 @@ final class Initiator implements AutoCloseable {
             InsertOptions.of(settings(settings)),
             Surroundings.system(),
             allocator)) {
+      if (unordered) {
+        insert.inAnyOrder(Set.of());
+      }
       for (long[] keys : blocks) {
         BigIntVector vector =
             (BigIntVector) ArrowMapping.field("k", PlainType.INT64).createVector(allocator);

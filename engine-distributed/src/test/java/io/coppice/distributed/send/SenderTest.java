@@ -36,6 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SenderTest {
   private static final String QUEUE = "shard1_replica1/";
+  private static final String SMALL_BLOCKS =
+      "insert_deduplication_token = 'x', min_insert_block_size_rows = 1";
   private static final Cluster ONE = Cluster.of("c", Shard.of(Replica.at("a", 9000)));
   private static final Shard PAIR = Shard.of(Replica.at("a", 9000), Replica.at("b", 9000));
 
@@ -753,6 +755,45 @@ class SenderTest {
     assertThat(a.rows).containsExactly(0L, 2L);
     assertThat(other.rows).containsExactly(1L);
     assertThat(files(QUEUE + "broken")).filteredOn(name -> name.endsWith(".bin")).hasSize(1);
+  }
+
+  @Test
+  void clickHouseKnowsUnorderedBlocksByTheTokensOfEarlierReleases() throws IOException {
+    a = shard("a", Kind.CLICKHOUSE_REPLICATED);
+    start();
+    front.unordered = true;
+    front.insert(SMALL_BLOCKS, new long[] {1}, new long[] {2});
+    front.insert(
+        SMALL_BLOCKS + ", deduplicate_insert_select = 'enable_even_for_bad_queries'",
+        new long[] {1},
+        new long[] {2});
+    front.flush();
+    assertThat(a.rows).containsExactly(1L, 2L);
+    assertThat(a.requests)
+        .extracting(request -> request.settings().get(RemoteSettings.TOKEN))
+        .containsOnly("x", "x:block-1");
+  }
+
+  @Test
+  void oneTokenMayLoadEachClickHouseShardByItsNumber() throws IOException {
+    a = shard("a", Kind.CLICKHOUSE_REPLICATED);
+    FakeShard other = shard("b", Kind.CLICKHOUSE_REPLICATED);
+    start(Cluster.of("c", Shard.of(Replica.at("a", 1)), Shard.of(Replica.at("b", 1))), "");
+    front.unordered = true;
+    front.insert(SMALL_BLOCKS + ", insert_shard_id = 1", new long[] {1}, new long[] {2});
+    front.insert(SMALL_BLOCKS + ", insert_shard_id = 2", new long[] {3}, new long[] {4});
+    front.scheduler.run(Duration.ofMinutes(1));
+    assertThat(a.rows).containsExactly(1L, 2L);
+    assertThat(other.rows).containsExactly(3L, 4L);
+  }
+
+  @Test
+  void aFileWaitsWhileTheNameOfItsPartIsTaken() throws IOException {
+    a.refusals.add(ErrorCode.DUPLICATE_DATA_PART);
+    start();
+    front.insert(1);
+    front.scheduler.run(Duration.ofMinutes(1));
+    assertThat(a.rows).containsExactly(1L);
   }
 
   @Test

@@ -826,6 +826,54 @@ class InsertIdentityTest {
     assertThat(value("SELECT uniqExact(k) FROM every")).isEqualTo("100");
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"FOREGROUND", "PLAIN_SPOOLED"})
+  void otherWeightsAreRefusedWhileAnyPartitionOfTheTokenIsLeft(Route chosen) throws IOException {
+    create(chosen, "k UInt8", "intDiv(k, 50)", "k");
+    String rows = ", insert_deduplication_token = 'a'" + sparse(1);
+    insertTwice("", rows);
+    run("ALTER TABLE s1.t DROP PARTITION 0", "ALTER TABLE s2.t DROP PARTITION 0");
+    weighFirstShard(2);
+    refused(rows, "weights");
+    expect(50, "refused");
+    run("ALTER TABLE s1.t DROP PARTITION 1", "ALTER TABLE s2.t DROP PARTITION 1");
+    insertTwice("", rows);
+    expect(100, "all dropped");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"k", "rand()"})
+  void aNewShardWithoutWeightChangesNoSplit(String key) throws IOException {
+    create(Route.FOREGROUND, "k UInt8", "tuple()", key);
+    insertTwice("", SMALL_BLOCKS + sparse(1));
+    Cluster cluster = engine.distribution().clusters().require("c");
+    Cluster.Shard added =
+        Cluster.Shard.of(Cluster.Replica.thisEngine().withDefaultDatabase("s3")).withWeight(0);
+    engine
+        .distribution()
+        .replaceClusters(Clusters.of(Cluster.of("c", cluster.shard(1), cluster.shard(2), added)));
+    insertTwice("", SMALL_BLOCKS + sparse(1));
+    expect(100, "repeated");
+  }
+
+  @Test
+  void theLogHasEachClaimOncePerPart() throws IOException {
+    create(Route.PLAIN, "k UInt32", "k % 20", "k");
+    run(
+        table("middle", "k UInt32", "tuple()"),
+        "CREATE MATERIALIZED VIEW v TO middle AS SELECT DISTINCT k FROM s1.t",
+        "CREATE MATERIALIZED VIEW w ENGINE = MergeTree ORDER BY k AS SELECT k FROM middle");
+    insertTwice("", " SELECT number FROM numbers(70000) ORDER BY ALL");
+    assertThat(value("SELECT count() FROM w")).isEqualTo("70000");
+    try (Stream<Path> files = Files.walk(directory)) {
+      for (Path log : files.filter(file -> file.endsWith("deduplication_log_1.txt")).toList()) {
+        assertThat(Files.readAllLines(log))
+            .filteredOn(line -> line.contains("claim-1:"))
+            .doesNotHaveDuplicates();
+      }
+    }
+  }
+
   @Test
   void aBlockThatStaysWholeOnItsShardIsKnownUnderOtherWeights() throws IOException {
     create(Route.FOREGROUND, "k UInt8", "tuple()", "k");

@@ -30,8 +30,8 @@ final class IdWindow {
    */
   private static final long IDS_BESIDE_SERVERS = 100_000;
 
-  /** An insert with a random sharding key has so many. */
-  private static final int CLAIMS_PER_ID = 2;
+  /** A block with a random sharding key has so many for its first partition. */
+  private static final int CLAIMS_PER_ID = 3;
 
   private final Tenure tenure;
   private final String path;

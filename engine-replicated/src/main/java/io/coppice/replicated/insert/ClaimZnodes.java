@@ -25,6 +25,8 @@ import java.util.Set;
  * remove them too. Each names block 0 of a partition. Confined to one thread, used once.
  */
 public final class ClaimZnodes {
+  private static final String BLOCKS = "blocks";
+
   /** By their paths below the table's. */
   private final Map<String, Wanted> open = new LinkedHashMap<>();
 
@@ -33,6 +35,9 @@ public final class ClaimZnodes {
   private final Set<String> expired = new LinkedHashSet<>();
   private final Replica replica;
   private final boolean gathered;
+
+  /** Of {@code blocks}, before the expired claims were read. */
+  private int blocksVersion;
 
   private record Wanted(SplitClaim claim, String partition) {
     String text() {
@@ -52,8 +57,9 @@ public final class ClaimZnodes {
   public void add(SplitClaim claim, String partition) {
     Wanted wanted = new Wanted(claim, partition);
     open.putIfAbsent(path(DedupIds.ANY_PARTITION, claim), wanted);
-    if (claim.kind() == SplitClaim.Kind.BLOCKS) {
-      open.put(path(partition, claim), wanted); // a retry may refill a dropped partition
+    // The first znode goes when its partition is dropped, and the other partitions keep their ids.
+    if (claim.kind() != SplitClaim.Kind.SEED && !partition.equals("all")) {
+      open.put(path(partition, claim), wanted);
     }
   }
 
@@ -101,6 +107,7 @@ public final class ClaimZnodes {
       if (Znodes.answered(results.get(i)) instanceof MultiResult.Committed) {
         insert.open.clear();
       } else {
+        sought.add(BLOCKS);
         sought.addAll(insert.open.keySet());
         sought.addAll(insert.rivals.keySet());
       }
@@ -119,7 +126,12 @@ public final class ClaimZnodes {
 
   private List<Op> transaction(TablePaths paths) {
     List<Op> ops = new ArrayList<>();
-    expired.forEach(path -> ops.add(Op.delete(paths.of(path))));
+    if (!expired.isEmpty()) {
+      // Another insert may have replaced them by its own claims.
+      ops.addAll(
+          DedupIds.guarded(
+              paths, expired.stream().map(paths::of).map(Op::delete).toList(), blocksVersion));
+    }
     expired.clear();
     open.forEach(
         (path, wanted) ->
@@ -135,7 +147,9 @@ public final class ClaimZnodes {
     if (rivals.containsKey(path)) {
       throw rivals.get(path).refusal();
     }
-    if (open.containsKey(path) && isExpired(node)) {
+    if (path.equals(BLOCKS)) {
+      blocksVersion = node.version();
+    } else if (open.containsKey(path) && isExpired(node)) {
       expired.add(path);
     } else if (open.containsKey(path)) {
       Wanted wanted = open.remove(path);

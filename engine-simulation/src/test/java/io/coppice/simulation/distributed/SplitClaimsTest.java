@@ -78,6 +78,31 @@ class SplitClaimsTest {
     }
   }
 
+  @Test
+  void onlyOneOfTwoOrdersReplacesAnExpiredClaim() {
+    for (long seed = 1; seed <= 8; seed++) {
+      try (SimWorld world = new SimWorld(seed)) {
+        String window = "SETTINGS replicated_deduplication_window_seconds = 100";
+        SimReplica a = start(world, "a", same -> same, window);
+        SimReplica b = start(world, "b", same -> same, window);
+        for (SimReplica machine : List.of(a, b)) {
+          machine.sql("CREATE MATERIALIZED VIEW v ENGINE = Null AS SELECT k FROM t");
+        }
+        a.sql(INSERT.formatted(1, "ASC"));
+        world.run(Duration.ofMinutes(5));
+        world.setWeather(new Weather(0.5, 0, 0, 0));
+        SimWorld.Task<Boolean> up = world.begin(() -> isStored(world, a, "ASC"));
+        SimWorld.Task<Boolean> down = world.begin(() -> isStored(world, b, "DESC"));
+        assertThat(List.of(up.join(), down.join())).containsExactlyInAnyOrder(true, false);
+        world.setWeather(Weather.CALM);
+        world.check();
+        assertThat(a.sql("SELECT toInt64(count()) FROM t GROUP BY k"))
+            .as("seed %d", seed)
+            .containsOnly("2");
+      }
+    }
+  }
+
   private static SimReplica start(
       SimWorld world, String name, UnaryOperator<Coordinator> sessions, String settings) {
     Cluster cluster = Cluster.of("c", Cluster.Shard.of(Cluster.Replica.at(name, 9000)));

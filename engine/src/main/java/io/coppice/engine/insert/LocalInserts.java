@@ -269,10 +269,15 @@ public final class LocalInserts {
                 .collect(
                     Collectors.toUnmodifiableMap(
                         SplitClaim::id, SplitClaim::note, (first, second) -> first));
-        for (PartIds.Id id : ids.get(i).written()) {
+        List<PartIds.Id> own = ids.get(i).written();
+        for (int k = 0; k < own.size(); k++) {
+          // The last id of a part stays longest in the window.
           entries.add(
               new DeduplicationLog.Entry(
-                  id.unified(), names.get(i), ids.get(i).former().unified(), notes));
+                  own.get(k).unified(),
+                  names.get(i),
+                  ids.get(i).former().unified(),
+                  k == own.size() - 1 ? notes : Map.of()));
         }
       }
       deduplication.record(entries);
