@@ -2,6 +2,7 @@ package io.coppice.parquet;
 
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.table.InputNames;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -26,7 +27,7 @@ final class LogicalColumns {
   private final boolean ofSpark;
 
   LogicalColumns(FileMetaData footer, ZoneId zone) {
-    this.zone = zone.normalized().equals(ZoneOffset.UTC) ? "UTC" : zone.getId();
+    this.zone = nameOf(zone);
     this.ofSpark =
         footer.isSetKey_value_metadata()
             && String.valueOf(footer.getCreated_by()).startsWith("parquet-mr")
@@ -47,7 +48,56 @@ final class LogicalColumns {
               node.children(),
               Optional.empty());
     }
-    List<Node> children = node.children().stream().map(this::of).toList();
+    return withChildren(node, node.children().stream().map(this::of).toList());
+  }
+
+  /** A column whose local times are in the zones of a declared type, or else in the session's. */
+  static Node inZonesOf(Node node, DataType declared, ZoneId session) {
+    DataType wanted = declared.bare();
+    DataType own = node.type().bare();
+    if (node.leaf().isPresent()) {
+      if (!own.isDateTime64()
+          || !LocalTimes.isLocal(node.leaf().get().element())
+          || !(wanted.isDateTime() || wanted.isDateTime64())) {
+        return node;
+      }
+      String name = nameOf(wanted.zone().map(ZoneId::of).orElse(session));
+      return node.with(
+          node.kind(),
+          nullableAs(node, new DataType.DateTime64Type(own.scale(), Optional.of(name))),
+          List.of(),
+          node.leaf());
+    }
+    if (own.kind() != wanted.kind()) {
+      return node;
+    }
+    List<Node> children = new ArrayList<>(node.children());
+    for (int i = 0; i < children.size(); i++) {
+      int place = placeIn(wanted, children.get(i).name(), i);
+      if (place < wanted.children().size()) {
+        children.set(i, inZonesOf(children.get(i), wanted.children().get(place), session));
+      }
+    }
+    return children.equals(node.children()) ? node : withChildren(node, children);
+  }
+
+  /** The element of a tuple that has a name; or else the one at the same place. */
+  private static int placeIn(DataType wanted, String name, int place) {
+    for (int i = 0;
+        wanted instanceof DataType.TupleType tuple && i < tuple.elements().size();
+        i++) {
+      if (InputNames.folded(tuple.elementName(i)).equals(InputNames.folded(name))) {
+        return i;
+      }
+    }
+    return place;
+  }
+
+  private static String nameOf(ZoneId zone) {
+    return zone.normalized().equals(ZoneOffset.UTC) ? "UTC" : zone.getId();
+  }
+
+  private static Node withChildren(Node node, List<Node> children) {
     List<DataType> types = new ArrayList<>(children.stream().map(Node::type).toList());
     if (node.kind() == Node.Kind.MAP) {
       types.set(0, types.get(0).withoutNullable());

@@ -10,6 +10,7 @@ import io.coppice.rowformat.columnar.ByteRanges;
 import io.coppice.rowformat.columnar.ColumnarFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,7 +27,7 @@ import org.apache.arrow.vector.util.OversizedAllocationException;
  * Reads all rows of a Parquet file as Arrow batches. Confined to one thread; the owner closes it.
  */
 final class ParquetReader implements WholeFileFormat.Opened {
-  private final RowGroups file;
+  private RowGroups file;
   private final String name;
   private final Map<String, DataType> wanted = new LinkedHashMap<>();
   private final List<Field> fields = new ArrayList<>();
@@ -56,6 +57,11 @@ final class ParquetReader implements WholeFileFormat.Opened {
   @Override
   public boolean isJsonText(String column) {
     return file.isJsonText(column);
+  }
+
+  @Override
+  public void useZonesOf(Map<String, DataType> declared, ZoneId zone) {
+    file = file.inZonesOf(declared, zone);
   }
 
   @Override

@@ -137,6 +137,19 @@ final class RowGroups implements ColumnarFile {
   }
 
   @Override
+  public RowGroups inZonesOf(Map<String, DataType> declared, ZoneId zone) {
+    return new RowGroups(
+        this,
+        nodes.values().stream()
+            .map(
+                node ->
+                    LogicalColumns.inZonesOf(
+                        node, declared.getOrDefault(node.name(), node.type()), zone))
+            .toList(),
+        nullLists);
+  }
+
+  @Override
   public byte[] metadata() throws IOException {
     return Damage.named(
         name,

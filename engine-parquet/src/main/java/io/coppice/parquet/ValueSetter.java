@@ -185,8 +185,11 @@ interface ValueSetter {
           nanosOfDay / tickNanos);
     } catch (ArithmeticException e) {
       throw Damage.unsupported(
-          "in column %s, an INT96 timestamp outside the years 1678 to 2261 of DateTime64(9), unless a structure says DateTime64(6),",
-          element.getName());
+          "in column %s, an INT96 timestamp outside %s",
+          element.getName(),
+          tickNanos == 1
+              ? "the years 1678 to 2261 of DateTime64(9), unless a structure says DateTime64(6),"
+              : "the range of DateTime64(6)");
     }
   }
 

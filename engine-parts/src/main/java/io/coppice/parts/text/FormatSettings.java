@@ -93,6 +93,7 @@ public final class FormatSettings {
   @Internal
   public boolean infersNewTypes() {
     if (stated(FormatSetting.FORMER_INFERENCE)) {
+      former.filter(met -> !met.isUsed()).ifPresent(FormerTypes::markDifference);
       return !is(FormatSetting.FORMER_INFERENCE);
     }
     former.ifPresent(FormerTypes::markDifference);

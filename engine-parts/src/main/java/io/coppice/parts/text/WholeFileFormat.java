@@ -9,6 +9,7 @@ import io.coppice.rowformat.columnar.ColumnarFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
+import java.time.ZoneId;
 import java.util.Map;
 import java.util.Optional;
 import java.util.ServiceLoader;
@@ -60,6 +61,10 @@ public interface WholeFileFormat {
     default boolean isJsonText(String column) {
       return false;
     }
+
+    /** As {@link ColumnarFile#inZonesOf}. It is called before {@link #read}. */
+    @Internal
+    default void useZonesOf(Map<String, DataType> declared, ZoneId zone) {}
 
     /**
      * Begins to read columns.

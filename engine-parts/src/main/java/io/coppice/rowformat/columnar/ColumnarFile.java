@@ -54,6 +54,16 @@ public interface ColumnarFile extends Closeable {
     return this;
   }
 
+  /**
+   * This file with its local times as wall times of some declared columns. Closing either closes
+   * both.
+   *
+   * @param zone of the types that have none
+   */
+  default ColumnarFile inZonesOf(Map<String, DataType> declared, ZoneId zone) {
+    return this;
+  }
+
   /** The row of the format ParquetMetadata, as JSONCompactEachRowWithNamesAndTypes. */
   default byte[] metadata() throws IOException {
     throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "the file has no metadata");

@@ -18,6 +18,7 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.FormatSetting;
+import io.coppice.parts.text.FormatSettings;
 import io.coppice.rowformat.columnar.ColumnarFile;
 import io.coppice.rowformat.columnar.ColumnarFile.RowRange;
 import java.io.IOException;
@@ -65,15 +66,25 @@ public final class ColumnarInput {
 
   public ColumnarInput(
       ColumnarFile file, String name, TableDefinition table, BatchReader.Options options) {
-    this.file = file;
+
     this.table = table;
     this.name = name;
     this.options = options;
     this.nullAsDefault =
         options.settings().is(FormatSetting.NULL_AS_DEFAULT) && !options.settings().inferred();
-    this.fileTypes = file.columns();
-    List<String> own = List.copyOf(fileTypes.keySet());
+    List<String> own = List.copyOf(file.columns().keySet());
     List<Optional<ColumnDefinition>> found = WholeFileInput.columns(table, own, options, name);
+    Map<String, DataType> declared = new HashMap<>();
+    for (int i = 0; i < own.size(); i++) {
+      if (found.get(i).isPresent()) {
+        declared.put(own.get(i), found.get(i).get().type());
+      }
+    }
+    this.file =
+        keepsWallTimes(options.settings())
+            ? file.inZonesOf(declared, options.surroundings().zone())
+            : file;
+    this.fileTypes = this.file.columns();
     for (int i = 0; i < own.size(); i++) {
       if (found.get(i).isPresent() && !isPlaceholder(own.get(i), found.get(i).get().type())) {
         names.put(found.get(i).get().name(), own.get(i));
@@ -84,6 +95,13 @@ public final class ColumnarInput {
         }
       }
     }
+  }
+
+  /** Stored mutations and older views take a local time as UTC. Inferred columns have its zone. */
+  private static boolean keepsWallTimes(FormatSettings settings) {
+    return !settings.inferred()
+        && !settings.is(FormatSetting.FORMER_INFERENCE)
+        && (settings.stated(FormatSetting.FORMER_INFERENCE) || settings.formerTypes().isPresent());
   }
 
   /** The error for a value that does not fit the type that other files have. */

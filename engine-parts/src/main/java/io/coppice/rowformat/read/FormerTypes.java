@@ -1,9 +1,27 @@
 package io.coppice.rowformat.read;
 
-/** What inference has met in a query that keeps the types of earlier releases. Thread-safe. */
+/** What inference has met in a query that may keep the types of earlier releases. Thread-safe. */
 public final class FormerTypes {
+  private final boolean used;
   private volatile boolean differs;
   private volatile boolean readsPipe;
+
+  public FormerTypes() {
+    this(true);
+  }
+
+  private FormerTypes(boolean used) {
+    this.used = used;
+  }
+
+  /** For a query that gets the present types, and may be planned again with the former ones. */
+  public static FormerTypes unused() {
+    return new FormerTypes(false);
+  }
+
+  public boolean isUsed() {
+    return used;
+  }
 
   public void markDifference() {
     differs = true;

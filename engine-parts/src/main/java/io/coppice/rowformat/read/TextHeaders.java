@@ -11,11 +11,13 @@ import java.util.stream.IntStream;
 final class TextHeaders {
   private static final Pattern NAME = Pattern.compile("\\p{L}[\\p{L}_ -]{0,39}");
 
+  /** After a space, a word for a place ends a value, as in Kansas City. */
   private static final Pattern USUAL_NAME =
       Pattern.compile(
           "(?i)(.*[_ -]|(?-i:.*\\p{Ll}(?=\\p{Lu}))|first|last|sur|user|file|host)?"
-              + "(id|key|name|code|type|kind|title|label|value|text|description|comment|status|category"
-              + "|city|town|country|region|state|street|address|e?mail|phone|url|path|language|currency)");
+              + "(id|key|sku|name|code|type|kind|title|label|value|text|description|comment|status|category"
+              + "|address|e?mail|phone|url|path|language|currency"
+              + "|(?<![ -])(city|town|country|region|state|street))");
 
   private static final Pattern CODE = Pattern.compile("[0-9@]|://");
 
@@ -26,7 +28,7 @@ final class TextHeaders {
 
   /**
    * Whether the first line has distinct words, of which at least two, and half of all, are usual
-   * names of columns or stand above codes and addresses.
+   * names of columns or stand above codes and addresses. One must be a usual name.
    */
   static boolean isAboveStrings(List<List<Text>> lines) {
     List<String> first = lines.get(0).stream().map(Text::text).toList();
@@ -49,7 +51,9 @@ final class TextHeaders {
                             .filter(text -> !text.isEmpty())
                             .toList()))
             .count();
-    return count >= 2 && 2 * count >= first.size();
+    return count >= 2
+        && 2 * count >= first.size()
+        && first.stream().anyMatch(USUAL_NAME.asMatchPredicate());
   }
 
   private static boolean isName(String word, List<String> values) {

@@ -28,6 +28,8 @@ public final class TextSamples {
     EXACT,
     STATED,
     GUESSED,
+    /** Guessed only from its words, above strings. */
+    BY_WORDS,
     NOT_SEEN
   }
 
@@ -73,7 +75,8 @@ public final class TextSamples {
     this.settings = settings;
   }
 
-  public void add(Sample sample) {
+  public void add(Sample given) {
+    Sample sample = given.names() == Names.BY_WORDS ? judged(given) : given;
     first = first == null ? sample : first;
     objects |= sample.names() == Names.EXACT;
     if (sample.unnamed().isEmpty()) {
@@ -81,6 +84,16 @@ public final class TextSamples {
     } else {
       undecided.add(sample);
     }
+  }
+
+  /** After a first input without a header, words alone make none. Among many rows, some look so. */
+  private Sample judged(Sample sample) {
+    boolean row =
+        first != null
+            && first.names() == Names.NOT_SEEN
+            && !first.named().keySet().equals(sample.named().keySet());
+    return new Sample(
+        row ? Names.NOT_SEEN : Names.GUESSED, sample.named(), sample.unnamed(), sample.rowsHash());
   }
 
   @SuppressWarnings("ReferenceEquality") // two inputs may have equal samples

@@ -145,9 +145,13 @@ public final class TextStructure {
     if (!whole && rows.size() == 1 && !format.names()) {
       throw StructureReader.unknown(format, name, "its first 1 MiB has only one whole line");
     }
+    boolean aboveValues =
+        !format.names()
+            && detects
+            && SeparatedLayout.namesAbove(first, rows.subList(1, rows.size()), settings);
     boolean header =
         format.names()
-            || detects && SeparatedLayout.namesAbove(first, rows.subList(1, rows.size()), settings)
+            || aboveValues
             || (detects
                 && TextHeaders.isAboveStrings(rows)
                 && !repeatsFirstLine(rows)
@@ -195,7 +199,9 @@ public final class TextStructure {
         new TextSamples.Sample(
             format.names()
                 ? TextSamples.Names.STATED
-                : header ? TextSamples.Names.GUESSED : TextSamples.Names.NOT_SEEN,
+                : aboveValues
+                    ? TextSamples.Names.GUESSED
+                    : header ? TextSamples.Names.BY_WORDS : TextSamples.Names.NOT_SEEN,
             header ? found : detects ? possibleNames(first, below) : Map.of(),
             all,
             // Exports without a header have quotes, and may well begin with equal rows.

@@ -72,6 +72,9 @@ public final class WholeFileInput implements BatchReader {
         wanted.put(names.get(i), readAs(found.get(i).get(), options));
       }
     }
+    if (!options.settings().is(FormatSetting.FORMER_INFERENCE)) {
+      open.useZonesOf(wanted, options.surroundings().zone());
+    }
     open.read(
         wanted,
         options.settings().is(FormatSetting.NULL_AS_DEFAULT),

@@ -146,7 +146,7 @@ public final class FilesSource implements Source {
   private static Context withInference(Context context) {
     FormatSettings formats = context.formats();
     return !formats.stated(FormatSetting.FORMER_INFERENCE)
-            && formats.formerTypes().isEmpty()
+            && formats.formerTypes().filter(FormerTypes::isUsed).isEmpty()
             && (context.read().isOfSession() || context.read().checksView())
         ? context.withFormats(formats.with(FormatSetting.FORMER_INFERENCE, "0"))
         : context;

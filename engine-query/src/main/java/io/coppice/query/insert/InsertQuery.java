@@ -14,6 +14,7 @@ import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.rowformat.read.FormerTypes;
 import java.io.IOException;
+import java.time.ZoneId;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -24,13 +25,17 @@ import java.util.stream.Stream;
 /**
  * Plans a query whose rows go into existing columns. Its files get the types that earlier releases
  * inferred, so that a program stores the same values as before. They get the present types if the
- * query or the columns fit only those. Stateless.
+ * query or the columns fit only those. Other queries try the types in the opposite order.
+ * Stateless.
  */
-final class InsertQuery {
+public final class InsertQuery {
   private static final String WAY_OUT =
       "a structure, or "
           + FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name()
           + " = 0 or 1, decides it";
+
+  private static final String FORMER_NOTE =
+      "files are read in the types of earlier releases; " + WAY_OUT;
 
   /** The errors of a query that was written for other columns. */
   private static final Set<ErrorCode> MISMATCHES =
@@ -55,7 +60,7 @@ final class InsertQuery {
       former = QueryPlanner.of(context.withFormerTypes(met)).planResult(query);
     } catch (EngineException e) {
       Heap.rethrowIfFull(e);
-      if (!met.differs() || !isRepeatable(context, query, met) || !MISMATCHES.contains(e.code())) {
+      if (!mayFitOthers(e, context, query, met)) {
         throw e;
       }
       return QueryPlanner.of(context).planResult(query);
@@ -67,10 +72,12 @@ final class InsertQuery {
       if (former.columns().size() != target.size()
           || !mayNeedOthers(former.columns(), target)
           || !isRepeatable(context, query, met)
-          || !needs(target, former.columns(), presentColumns(context, query))) {
-        context
-            .formats()
-            .note("INSERT", "files are read in the types of earlier releases; " + WAY_OUT);
+          || !needs(
+              target,
+              former.columns(),
+              presentColumns(context, query),
+              context.surroundings().zone())) {
+        context.formats().note("INSERT", FORMER_NOTE);
         return former;
       }
     } catch (IOException | RuntimeException | Error e) {
@@ -82,6 +89,41 @@ final class InsertQuery {
         .formats()
         .note("INSERT", "files are read as by a SELECT, since the columns fit that; " + WAY_OUT);
     return QueryPlanner.of(context).planResult(query);
+  }
+
+  /** A way to plan a query. */
+  public interface Planning {
+    Rows with(QueryPlanner planner) throws IOException;
+  }
+
+  /**
+   * Plans a query without a target. Its files get the former types if it is valid only with those.
+   */
+  public static Rows planUntargeted(Context context, Query.Body query, Planning planning)
+      throws IOException {
+    FormerTypes met = FormerTypes.unused();
+    try {
+      return planning.with(QueryPlanner.of(context.withFormerTypes(met)));
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      if (!mayFitOthers(e, context, query, met)) {
+        throw e;
+      }
+      Rows former;
+      try {
+        former = planning.with(QueryPlanner.of(context.withFormerTypes(new FormerTypes())));
+      } catch (EngineException again) {
+        Heap.rethrowIfFull(again);
+        throw MISMATCHES.contains(again.code()) ? e : again;
+      }
+      context.formats().note("SELECT", FORMER_NOTE);
+      return former;
+    }
+  }
+
+  private static boolean mayFitOthers(
+      EngineException e, Context context, Query.Body query, FormerTypes met) {
+    return met.differs() && MISMATCHES.contains(e.code()) && isRepeatable(context, query, met);
   }
 
   private static boolean isRepeatable(Context context, Query.Body query, FormerTypes met) {
@@ -121,7 +163,10 @@ final class InsertQuery {
    * Whether the target has the present type wherever it differs, and that changes what is stored.
    */
   private static boolean needs(
-      List<ColumnDefinition> target, List<OutputColumn> former, List<OutputColumn> present) {
+      List<ColumnDefinition> target,
+      List<OutputColumn> former,
+      List<OutputColumn> present,
+      ZoneId zone) {
     if (present.size() != target.size()) {
       return false;
     }
@@ -132,7 +177,9 @@ final class InsertQuery {
     for (int i = 0; i < target.size(); i++) {
       DataType before = former.get(i).type();
       DataType now = present.get(i).type();
-      if (!before.equals(now) && !isAlike(now, target.get(i).type())) {
+      if (!before.equals(now) && needsWallTime(now, target.get(i).type(), zone)) {
+        needing = Optional.of(target.get(i).name());
+      } else if (!before.equals(now) && !isAlike(now, target.get(i).type())) {
         keeping = Optional.of(target.get(i).name());
       } else if (!before.equals(now) && before.contains(DataType::isDateTime64)) {
         instants = true;
@@ -152,6 +199,16 @@ final class InsertQuery {
         && (needing.isPresent()
             || instants
             || (hasNames(present, target) && !hasNames(former, target)));
+  }
+
+  /** Whether both types have times in the session's zone, where a local time taken as UTC moves. */
+  private static boolean needsWallTime(DataType given, DataType target, ZoneId zone) {
+    String name = zone.getId();
+    return !name.equals("UTC")
+        && given.contains(one -> one.isDateTime64() && one.zone().equals(Optional.of(name)))
+        && target.contains(
+            one ->
+                (one.isDateTime() || one.isDateTime64()) && one.zone().orElse(name).equals(name));
   }
 
   private static boolean hasNames(List<OutputColumn> given, List<ColumnDefinition> target) {

@@ -321,7 +321,10 @@ public final class Inserts {
         columns.stream().map(column -> new OutputColumn(column.name(), column.type())).toList();
     QueryPlanner planner = QueryPlanner.of(context);
     Query.Body whole = RandomTable.withStructure(query, named);
-    Rows rows = derived ? planner.planResult(whole) : InsertQuery.plan(context, whole, columns);
+    Rows rows =
+        derived
+            ? InsertQuery.planUntargeted(context, whole, own -> own.planResult(whole))
+            : InsertQuery.plan(context, whole, columns);
     try {
       check.accept(rows.columns());
       if (rows.columns().size() != columns.size()) {

@@ -22,10 +22,10 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UndropTable;
 import io.coppice.query.analyze.KnownColumns;
 import io.coppice.query.analyze.QualifiedNames;
-import io.coppice.query.analyze.QueryPlanner;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.insert.InsertQuery;
 import io.coppice.query.insert.Inserts;
 import io.coppice.query.resolve.NewExpressions;
 import io.coppice.query.resolve.StatementResolver;
@@ -146,7 +146,7 @@ final class CatalogStatements {
   /** The columns of a table for the result of a query. */
   List<Column> columns(Query.Body query) throws IOException {
     List<Column> columns = new ArrayList<>();
-    try (Rows rows = QueryPlanner.of(context).plan(query)) {
+    try (Rows rows = InsertQuery.planUntargeted(context, query, planner -> planner.plan(query))) {
       for (OutputColumn column : rows.columns()) {
         columns.add(
             new Column(

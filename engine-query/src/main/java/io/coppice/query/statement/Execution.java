@@ -9,11 +9,11 @@ import io.coppice.protocol.Revision;
 import io.coppice.query.access.StatementRules;
 import io.coppice.query.analyze.Descriptions;
 import io.coppice.query.analyze.ExpectedTables;
-import io.coppice.query.analyze.QueryPlanner;
 import io.coppice.query.context.BoundedRows;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.insert.InsertData;
+import io.coppice.query.insert.InsertQuery;
 import io.coppice.query.insert.Inserts;
 import io.coppice.query.insert.OutputFiles;
 import io.coppice.query.resolve.StatementResolver;
@@ -86,12 +86,16 @@ public record Execution(
     if (query.outfile().isPresent()) {
       context.requireFiles();
     }
-    QueryPlanner planner = QueryPlanner.of(context);
+
     Rows rows =
         BoundedRows.of(
-            stage.isPresent()
-                ? planner.plan(query.body(), stage.get())
-                : planner.planResult(query.body()),
+            InsertQuery.planUntargeted(
+                context,
+                query.body(),
+                planner ->
+                    stage.isPresent()
+                        ? planner.plan(query.body(), stage.get())
+                        : planner.planResult(query.body())),
             context);
     return query.outfile().isPresent()
         ? StatementResult.written(new OutputFiles(context).write(query, rows))

@@ -119,6 +119,12 @@ class FolderTest extends FileStatements {
     gives("ann oslo", "name, city", "CSV", "name,city/ann,oslo");
     gives("3", "count(sku)", "CSV", "sku,buyer/A1,a@x/B2,b@x/C3,c@x");
     gives("2", "count(c1)", "CSV", "ann,oslo/bob,rome");
+    gives("2", "count(c1)", "CSV", "Main Street,Kansas City/Elm Road,Oslo");
+    gives("4", "count(c1)", "CSV", "admin,localhost/u1,h1/u2,h2/u3,h3");
+    gives("1", "count(city)", "CSV", "name,city", "name,city/ann,oslo");
+    write("1.csv", "sms,like\npush,share\n");
+    write("2.csv", "email,comment\nsms,like\n");
+    assertThat(rows("SELECT count(c1) FROM file('DIR/*.csv')")).isEqualTo("4");
     gives("2", "count(c1)", "CSV", "name,text/city,text");
     gives("x 3", "max(a), count()", "CSV", "a,b/10,4/9,1", "a,b/x,y");
     gives("x 3", "max(c1), count()", "CSV", "10,4/9,1", "x,2");

@@ -51,6 +51,61 @@ class InferredTypesTest extends FileStatements {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"DateTime", "DateTime('UTC')", "DateTime('Asia/Tokyo')", "DateTime64(0)"})
+  void aDeclaredColumnKeepsTheWallTime(String type) throws IOException, SQLException {
+    duck("SELECT TIMESTAMP '2024-01-02 10:00:00' AS ts, [{k: 1, t: ts}] AS a FROM range(100)", "");
+    String columns = "ts %s, a Array(Tuple(t %s, k Int8))".formatted(type, type);
+    String file = "file('DIR/a.parquet', Parquet, '" + columns.replace("'", "''") + "')";
+    String query = "SELECT count() FROM %s WHERE ts = '2024-01-02 10:00:00' AND a[1].t = ts";
+    run(
+        "SET session_timezone = 'Asia/Tokyo'",
+        "CREATE TABLE t (" + columns + ") ENGINE = MergeTree ORDER BY ()",
+        "INSERT INTO t SELECT * FROM " + file,
+        "INSERT INTO t SELECT * FROM 'DIR/a.parquet'",
+        "INSERT INTO t FROM INFILE 'DIR/a.parquet' FORMAT Parquet");
+    assertThat(rows(query.formatted(file))).isEqualTo("100");
+    assertThat(rows(query.formatted("t"))).isEqualTo("300");
+  }
+
+  @Test
+  void onlyAnOlderViewOrTheSettingMovesALocalTime() throws IOException, SQLException {
+    duck(TIMES, "");
+    String columns = " (t String, ts DateTime('Asia/Tokyo')) ";
+    String insert = "INSERT INTO t SELECT * FROM 'DIR/a.parquet'";
+    run(
+        "SET session_timezone = 'Asia/Tokyo'",
+        "CREATE TABLE t" + columns + "ENGINE = MergeTree ORDER BY ()",
+        "ATTACH VIEW v UUID '00000000-0000-4000-8000-000000000001'"
+            + columns
+            + "AS SELECT * FROM file('DIR/a.parquet', Parquet, 't Int64, ts DateTime')",
+        insert + " SETTINGS coppice_former_schema_inference = 1");
+    refuses(ErrorCode.TYPE_MISMATCH, insert);
+    assertThat(rows("SELECT * FROM t"))
+        .isEqualTo(rows("SELECT * FROM v"))
+        .isEqualTo("37230000000 2024-01-02 19:00:00");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          toDate(parseDateTime(d, '%d.%m.%Y')) AS e FROM 'DIR/a.csv' | 2024-03-15
+          d FROM 'DIR/a.csv' WHERE d LIKE '%.2024' | 15.03.2024
+          t / 1000000 AS e FROM 'DIR/a.parquet' | 37230
+          c2 FROM 'DIR/names.csv' WHERE c1 != 'name' | oslo
+          """)
+  void aQueryWrittenForTheFormerTypesStillRuns(String select, String expected)
+      throws IOException, SQLException {
+    duck(TIMES, "");
+    write("a.csv", "k,d\n1,15.03.2024\n");
+    write("names.csv", "name,city\nann,oslo\n");
+    run("CREATE TABLE t ENGINE = MergeTree ORDER BY () AS SELECT " + select);
+    assertThat(rows("SELECT " + select)).isEqualTo(rows("SELECT * FROM t")).isEqualTo(expected);
+  }
+
   @Test
   void aLocalTimeThatTheZoneSkipsIsRefused() throws IOException, SQLException {
     duck("SELECT TIMESTAMP '2024-03-31 02:30:00' AS ts, 1 AS k", "");
@@ -58,6 +113,10 @@ class InferredTypesTest extends FileStatements {
     run("SET session_timezone = 'Europe/Berlin'");
     assertThat(rows("SELECT k FROM 'DIR/a.parquet'")).isEqualTo("1");
     refuses(ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE, "SELECT ts FROM 'DIR/a.parquet'");
+    assertThat(
+            rows(
+                "SELECT toHour(ts) FROM 'DIR/a.parquet' SETTINGS coppice_former_schema_inference = 1"))
+        .isEqualTo("2");
   }
 
   @Test
@@ -132,7 +191,7 @@ class InferredTypesTest extends FileStatements {
       textBlock =
           """
    a.parquet | * | t Int64, ts DateTime64(6, 'UTC') | 37230000000 2024-01-02 10:00:00.000000
-   a.parquet | * | t String, ts DateTime('Asia/Tokyo') | 37230000000 2024-01-02 19:00:00
+   a.parquet | * | t String, ts DateTime('UTC') | 37230000000 2024-01-02 10:00:00
    a.parquet | toTime64(t / 1e6, 0) AS u | u Time64(0) | 10:20:30
    a.csv | * | k Int8, d String, x String | 1 15.03.2024 NaN
    a.csv | * | k Int8, d Date, x String | 1 2024-03-15 NaN
