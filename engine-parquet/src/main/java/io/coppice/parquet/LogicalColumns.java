@@ -51,17 +51,19 @@ final class LogicalColumns {
     return withChildren(node, node.children().stream().map(this::of).toList());
   }
 
-  /** A column whose local times are in the zones of a declared type, or else in the session's. */
+  /** A column whose local times are in the session's zone wherever a declared type is. */
   static Node inZonesOf(Node node, DataType declared, ZoneId session) {
     DataType wanted = declared.bare();
     DataType own = node.type().bare();
+    String name = nameOf(session);
     if (node.leaf().isPresent()) {
       if (!own.isDateTime64()
           || !LocalTimes.isLocal(node.leaf().get().element())
-          || !(wanted.isDateTime() || wanted.isDateTime64())) {
+          || !wanted.isInstant()
+          || !wanted.zone().orElse(name).equals(name)) {
         return node;
       }
-      String name = nameOf(wanted.zone().map(ZoneId::of).orElse(session));
+
       return node.with(
           node.kind(),
           nullableAs(node, new DataType.DateTime64Type(own.scale(), Optional.of(name))),

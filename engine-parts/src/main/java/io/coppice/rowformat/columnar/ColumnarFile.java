@@ -55,10 +55,8 @@ public interface ColumnarFile extends Closeable {
   }
 
   /**
-   * This file with its local times as wall times of some declared columns. Closing either closes
-   * both.
-   *
-   * @param zone of the types that have none
+   * This file with its local times in the session's zone, for the declared columns of that zone.
+   * Closing either closes both.
    */
   default ColumnarFile inZonesOf(Map<String, DataType> declared, ZoneId zone) {
     return this;

@@ -8,6 +8,7 @@ import io.coppice.language.statement.Query;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.text.FormatSetting;
 import io.coppice.query.analyze.QueryPlanner;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.OutputColumn;
@@ -45,6 +46,12 @@ public final class InsertQuery {
           ErrorCode.TYPE_MISMATCH,
           ErrorCode.NO_COMMON_TYPE);
 
+  /** By these a query drops a header or NaN itself. With the present types it gives other rows. */
+  private static final Pattern SKIPS_FIRST_ROW = Pattern.compile("\\b(OFFSET 1\\b|LIMIT 1,)");
+
+  private static final Pattern TESTS_FOR_NAN =
+      Pattern.compile("(= |IN \\([^()]*|(?i:nullIf)\\([^()]*)'NaN'");
+
   private InsertQuery() {}
 
   /**
@@ -76,7 +83,8 @@ public final class InsertQuery {
               target,
               former.columns(),
               presentColumns(context, query),
-              context.surroundings().zone())) {
+              context.surroundings().zone(),
+              !SKIPS_FIRST_ROW.matcher(query.text(0)).find())) {
         context.formats().note("INSERT", FORMER_NOTE);
         return former;
       }
@@ -96,28 +104,43 @@ public final class InsertQuery {
     Rows with(QueryPlanner planner) throws IOException;
   }
 
-  /**
-   * Plans a query without a target. Its files get the former types if it is valid only with those.
-   */
+  /** Plans a query without a target. Its files get the former types if it was written for those. */
   public static Rows planUntargeted(Context context, Query.Body query, Planning planning)
       throws IOException {
     FormerTypes met = FormerTypes.unused();
+    Rows present;
     try {
-      return planning.with(QueryPlanner.of(context.withFormerTypes(met)));
+      present = planning.with(QueryPlanner.of(context.withFormerTypes(met)));
     } catch (EngineException e) {
       Heap.rethrowIfFull(e);
       if (!mayFitOthers(e, context, query, met)) {
         throw e;
       }
-      Rows former;
-      try {
-        former = planning.with(QueryPlanner.of(context.withFormerTypes(new FormerTypes())));
-      } catch (EngineException again) {
-        Heap.rethrowIfFull(again);
-        throw MISMATCHES.contains(again.code()) ? e : again;
-      }
+      return planFormer(context, planning).orElseThrow(() -> e);
+    }
+    if (!met.differs()
+        || context.formats().stated(FormatSetting.FORMER_INFERENCE)
+        || !TESTS_FOR_NAN.matcher(query.text(0)).find()
+        || !isRepeatable(context, query, met)) {
+      return present;
+    }
+    present.close();
+    Optional<Rows> former = planFormer(context, planning);
+    return former.isPresent() ? former.get() : planning.with(QueryPlanner.of(context));
+  }
+
+  /** Empty if the query does not fit the former types. */
+  private static Optional<Rows> planFormer(Context context, Planning planning) throws IOException {
+    try {
+      Rows rows = planning.with(QueryPlanner.of(context.withFormerTypes(new FormerTypes())));
       context.formats().note("SELECT", FORMER_NOTE);
-      return former;
+      return Optional.of(rows);
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      if (!MISMATCHES.contains(e.code())) {
+        throw e;
+      }
+      return Optional.empty();
     }
   }
 
@@ -166,7 +189,8 @@ public final class InsertQuery {
       List<ColumnDefinition> target,
       List<OutputColumn> former,
       List<OutputColumn> present,
-      ZoneId zone) {
+      ZoneId zone,
+      boolean byNames) {
     if (present.size() != target.size()) {
       return false;
     }
@@ -198,7 +222,7 @@ public final class InsertQuery {
     return keeping.isEmpty()
         && (needing.isPresent()
             || instants
-            || (hasNames(present, target) && !hasNames(former, target)));
+            || (byNames && hasNames(present, target) && !hasNames(former, target)));
   }
 
   /** Whether both types have times in the session's zone, where a local time taken as UTC moves. */
@@ -206,9 +230,7 @@ public final class InsertQuery {
     String name = zone.getId();
     return !name.equals("UTC")
         && given.contains(one -> one.isDateTime64() && one.zone().equals(Optional.of(name)))
-        && target.contains(
-            one ->
-                (one.isDateTime() || one.isDateTime64()) && one.zone().orElse(name).equals(name));
+        && target.contains(one -> one.isInstant() && one.zone().orElse(name).equals(name));
   }
 
   private static boolean hasNames(List<OutputColumn> given, List<ColumnDefinition> target) {

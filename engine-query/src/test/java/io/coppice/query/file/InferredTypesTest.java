@@ -96,11 +96,13 @@ class InferredTypesTest extends FileStatements {
           d FROM 'DIR/a.csv' WHERE d LIKE '%.2024' | 15.03.2024
           t / 1000000 AS e FROM 'DIR/a.parquet' | 37230
           c2 FROM 'DIR/names.csv' WHERE c1 != 'name' | oslo
+          sum(toFloat64(x)) AS s FROM 'DIR/b.csv' WHERE x != 'NaN' | 1.5
           """)
   void aQueryWrittenForTheFormerTypesStillRuns(String select, String expected)
       throws IOException, SQLException {
     duck(TIMES, "");
     write("a.csv", "k,d\n1,15.03.2024\n");
+    write("b.csv", "k,x\n1,NaN\n2,1.5\n");
     write("names.csv", "name,city\nann,oslo\n");
     run("CREATE TABLE t ENGINE = MergeTree ORDER BY () AS SELECT " + select);
     assertThat(rows("SELECT " + select)).isEqualTo(rows("SELECT * FROM t")).isEqualTo(expected);
@@ -259,6 +261,16 @@ class InferredTypesTest extends FileStatements {
         "INSERT INTO t SELECT min(x + 1) FROM 'DIR/a.csv'",
         "INSERT INTO t SELECT d FROM 'DIR/a.csv' LIMIT 1");
     assertThat(rows("SELECT s FROM t ORDER BY s")).isEqualTo("15.03.2024|2|oslo");
+  }
+
+  @Test
+  void anInsertThatSkipsTheHeaderItselfLosesNoRow() throws IOException {
+    write("names.csv", "name,city\nann,oslo\n");
+    run(
+        "CREATE TABLE t (name String, city String) ENGINE = MergeTree ORDER BY ()",
+        "INSERT INTO t SELECT * FROM 'DIR/names.csv' OFFSET 1",
+        "INSERT INTO t SELECT * FROM 'DIR/names.csv' LIMIT 1, 9");
+    assertThat(rows("SELECT name FROM t")).isEqualTo("ann|ann");
   }
 
   @Test
