@@ -3,8 +3,10 @@ package io.coppice.query.insert;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ColumnDefinition;
@@ -107,6 +109,38 @@ public final class InsertQuery {
   /** Plans a query without a target. Its files get the former types if it was written for those. */
   public static Rows planUntargeted(Context context, Query.Body query, Planning planning)
       throws IOException {
+    return planUntargeted(context, query, planning, false);
+  }
+
+  /**
+   * Plans the query of a new table. Unless it only copies files, it computes what earlier releases
+   * stored.
+   */
+  public static Rows planForNewTable(Context context, Query.Body query, Planning planning)
+      throws IOException {
+    boolean copies =
+        query instanceof Select select
+            && select.items().stream()
+                .allMatch(
+                    item ->
+                        item instanceof Expression.Asterisk
+                            || item instanceof Expression.Identifier)
+            && select.from().orElse(null) instanceof Select.Source.Function
+            && select.with().isEmpty()
+            && select.joins().isEmpty()
+            && Stream.of(
+                    select.prewhere(),
+                    select.where(),
+                    select.having(),
+                    select.qualify(),
+                    select.offset())
+                .allMatch(Optional::isEmpty);
+    return planUntargeted(context, query, planning, !copies);
+  }
+
+  private static Rows planUntargeted(
+      Context context, Query.Body query, Planning planning, boolean prefersFormer)
+      throws IOException {
     FormerTypes met = FormerTypes.unused();
     Rows present;
     try {
@@ -120,7 +154,7 @@ public final class InsertQuery {
     }
     if (!met.differs()
         || context.formats().stated(FormatSetting.FORMER_INFERENCE)
-        || !TESTS_FOR_NAN.matcher(query.text(0)).find()
+        || !(prefersFormer || TESTS_FOR_NAN.matcher(query.text(0)).find())
         || !isRepeatable(context, query, met)) {
       return present;
     }

@@ -323,7 +323,7 @@ public final class Inserts {
     Query.Body whole = RandomTable.withStructure(query, named);
     Rows rows =
         derived
-            ? InsertQuery.planUntargeted(context, whole, own -> own.planResult(whole))
+            ? InsertQuery.planForNewTable(context, whole, own -> own.planResult(whole))
             : InsertQuery.plan(context, whole, columns);
     try {
       check.accept(rows.columns());

@@ -146,7 +146,7 @@ final class CatalogStatements {
   /** The columns of a table for the result of a query. */
   List<Column> columns(Query.Body query) throws IOException {
     List<Column> columns = new ArrayList<>();
-    try (Rows rows = InsertQuery.planUntargeted(context, query, planner -> planner.plan(query))) {
+    try (Rows rows = InsertQuery.planForNewTable(context, query, planner -> planner.plan(query))) {
       for (OutputColumn column : rows.columns()) {
         columns.add(
             new Column(
