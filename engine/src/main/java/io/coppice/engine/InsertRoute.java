@@ -177,7 +177,7 @@ public final class InsertRoute {
             .begin(
                 version.present().orElseThrow(),
                 settings,
-                temporary -> transaction.get().staging(version, temporary))
+                temporary -> transaction.get().staging(version, settings, temporary))
         : version.storage().insertAlone(version, settings, options);
   }
 

@@ -168,6 +168,15 @@ public final class Transaction implements AutoCloseable {
     appenders.forEach(Appender::awaitStopped);
   }
 
+  /**
+   * Fails it, and waits for its appenders. It stays open, because its session would otherwise
+   * commit the next statements one by one.
+   */
+  void abort(Throwable cause) {
+    fail(cause);
+    appenders.forEach(Appender::awaitStopped);
+  }
+
   private void release() {
     lock.lock();
     try (Cancellation.Binding finishing = Cancellation.shield()) {
@@ -298,7 +307,7 @@ public final class Transaction implements AutoCloseable {
   }
 
   /** The last step of an insert into one table: its rows join the writes. */
-  TableInsert.Commit staging(TableVersion table, String temporary) {
+  TableInsert.Commit staging(TableVersion table, InsertSettings settings, String temporary) {
     return new TableInsert.Commit() {
       @Override
       public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks) {
@@ -310,7 +319,7 @@ public final class Transaction implements AutoCloseable {
       public InsertResult finishWithIds(
           PartBuilder builder, Optional<CatalogLock.Step<PartIds>> ids, TableInsert.Finish alone)
           throws IOException {
-        if (ids.isPresent() || !withWrites(all -> all.gather(table, builder))) {
+        if (ids.isPresent() || !withWrites(all -> all.gather(table, builder, settings.folding()))) {
           return alone.run();
         }
         owner.context().resources().statistics().count(Event.INSERTED_ROWS, builder.rowCount());

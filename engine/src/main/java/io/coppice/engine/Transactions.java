@@ -1,6 +1,8 @@
 package io.coppice.engine;
 
 import io.coppice.base.check.Internal;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.view.StorageContext;
 import io.coppice.language.expression.Literal;
@@ -14,14 +16,18 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** The open transactions of an engine. Thread-safe. */
 @Internal
 public final class Transactions {
   private final StorageContext context;
   private final SnapshotSource snapshots;
+  private final Consumer<Predicate<TableName>> flushing;
   private final AtomicLong lastId = new AtomicLong();
   private final Set<Transaction> open = ConcurrentHashMap.newKeySet();
+  private volatile boolean closed;
 
   /**
    * An open transaction.
@@ -36,7 +42,9 @@ public final class Transactions {
     }
   }
 
-  public Transactions(StorageContext context, SnapshotSource snapshots) {
+  public Transactions(
+      StorageContext context, SnapshotSource snapshots, Consumer<Predicate<TableName>> flushing) {
+    this.flushing = flushing;
     this.context = context;
     this.snapshots = snapshots;
   }
@@ -49,6 +57,14 @@ public final class Transactions {
     return snapshots;
   }
 
+  /**
+   * Writes the rows that wait for a table in appenders and asynchronous inserts, so that the next
+   * snapshot has them.
+   */
+  public void flushWaitingRows(TableName table) {
+    flushing.accept(table::equals);
+  }
+
   /** Begins one under the settings of a session. */
   public Transaction begin(Optional<String> user, Map<String, Literal> settings) {
     Transaction transaction =
@@ -58,6 +74,10 @@ public final class Transactions {
             user,
             ChangeKeys.COPPICE_TRANSACTION_IDLE_TIMEOUT.in(settings));
     open.add(transaction);
+    if (closed) {
+      transaction.close();
+      throw engineClosed();
+    }
     return transaction;
   }
 
@@ -79,6 +99,11 @@ public final class Transactions {
   }
 
   void closeAll() {
-    open.forEach(Transaction::close);
+    closed = true;
+    open.forEach(one -> one.abort(engineClosed()));
+  }
+
+  private static EngineException engineClosed() {
+    return new EngineException(ErrorCode.ABORTED, "the engine is closed");
   }
 }

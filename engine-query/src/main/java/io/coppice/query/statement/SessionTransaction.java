@@ -81,6 +81,12 @@ public final class SessionTransaction {
     if (!ChangeKeys.IMPLICIT_TRANSACTION.in(context.settings()) || !changesRows(statement)) {
       return work.run();
     }
+    if (!(statement instanceof Insert) && role(statement) == Role.WRITE) {
+      DdlStatements.tables(statement)
+          .forEach(
+              table ->
+                  context.engine().transactions().flushWaitingRows(table.in(context.database())));
+    }
     try (Transaction own = begin(context)) {
       StatementResult result = run(own, context, statement, work);
       context.snapshot().release();

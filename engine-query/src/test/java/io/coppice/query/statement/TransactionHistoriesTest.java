@@ -6,9 +6,11 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
+import io.coppice.base.time.SimTime;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.Sweep;
+import io.coppice.parts.name.PartName;
 import io.coppice.query.Session;
 import java.io.IOException;
 import java.time.Duration;
@@ -37,6 +39,10 @@ class TransactionHistoriesTest {
   /** The rows whose keys are multiples of this have expired, so any merge may drop them. */
   private static final int EXPIRED = 7;
 
+  private static final String REPEATED = "repeated a background merge";
+  private static final List<String> OUTCOMES = List.of("committed", "conflict", REPEATED);
+  private static final int MAX_SEEDS_FOR_OUTCOMES = 200;
+
   private final Set<String> outcomes = new HashSet<>();
 
   @Test
@@ -44,7 +50,11 @@ class TransactionHistoriesTest {
     long end = System.nanoTime() + Duration.ofMinutes(Long.getLong("coppice.minutes", 0)).toNanos();
     int count = Seeds.count(Sweep.size(10, 100));
     int done = 0;
-    for (; done < count || System.nanoTime() < end; done++) {
+    for (;
+        done < count
+            || System.nanoTime() < end
+            || (done < MAX_SEEDS_FOR_OUTCOMES && !outcomes.containsAll(OUTCOMES));
+        done++) {
       History history = new History(Seeds.seed() + done);
       try {
         history.run();
@@ -54,7 +64,7 @@ class TransactionHistoriesTest {
       }
     }
     System.out.printf("TransactionHistoriesTest: %d seeds from %d%n", done, Seeds.seed());
-    assertThat(outcomes).contains("committed", "conflict");
+    assertThat(outcomes).containsAll(OUTCOMES);
   }
 
   private record Key(String table, int k) {}
@@ -70,6 +80,10 @@ class TransactionHistoriesTest {
     final Set<String> disturbed = new HashSet<>();
 
     final Set<String> changed = new HashSet<>();
+
+    /** The parts of table a in which it has updated rows. */
+    final List<PartName> updated = new ArrayList<>();
+
     long fedBefore;
     long fed;
 
@@ -81,8 +95,13 @@ class TransactionHistoriesTest {
   private final class History {
     final StringBuilder log = new StringBuilder();
     final Random random;
+
+    /** Whether others only insert and merge beside a transaction, so that each must commit. */
+    final boolean calm;
+
     final Map<Key, Integer> committed = new HashMap<>();
     final List<Client> open = new ArrayList<>();
+    final SimTime time = new SimTime(1_800_000_000_000L);
     SimDisk disk;
     Engine engine;
     Client outside;
@@ -92,6 +111,7 @@ class TransactionHistoriesTest {
     History(long seed) {
       random = new Random(new SplittableRandom(seed).nextLong());
       disk = new SimDisk(seed);
+      calm = seed % 3 == 0;
     }
 
     void run() throws IOException {
@@ -103,7 +123,7 @@ class TransactionHistoriesTest {
         for (String table : TABLES) {
           sql(
               outside,
-              "CREATE TABLE %s (k Int32, v Int32, x Int32, INDEX i v TYPE minmax) ENGINE = %s PARTITION BY k %% 2 ORDER BY k TTL toDate(if(k %% %d = 0, '2001-01-01', '2100-01-01')) SETTINGS old_parts_lifetime = 0, %s"
+              "CREATE TABLE %s (k Int32, v Int32, x Int32, INDEX i v TYPE minmax) ENGINE = %s PARTITION BY k %% 2 ORDER BY k TTL toDate(if(k %% %d = 0, '2001-01-01', '2100-01-01')) SETTINGS old_parts_lifetime = 0, min_age_to_force_merge_seconds = 1, %s"
                   .formatted(table, pick("MergeTree", "ReplacingMergeTree"), EXPIRED, settings));
         }
         sql(
@@ -130,7 +150,8 @@ class TransactionHistoriesTest {
     }
 
     void start() {
-      engine = Engine.open(EngineConfig.on(disk).withBackgroundThreads(0).withThreads(1));
+      engine =
+          Engine.open(EngineConfig.on(disk).withBackgroundThreads(0).withThreads(1).withTime(time));
       outside = new Client(engine);
     }
 
@@ -154,9 +175,9 @@ class TransactionHistoriesTest {
     }
 
     void step() throws IOException {
-      int choice = random.nextInt(100);
+      int choice = random.nextInt(calm ? 88 : 100);
       String table = pick("a", "b");
-      if (open.isEmpty() || (choice < 12 && open.size() < 3)) {
+      if (open.isEmpty() || (choice < 12 && open.size() < 3 && !calm)) {
         Client client = snapshot(new Client(engine));
         sql(client, "BEGIN");
         open.add(client);
@@ -164,7 +185,7 @@ class TransactionHistoriesTest {
         inTransaction(open.get(random.nextInt(open.size())), table);
       } else if (choice < 86) {
         Client alone = snapshot(new Client(engine));
-        if (choice < 83) {
+        if (choice < 83 || calm) {
           for (int i = random.nextInt(4); i >= 0; i--) {
             insert(alone, table);
           }
@@ -173,9 +194,7 @@ class TransactionHistoriesTest {
         }
         publish(alone);
       } else if (choice < 95) {
-        log.append("merges\n");
-        engine.runBackgroundWork();
-        engine.table(table).storage().clean();
+        merge(table);
       } else if (choice < 99) {
         sql(
             outside,
@@ -190,6 +209,26 @@ class TransactionHistoriesTest {
       } else if (random.nextBoolean()) {
         restart();
       }
+    }
+
+    void merge(String table) {
+      log.append("merges\n");
+      time.advance(Duration.ofSeconds(2));
+      engine.runBackgroundWork();
+      engine.table(table).storage().clean();
+    }
+
+    boolean isMerged(PartName old) {
+      return engine
+          .table("a")
+          .storage()
+          .state()
+          .partSet()
+          .covering(old)
+          .filter(
+              now ->
+                  now.name().maxBlock() - now.name().minBlock() > old.maxBlock() - old.minBlock())
+          .isPresent();
     }
 
     /** Checks the committed rows, and makes them the snapshot of a client's model. */
@@ -236,11 +275,16 @@ class TransactionHistoriesTest {
           assertThat(readFed(client)).isEqualTo(client.fedBefore + client.fed);
         } else {
           open.remove(client);
+          if (random.nextInt(3) == 0) {
+            merge(table);
+          }
+          boolean repeats =
+              !client.disturbed.contains("a") && client.updated.stream().anyMatch(this::isMerged);
           sql(client, choice < 19 ? "COMMIT" : "ROLLBACK");
           if (choice < 19) {
             assertThat(client.written).noneMatch(client.writtenByOthers::contains);
             publish(client);
-            outcomes.add("committed");
+            outcomes.add(repeats ? REPEATED : "committed");
           }
         }
       } catch (EngineException e) {
@@ -292,6 +336,12 @@ class TransactionHistoriesTest {
                 ? "TRUNCATE TABLE " + table
                 : "ALTER TABLE " + table + " DROP PARTITION " + rest);
         return;
+      }
+      if (choice >= 9 && table.equals("a")) {
+        client
+            .session
+            .query(String.class, "SELECT DISTINCT _part FROM a" + where)
+            .forEach(name -> client.updated.add(PartName.parse(name)));
       }
       String verb =
           choice < 9

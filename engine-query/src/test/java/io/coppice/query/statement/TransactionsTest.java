@@ -8,18 +8,21 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.SimTime;
 import io.coppice.engine.Appender;
+import io.coppice.engine.AppenderSettings;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.Transaction;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
+import io.coppice.query.fixture.TieredWorld;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What two sessions see of a transaction, and what it refuses. */
@@ -189,5 +192,107 @@ class TransactionsTest {
     fails("INSERT INTO t VALUES (4, 0)", ErrorCode.INVALID_TRANSACTION);
     assertThat(engine.transactions().status()).isEmpty();
     assertThat(run(own, "ROLLBACK; " + ALL)).isEqualTo(BEFORE);
+  }
+
+  @Test
+  void columnsMayHaveTheNamesOfVirtualOnes() throws IOException {
+    run(
+        own,
+        "CREATE TABLE p (k Int32, _part String, _partition_id String) PARTITION BY k % 2 ORDER BY k; INSERT INTO p (k) VALUES (1), (2), (3), (4)");
+    assertThat(
+            run(
+                own,
+                "BEGIN; DELETE FROM p IN PARTITION 1 WHERE k < 3; COMMIT; SELECT sum(k) FROM p"))
+        .isEqualTo("9");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"ALTER TABLE u REPLACE PARTITION 1 FROM t", "UPDATE t SET v = 8 WHERE v = 7"})
+  void aChangeDoesNotOvertakeAnEarlierMutation(String change) throws IOException {
+    run(
+        own,
+        "CREATE TABLE u AS t; ALTER TABLE t UPDATE v = 7 WHERE k = 1 SETTINGS mutations_sync = 0");
+    fails("BEGIN; " + change, ErrorCode.SERIALIZATION_ERROR);
+    assertThat(
+            run(own, "ROLLBACK; BEGIN; " + change + "; COMMIT; SELECT sum(v) FROM merge('^[tu]$')"))
+        .isEqualTo(change.startsWith("ALTER") ? "14" : "8");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"SET optimize_on_insert = 0", "SYSTEM STOP MERGES r"})
+  void gatheredRowsAreNotFoldedAgainstTheUsersWish(String wish) throws IOException {
+    run(own, "CREATE TABLE r (k Int32) ENGINE = ReplacingMergeTree ORDER BY k; " + wish);
+    assertThat(
+            run(
+                own,
+                "BEGIN; INSERT INTO r VALUES (1); INSERT INTO r VALUES (1); COMMIT; SELECT count() FROM r"))
+        .isEqualTo("2");
+  }
+
+  @Test
+  void anImplicitTransactionDeletesWaitingRows() throws IOException {
+    try (Appender appender = engine.appender(engine.table("t").name(), AppenderSettings.DEFAULT)) {
+      appender.append(4, 0);
+      run(own, "SET implicit_transaction = 1; DELETE FROM t WHERE k = 4");
+    }
+    assertThat(run(own, ALL)).isEqualTo(BEFORE);
+  }
+
+  @Test
+  void aClosingEngineDoesNotReturnASessionToAutoCommit() throws IOException {
+    run(own, "BEGIN; INSERT INTO t VALUES (4, 0)");
+    engine.close();
+    assertThatThrownBy(own.transaction().orElseThrow()::commit)
+        .hasMessageContaining("the engine is closed");
+  }
+
+  @Test
+  void grantsAndPoliciesApplyInIt() throws IOException {
+    run(
+        own,
+        "CREATE USER u IDENTIFIED BY 'p'; GRANT SELECT, INSERT ON t TO u; CREATE ROW POLICY odd ON t USING k % 2 = 1 TO u");
+    Session user = Session.of(engine, "u", "p");
+    assertThat(run(user, "BEGIN; INSERT INTO t VALUES (4, 0), (5, 0); " + ALL))
+        .isEqualTo("[100,300,500]");
+    assertThatThrownBy(() -> run(user, "TRUNCATE TABLE t"))
+        .isInstanceOfSatisfying(
+            EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.ACCESS_DENIED));
+    run(user, "ROLLBACK; BEGIN");
+    run(own, "RENAME TABLE t TO renamed; GRANT SELECT ON default.* TO u");
+    assertThatThrownBy(() -> run(user, ALL)).hasMessageContaining("was renamed");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"hot, cold, false", "cold, warm, false", "cold, hot, true", "warm, cold, true"})
+  void partsMayMoveBetweenDisksMeanwhile(String from, String to, boolean merged)
+      throws IOException {
+    try (TieredWorld world = new TieredWorld(1)) {
+      String move = "ALTER TABLE t MOVE PARTITION tuple() TO VOLUME '%s'";
+      world.sql(
+          "CREATE TABLE t (k Int32, v Int32) ORDER BY k SETTINGS storage_policy = 'tiers', min_bytes_for_wide_part = 0, old_parts_lifetime = 0",
+          "INSERT INTO t VALUES (1, 0), (2, 0)",
+          "INSERT INTO t VALUES (3, 0)");
+      if (!from.equals("hot")) {
+        world.sql(move.formatted(from));
+      }
+      Session session = new Session(world.engine);
+      run(session, "BEGIN; UPDATE t SET v = 7 WHERE k = 1; INSERT INTO t VALUES (4, 0)");
+      world.sql(move.formatted(to));
+      if (merged) {
+        world.sql("OPTIMIZE TABLE t FINAL");
+      }
+      world.engine.table("t").storage().clean();
+      run(session, "UPDATE t SET v = v + 1 WHERE k != 2");
+      try (QueryResult early = session.execute("SELECT sum(v) FROM t")) {
+        run(session, "COMMIT");
+        assertThat(early.rows().toList(Long.class)).containsExactly(10L);
+      }
+      world.engine.table("t").storage().clean();
+      world.reopen();
+      assertThat(world.sql(ALL)).isEqualTo("[108,200,301,401]");
+      world.sql("DROP TABLE t SYNC");
+      world.assertOtherDisksEmpty();
+    }
   }
 }

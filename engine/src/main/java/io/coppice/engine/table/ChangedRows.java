@@ -64,10 +64,16 @@ public final class ChangedRows implements Closeable {
             .open(table.allocator());
   }
 
+  /** The condition of a DELETE or UPDATE. */
+  public static Expression where(Alter.Command command) {
+    return command instanceof Alter.Delete delete
+        ? delete.where()
+        : ((Alter.Update) command).where();
+  }
+
   /** The condition of a DELETE or UPDATE, with that of its IN PARTITION. */
-  public static Expression condition(TableState table, Alter.Command command) {
-    Expression where =
-        command instanceof Alter.Delete delete ? delete.where() : ((Alter.Update) command).where();
+  static Expression condition(TableState table, Alter.Command command) {
+    Expression where = where(command);
     Optional<PartitionId> partition = TableMutations.partition(command);
     if (partition.isEmpty() || partition.get() instanceof PartitionId.All) {
       return where;

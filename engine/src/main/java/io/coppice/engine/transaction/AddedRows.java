@@ -66,7 +66,11 @@ final class AddedRows {
   }
 
   /** Copies the rows of an insert if they are few and not written yet. */
-  boolean gather(PartBuilder insert) throws IOException {
+  boolean gather(PartBuilder insert, boolean folding) throws IOException {
+    if ((!folding || storage.merges().stopped())
+        && storage.merges().insertFold(schema.definition()).isPresent()) {
+      return false; // gathered rows are folded with each other
+    }
     if (insert.pendingPartition(MAX_INSERT_ROWS, MAX_INSERT_BYTES).isEmpty()) {
       return false;
     }

@@ -3,6 +3,7 @@ package io.coppice.engine.transaction;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.mergetree.MergeTreeStorage;
+import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.Patches;
 import io.coppice.engine.table.ChangedRows;
@@ -11,6 +12,7 @@ import io.coppice.engine.table.MutationLookups;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.RowIds;
 import io.coppice.engine.table.TableContents;
+import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.expression.compile.Effects;
@@ -22,6 +24,7 @@ import io.coppice.parts.expression.Aliases;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.scan.Scan;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import java.io.IOException;
@@ -33,6 +36,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -163,14 +167,14 @@ final class TableWrites {
     storage.checkRows(schema.definition(), List.of(given));
     List<Alter.Command> commands =
         new MutationLookups(table).bound("", part -> true, (key, digest) -> digest, List.of(given));
-    Expression condition = ChangedRows.condition(table, commands.get(0));
-    Map<String, Long> found = count(condition);
+    Expression condition = ChangedRows.where(commands.get(0));
+    Predicate<PartName> meant =
+        TableMutations.partition(given).map(this::meant).orElse(any -> true);
+    requireMutated(meant);
+    Map<String, Long> found = count(meant, condition);
     boolean random = Effects.variesByEvaluation(Aliases.expand(schema.definition(), condition));
     rewrite(
-        name ->
-            random
-                ? table.concerns(given, name, schema.definition())
-                : found.containsKey(name.text()),
+        random ? meant : name -> found.containsKey(name.text()),
         (part, settings) -> {
           if (deletes && !random && found.get(part.name().text()) == rows(part)) {
             return Optional.empty();
@@ -184,28 +188,71 @@ final class TableWrites {
   }
 
   /** The rows that pass a condition, by the names of their parts. */
-  private Map<String, Long> count(Expression condition) throws IOException {
+  private Map<String, Long> count(Predicate<PartName> meant, Expression condition)
+      throws IOException {
     Map<String, Long> counts = new HashMap<>();
-    try (HeldTable now = hold();
-        BatchStream rows =
-            now.scan(any -> true)
-                .usingColumnCache(false)
-                .in(files.surroundings())
-                .columns("_part")
-                .where(condition)
-                .asWritten(true)
-                .open(table.allocator())) {
-      while (rows.next()) {
-        Cancellation.current().check();
-        VectorSchemaRoot batch = rows.batch(); // all of one part
-        if (batch.getRowCount() > 0) {
-          byte[] name = ((BaseVariableWidthVector) batch.getVector(0)).get(0);
-          counts.merge(
-              new String(name, StandardCharsets.UTF_8), (long) batch.getRowCount(), Long::sum);
+    try (HeldTable now = hold()) {
+      if (schema.definition().columns().stream()
+          .noneMatch(column -> column.name().equals("_part"))) {
+        count(now.scan(meant).columns("_part"), condition, TableWrites::partOf, counts);
+      } else { // the table's own column hides the virtual one
+        for (PartName part : now.storedParts().stream().map(Part::name).filter(meant).toList()) {
+          count(now.scan(part::equals).columns(), condition, any -> part.text(), counts);
         }
       }
     }
     return counts;
+  }
+
+  private void count(
+      Scan scan,
+      Expression condition,
+      Function<VectorSchemaRoot, String> part,
+      Map<String, Long> counts)
+      throws IOException {
+    try (BatchStream rows =
+        scan.usingColumnCache(false)
+            .in(files.surroundings())
+            .where(condition)
+            .asWritten(true)
+            .open(table.allocator())) {
+      while (rows.next()) {
+        Cancellation.current().check();
+        VectorSchemaRoot batch = rows.batch(); // all of one part
+        if (batch.getRowCount() > 0) {
+          counts.merge(part.apply(batch), (long) batch.getRowCount(), Long::sum);
+        }
+      }
+    }
+  }
+
+  private static String partOf(VectorSchemaRoot batch) {
+    return new String(
+        ((BaseVariableWidthVector) batch.getVector(0)).get(0), StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Throws if parts of the snapshot lack an earlier DELETE or UPDATE, which a change must not
+   * overtake. The next attempt finds it finished.
+   */
+  private void requireMutated(Predicate<PartName> meant) throws IOException {
+    for (PartName part : original().stream().map(Part::name).filter(meant).toList()) {
+      if (table.mutations().pending(part).stream()
+          .filter(
+              mutation ->
+                  mutation.number() <= schema.lastMutation() && mutation.ofDefinition().isEmpty())
+          .anyMatch(mutation -> concerns(mutation, part))) {
+        storage.mutating().finishAll();
+        throw conflict("part " + part + " had a pending mutation when the transaction began");
+      }
+    }
+  }
+
+  private boolean concerns(Mutations.Mutation mutation, PartName part) {
+    return mutation
+        .commands()
+        .map(all -> all.stream().anyMatch(one -> table.concerns(one, part, schema.definition())))
+        .orElse(true);
   }
 
   /** The part itself, or a private one into which its patches are written. */
@@ -225,6 +272,7 @@ final class TableWrites {
     PartitionCommands.refuseAll(partition, "REPLACE");
     PartitionCommands.checkAlike(from.table, table);
     Predicate<PartName> meant = meant(partition);
+    from.requireMutated(meant);
     List<Part> copies = new ArrayList<>();
     try (HeldTable source = from.hold()) {
       for (Part part : source.storedParts()) {

@@ -5,7 +5,6 @@ import io.coppice.engine.SmallEngines;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.mergetree.MergeTreeStorage;
-import io.coppice.engine.resources.ViewCommitGate;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.table.HeldTable;
@@ -163,8 +162,9 @@ public final class WriteSet {
   }
 
   /** See {@code AddedRows.gather}. */
-  public boolean gather(TableVersion table, PartBuilder insert) throws IOException {
-    return writes(table).added.gather(insert);
+  public boolean gather(TableVersion table, PartBuilder insert, boolean folding)
+      throws IOException {
+    return writes(table).added.gather(insert, folding);
   }
 
   /** Takes over the parts of an insert, and returns the names that they have until the commit. */
@@ -261,10 +261,8 @@ public final class WriteSet {
         commit.prepare();
       }
       routes.values().forEach(context.ddl().gate()::noteCommit);
-      try (ViewCommitGate.Pass beforeOrAfterBackup = context.resources().viewCommits().enter()) {
-        new PartitionCommands(context.resources(), context.catalog())
-            .commit(commits.stream().map(TableCommit::lock).toList(), this::requireSameDefinitions);
-      }
+      new PartitionCommands(context.resources(), context.catalog())
+          .commit(commits.stream().map(TableCommit::lock).toList(), this::requireSameDefinitions);
     } finally {
       commits.forEach(TableCommit::close);
     }

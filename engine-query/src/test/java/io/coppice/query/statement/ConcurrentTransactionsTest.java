@@ -1,0 +1,160 @@
+package io.coppice.query.statement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.backup.BackupConfig;
+import io.coppice.backup.store.Destinations;
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.Transaction;
+import io.coppice.query.Session;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Transfers between two tables balance for every reader and in every backup, beside inserts and
+ * background merges.
+ */
+class ConcurrentTransactionsTest {
+  private static final int WRITERS = 3;
+  private static final int TRANSFERS = 12;
+  private static final int ACCOUNTS = 4;
+
+  /**
+   * Each transfer takes 1 from table a, adds 1 to table b, and inserts a receipt, which the view
+   * counts.
+   */
+  private static final String TOTALS =
+      "SELECT arrayJoin([(SELECT -sum(v) FROM $.a), (SELECT sum(v) FROM $.b), (SELECT sum(receipt) FROM $.a), (SELECT sum(n) FROM $.receipts)])";
+
+  private interface Work {
+    void run(Session session, int round) throws IOException;
+  }
+
+  private final Engine engine =
+      Engine.open(
+          EngineConfig.on(new SimDisk(Seeds.seed())).withThreads(2).withBackgroundThreads(2));
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private volatile boolean done;
+
+  @AfterEach
+  void close() throws InterruptedException {
+    done = true;
+    threads.shutdownNow();
+    assertThat(threads.awaitTermination(5, TimeUnit.MINUTES)).isTrue();
+    engine.close();
+  }
+
+  @Test
+  void totalsAlwaysBalance() throws Exception {
+    engine
+        .backups()
+        .configure(
+            BackupConfig.DEFAULT.withDestinations(
+                Destinations.NONE.withDisk("backups", new SimDisk(1))));
+    Session main = new Session(engine);
+    main.update("CREATE DATABASE bank");
+    for (String table : List.of("bank.a", "bank.b")) {
+      main.update(
+          "CREATE TABLE "
+              + table
+              + " (k Int32, v Int64, receipt Int64) PARTITION BY k % 2 ORDER BY k SETTINGS old_parts_lifetime = 0, min_age_to_force_merge_seconds = 1");
+      main.update("INSERT INTO " + table + " (k) SELECT number FROM numbers(" + ACCOUNTS + ")");
+    }
+    main.update(
+        "CREATE MATERIALIZED VIEW bank.receipts ENGINE = SummingMergeTree ORDER BY k AS SELECT k, receipt AS n FROM bank.a");
+    List<Future<?>> writers = new ArrayList<>();
+    for (int i = 0; i < WRITERS; i++) {
+      Random random = new Random(Seeds.seed() + i);
+      writers.add(start(TRANSFERS, (session, round) -> transfer(session, random)));
+    }
+    writers.add(
+        start(
+            60,
+            (session, round) ->
+                session.update(
+                    "INSERT INTO bank."
+                        + (round % 2 == 0 ? "a" : "b")
+                        + " (k) VALUES (100), (101)")));
+    List<Future<?>> readers =
+        List.of(
+            start(500, ConcurrentTransactionsTest::read),
+            start(20, ConcurrentTransactionsTest::restore));
+    for (Future<?> writer : writers) {
+      writer.get();
+    }
+    done = true;
+    for (Future<?> reader : readers) {
+      reader.get();
+    }
+    assertThat(total(main, "bank")).isEqualTo(WRITERS * TRANSFERS);
+    assertThat(main.query(Integer.class, "SELECT count() FROM merge('bank', '^[ab]$')"))
+        .containsExactly(2 * ACCOUNTS + WRITERS * TRANSFERS + 120);
+    assertThat(engine.table("bank.a").storage().state().resources().versions().pinned()).isEmpty();
+  }
+
+  private Future<?> start(int rounds, Work work) {
+    return threads.submit(
+        () -> {
+          Session session = new Session(engine);
+          for (int round = 0; round == 0 || (round < rounds && !done); round++) {
+            work.run(session, round);
+          }
+          return null;
+        });
+  }
+
+  private static void transfer(Session session, Random random) throws IOException {
+    while (true) {
+      try (Transaction transaction = session.begin()) {
+        session.update("UPDATE bank.a SET v = v - 1 WHERE k = ?", random.nextInt(ACCOUNTS));
+        int to = random.nextInt(ACCOUNTS);
+        long before = session.query(Long.class, "SELECT v FROM bank.b WHERE k = ?", to).get(0);
+        session.update("DELETE FROM bank.b WHERE k = ?", to);
+        session.update("INSERT INTO bank.b VALUES (?, ?, 0)", to, before + 1);
+        session.update("INSERT INTO bank.a VALUES (?, 0, 1)", ACCOUNTS + to);
+        transaction.commit();
+        return;
+      } catch (EngineException e) {
+        if (e.code() != ErrorCode.SERIALIZATION_ERROR) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static void read(Session session, int round) throws IOException {
+    long before = total(session, "bank");
+    session.update("BEGIN");
+    assertThat(total(session, "bank"))
+        .isGreaterThanOrEqualTo(before)
+        .isEqualTo(total(session, "bank"));
+    session.update(round % 2 == 0 ? "COMMIT" : "ROLLBACK");
+  }
+
+  private static void restore(Session session, int round) throws IOException {
+    String place = "Disk('backups', 'b" + round + "')";
+    session.execute("BACKUP DATABASE bank TO " + place).close();
+    session.execute("RESTORE DATABASE bank AS restored FROM " + place).close();
+    total(session, "restored");
+    session.update("DROP DATABASE restored SYNC");
+  }
+
+  private static long total(Session session, String database) throws IOException {
+    List<Long> totals = session.query(Long.class, TOTALS.replace("$", database));
+    assertThat(totals).as(database).containsOnly(totals.get(0));
+    return totals.get(0);
+  }
+}
