@@ -1,5 +1,6 @@
 package io.coppice.parts.write;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.hash.SipHash;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -45,6 +46,12 @@ public record PatchParts(TableDefinition table, long version) {
   /** The columns by which a row is found; rows that update others come with them. */
   public static final List<String> PLACE =
       List.of(PART, PART_OFFSET, VirtualColumns.BLOCK_NUMBER, VirtualColumns.BLOCK_OFFSET);
+
+  /** Whether patches have a column of their own with this name. */
+  @Internal
+  public static boolean reserves(String column) {
+    return PLACE.contains(column) || column.equals(DATA_VERSION);
+  }
 
   /**
    * Those of an update.

@@ -3,19 +3,16 @@ package io.coppice.engine.table;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Expression.FunctionCall;
-import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
-import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.ZoneOffset;
 import java.util.List;
-import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.Predicate;
 
 /**
  * Counts the rows that the condition of one DELETE or UPDATE finds. Confined to one thread.
@@ -56,11 +53,11 @@ public final class ChangedRows implements Closeable {
             .among(table.objects());
     found =
         new SnapshotReader(table)
-            .scanCommitted(part -> true)
+            .scanCommitted(parts(table, commands.get(0)))
             .usingColumnCache(false)
             .in(here)
             .columns()
-            .where(condition(table, commands.get(0)))
+            .where(where(commands.get(0)))
             .open(table.allocator());
   }
 
@@ -71,21 +68,11 @@ public final class ChangedRows implements Closeable {
         : ((Alter.Update) command).where();
   }
 
-  /** The condition of a DELETE or UPDATE, with that of its IN PARTITION. */
-  static Expression condition(TableState table, Alter.Command command) {
-    Expression where = where(command);
-    Optional<PartitionId> partition = TableMutations.partition(command);
-    if (partition.isEmpty() || partition.get() instanceof PartitionId.All) {
-      return where;
-    }
-    return FunctionCall.operator(
-        "and",
-        FunctionCall.operator(
-            "equals",
-            Identifier.of("_partition_id"),
-            new Literal.StringLiteral(
-                PartitionIds.id(table.definition(), partition.get(), table.allocator()))),
-        where);
+  /** The parts that the IN PARTITION of a DELETE or UPDATE allows. */
+  static Predicate<PartName> parts(TableState table, Alter.Command command) {
+    return TableMutations.partition(command)
+        .map(one -> PartitionIds.meant(table.definition(), one, table.allocator()))
+        .orElse(any -> true);
   }
 
   /** Counts the rows of the snapshot. The change is made, so an interrupt does not end this. */

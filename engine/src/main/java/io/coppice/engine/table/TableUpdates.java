@@ -9,7 +9,6 @@ import io.coppice.engine.Replication;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.runtime.IoAction;
-import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.merge.mutate.MutationOptions;
@@ -17,6 +16,7 @@ import io.coppice.merge.mutate.UpdatedRows;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PatchParts;
@@ -83,6 +83,13 @@ public final class TableUpdates {
               + table.name().text()
               + " is replicated, and patch parts are not written for such; use ALTER TABLE …"
               + " UPDATE");
+    }
+    for (ColumnDefinition column : table.definition().columns()) {
+      if (PatchParts.reserves(column.name())) {
+        return Optional.of(
+            "lightweight updates need the virtual column %s, which a column of table %s hides"
+                .formatted(column.name(), table.name().text()));
+      }
     }
     MutationOptions options = MutationOptions.of(table.create().settings());
     String lacking =
@@ -170,13 +177,13 @@ public final class TableUpdates {
     RowRules.checkUpdate(now, update);
     Surroundings here = new Surroundings(time, chance, ZoneOffset.UTC).atThisMoment();
     UpdatedRows rows = UpdatedRows.of(now, update, here);
-    Expression where = ChangedRows.condition(table, update);
+
     long version = table.nextBlock();
     PatchParts parts = PatchParts.of(now, rows.columns(), version);
     String temporary = "tmp_patch_" + version;
     Disk directory = table.directory();
     try {
-      List<WrittenPart> written = write(parts, rows, where, here, directory.within(temporary));
+      List<WrittenPart> written = write(parts, rows, update, here, directory.within(temporary));
       Set<String> ambiguous =
           ids.ambiguous(
               written.stream()
@@ -193,7 +200,7 @@ public final class TableUpdates {
   }
 
   private List<WrittenPart> write(
-      PatchParts parts, UpdatedRows rows, Expression where, Surroundings here, Disk directory)
+      PatchParts parts, UpdatedRows rows, Alter.Update update, Surroundings here, Disk directory)
       throws IOException {
     Set<String> read = new LinkedHashSet<>(rows.inputs());
     read.addAll(PatchParts.PLACE);
@@ -201,11 +208,11 @@ public final class TableUpdates {
             PartBuilder.open(parts.table(), directory, here, table.allocator()).patching(parts);
         BatchStream found =
             reader
-                .scanCommitted(part -> true)
+                .scanCommitted(ChangedRows.parts(table, update))
                 .usingColumnCache(false)
                 .in(here)
                 .columns(List.copyOf(read))
-                .where(where)
+                .where(update.where())
                 .open(table.allocator())) {
       while (found.next()) {
         rows.compute(found.batch(), PatchParts.PLACE, table.allocator(), builder::add);
