@@ -125,7 +125,8 @@ public final class InsertQuery {
                     item ->
                         item instanceof Expression.Asterisk
                             || item instanceof Expression.Identifier)
-            && select.from().orElse(null) instanceof Select.Source.Function
+            && select.from().orElse(null) instanceof Select.Source.Function source
+            && !source.call().name().equalsIgnoreCase("view")
             && select.with().isEmpty()
             && select.joins().isEmpty()
             && Stream.of(

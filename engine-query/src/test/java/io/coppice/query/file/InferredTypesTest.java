@@ -269,9 +269,11 @@ class InferredTypesTest extends FileStatements {
     write("days.csv", "k,d\n1,15.03.2024\n");
     run(
         "CREATE TABLE a ORDER BY () AS SELECT * FROM 'DIR/names.csv' OFFSET 1",
+        "CREATE TABLE v ORDER BY () AS SELECT * FROM view(SELECT * FROM 'DIR/names.csv' OFFSET 1)",
         "CREATE TABLE b ORDER BY () AS SELECT toString(d) FROM 'DIR/days.csv'",
         "CREATE TABLE c ORDER BY () AS SELECT d FROM 'DIR/days.csv'");
     assertThat(rows("SELECT c1 FROM a")).isEqualTo("ann");
+    assertThat(rows("SELECT c1 FROM v")).isEqualTo("ann");
     assertThat(rows("SELECT * FROM b")).isEqualTo("15.03.2024");
     assertThat(rows("SELECT * FROM c")).isEqualTo("2024-03-15");
   }
