@@ -7,6 +7,7 @@ import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -222,6 +223,28 @@ class LocalCommandTest {
                     + " INSERT INTO t VALUES (7); SELECT x FROM t; SELECT replica_path FROM system.replicas");
         assertThat(result.text()).as("%s", result).isEqualTo("7\n/01/t/replicas/r1\n");
       }
+    }
+  }
+
+  @Test
+  void aScriptWithoutCommitFailsAndAReadOnlyOneWritesNothing() {
+    Cli.Result open =
+        local(
+            "CREATE TABLE t ORDER BY a AS SELECT 1 AS a; BEGIN; INSERT INTO t VALUES (2)",
+            "--path",
+            directory);
+    assertThat(open.err()).contains("rolled back");
+    assertThat(open.status()).isNotZero();
+    for (String write : List.of("INSERT INTO t VALUES (4)", "TRUNCATE TABLE t")) {
+      Cli.Result refused =
+          local(
+              "BEGIN; SELECT sum(a) FROM t; COMMIT; BEGIN; " + write,
+              "--path",
+              directory,
+              "--readonly");
+      assertThat(refused.text()).isEqualTo("1\n");
+      assertThat(refused.err()).contains("(READONLY)", "rolled back");
+      assertThat(refused.status()).isEqualTo(164);
     }
   }
 }

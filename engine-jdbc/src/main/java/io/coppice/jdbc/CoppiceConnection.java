@@ -138,13 +138,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   /** As {@link #exclusively}, for a statement. Without auto-commit it may begin a transaction. */
   <T> T running(Errors.Call<T> statement) throws SQLException {
     try {
-      return exclusively(
-          () -> {
-            if (transactions && !autoCommit && session.transaction().isEmpty()) {
-              session.begin();
-            }
-            return statement.run();
-          });
+      return exclusively(statement);
     } catch (SQLFeatureNotSupportedException e) {
       throw session.transaction().isPresent() ? Errors.keepingConnection(e) : e;
     }
@@ -262,6 +256,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
             }
             session.takeChanged();
             autoCommit = on;
+            session.autoCommit(on || !transactions);
           }
           if (!on && !transactions && !warned) {
             warn();

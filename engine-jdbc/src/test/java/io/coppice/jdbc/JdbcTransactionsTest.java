@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.coppice.query.Session;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.GeneratedValue;
 import jakarta.persistence.Id;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.sql.Statement;
@@ -157,5 +160,41 @@ class JdbcTransactionsTest {
       connection.setAutoCommit(false);
       assertThat(connection.getWarnings().getMessage()).contains("transactions=true");
     }
+  }
+
+  @Test
+  void theSettingsOfAPooledConnectionTakeNoSnapshot() throws IOException, SQLException {
+    pool.setAutoCommit(false);
+    pool.setConnectionInitSql("SET max_threads = 1");
+    try (Connection connection = pool.getConnection();
+        Statement statement = connection.createStatement()) {
+      jdbc.execute("CREATE TABLE Sale ORDER BY () AS SELECT 1 AS amount");
+      assertThat(statement.executeUpdate("DELETE FROM Sale WHERE 1")).isOne();
+      statement.execute("ROLLBACK");
+      statement.execute("COMMIT");
+      connection.unwrap(Session.class).update("INSERT INTO Sale VALUES (2)");
+      connection.rollback();
+    }
+    assertThat(amounts()).containsExactly(1);
+  }
+
+  @Test
+  void aRefusedRowOrTextLeavesTheTransactionAsItWas() throws SQLException {
+    jdbc.execute("CREATE TABLE Sale ORDER BY () AS SELECT 1 AS amount");
+    try (Connection connection = pool.getConnection();
+        Statement statement = connection.createStatement();
+        PreparedStatement insert = connection.prepareStatement("INSERT INTO Sale VALUES (?)")) {
+      connection.setAutoCommit(false);
+      statement.execute("TRUNCATE TABLE Sale");
+      insert.setInt(1, 2);
+      insert.addBatch();
+      insert.setString(1, "many");
+      assertThatThrownBy(insert::addBatch).isInstanceOf(SQLException.class);
+      assertThatThrownBy(() -> statement.execute("INSERT INTO")).isInstanceOf(SQLException.class);
+      assertThat(insert.executeBatch()).containsExactly(1);
+      assertThat(amounts()).containsExactly(1);
+      connection.commit();
+    }
+    assertThat(amounts()).containsExactly(2);
   }
 }

@@ -90,7 +90,7 @@ public final class TestServer {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } finally {
-      session.dropTemporaryTables();
+      session.end();
     }
     return rows;
   }

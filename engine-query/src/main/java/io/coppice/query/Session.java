@@ -216,7 +216,8 @@ public final class Session {
 
   /** Whether a statement changes nothing but its session: SET, SET ROLE and USE. */
   public static boolean changesSession(Statement statement) {
-    return StatementDeclarations.of(statement).effect() == Effect.SESSION;
+    return StatementDeclarations.of(statement).effect() == Effect.SESSION
+        && !(statement instanceof TransactionControl);
   }
 
   /**
@@ -234,6 +235,12 @@ public final class Session {
   public Transaction begin() throws IOException {
     execute(new TransactionControl(TransactionControl.Kind.BEGIN)).close();
     return transaction().orElseThrow();
+  }
+
+  /** Without auto-commit, the first statement that may touch a table begins a transaction. */
+  @Internal
+  public void autoCommit(boolean on) {
+    transaction.autoCommit(on);
   }
 
   /** The transaction that has begun and not ended. */

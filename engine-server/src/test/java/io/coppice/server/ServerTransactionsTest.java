@@ -37,4 +37,22 @@ class ServerTransactionsTest {
       assertThat(http.sql("SELECT * FROM system.transactions")).isEmpty();
     }
   }
+
+  @Test
+  void anExpiredSessionNeitherCommitsNorLocksItsUserOut(@TempDir Path directory)
+      throws IOException {
+    try (CoppiceServer server =
+        NativeSql.start(
+            directory,
+            "{users: {default: {password: '', profile: one}}, profiles: {one: {max_sessions_for_user: 1}}}")) {
+      Client http = new Client(server.addresses().get(0));
+      String[] expiring = {"session_id=s", "session_timeout=0"};
+      http.sql("CREATE TABLE t ORDER BY n AS SELECT 1 AS n");
+      http.sql("BEGIN", expiring);
+      NativeSql.refused(
+          ErrorCode.INVALID_TRANSACTION, () -> http.sql("TRUNCATE TABLE t", expiring));
+      assertThat(http.sql("SELECT n FROM t").strip()).isEqualTo("1");
+      http.sql("ROLLBACK", expiring);
+    }
+  }
 }

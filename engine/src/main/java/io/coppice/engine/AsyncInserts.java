@@ -11,10 +11,12 @@ import io.coppice.base.error.IoFailures;
 import io.coppice.base.thread.Lasting;
 import io.coppice.base.time.TimeSource;
 import io.coppice.engine.batch.AsyncInsertBatch;
+import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.language.statement.TableName;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -81,6 +83,8 @@ public final class AsyncInserts {
   private final Set<Thread> writers = ConcurrentHashMap.newKeySet();
 
   private final Map<TableName, Long> lostRows = new ConcurrentHashMap<>();
+  private final Map<CompletableFuture<InsertResult>, Storage> acknowledged =
+      new ConcurrentHashMap<>();
 
   /** Watches the time; null until the first insert. */
   @GuardedBy("lock")
@@ -421,6 +425,23 @@ public final class AsyncInserts {
   @Internal
   public void acknowledgeLost(Predicate<TableName> tables) {
     lostRows.keySet().removeIf(tables);
+  }
+
+  /** Notes an insert whose client is told of success before it is written. */
+  @Internal
+  public void noteAcknowledged(InsertRoute route, CompletableFuture<InsertResult> result) {
+    if (route.version().storage() instanceof MergeTreeStorage) {
+      acknowledged.put(result, route.table());
+      var unused = result.whenComplete((done, failure) -> acknowledged.remove(result));
+    }
+  }
+
+  /** Writes the acknowledged inserts of plain tables. */
+  void flushAcknowledged() {
+    if (!acknowledged.isEmpty()) {
+      Set<Storage> tables = new HashSet<>(acknowledged.values());
+      flushRoutes(route -> tables.contains(route.table()));
+    }
   }
 
   /** What waits to be written, in the order in which it began. */

@@ -89,7 +89,7 @@ public final class LocalRun {
         if (!options.database.equals("default")) {
           session.execute("USE `" + options.database.replace("`", "\\`") + "`").close();
         }
-        int status = run(engine, session, statements);
+        int status = rollBack(session, run(engine, session, statements));
         int sent = options.readOnly ? 0 : sendSpools(engine);
         if (temporary != null) {
           objects.dropTables(engine);
@@ -97,6 +97,20 @@ public final class LocalRun {
         return status == 0 ? sent : status;
       }
     }
+  }
+
+  /** Ends a transaction that the statements have left open, and returns the exit status. */
+  private int rollBack(Session session, int status) {
+    if (session.transaction().isEmpty()) {
+      return status;
+    }
+    session.end();
+    String text = "the transaction had no COMMIT, and was rolled back";
+    if (status == 0) {
+      return ScriptRunner.failed(shell, new EngineException(ErrorCode.INVALID_TRANSACTION, text));
+    }
+    shell.note(text);
+    return status;
   }
 
   /** Sends what Distributed tables have queued, since the process is about to end. */

@@ -105,6 +105,7 @@ public final class QueuedInsert {
             InsertSetting.async(context.settings()));
     if (taken.queued() && !InsertKeys.WAIT_FOR_ASYNC_INSERT.in(context.settings())) {
       if (announced(table)) {
+        queue.noteAcknowledged(table, taken.result());
         reportFailure(queue, taken.result(), table.table(), rows);
         return new InsertResult(rows, List.of(), heldBytes, 0, 0);
       }

@@ -31,6 +31,7 @@ import java.util.Optional;
  */
 public final class SessionTransaction {
   private volatile Optional<Transaction> last = Optional.empty();
+  private volatile boolean autoCommit = true;
 
   /** What a statement is to a transaction. */
   private enum Role {
@@ -48,9 +49,17 @@ public final class SessionTransaction {
     return last.filter(Transaction::isOpen);
   }
 
+  /** Without auto-commit, the first statement that may touch a table begins a transaction. */
+  public void autoCommit(boolean on) {
+    autoCommit = on;
+  }
+
   StatementResult control(Context context, TransactionControl statement) {
     boolean begins = statement.kind() == TransactionControl.Kind.BEGIN;
     Optional<Transaction> open = open();
+    if (!begins && !autoCommit && open.isEmpty()) {
+      return StatementResult.DONE;
+    }
     if (begins == open.isPresent()) {
       throw new EngineException(
           ErrorCode.INVALID_TRANSACTION,
@@ -75,6 +84,10 @@ public final class SessionTransaction {
   StatementResult run(Context context, Statement statement, CatalogLock.Step<StatementResult> work)
       throws IOException {
     Optional<Transaction> open = open();
+    if (open.isEmpty() && !autoCommit && role(statement) != Role.APART) {
+      open = Optional.of(begin(context));
+      last = open;
+    }
     if (open.isPresent()) {
       return run(open.get(), context, statement, work);
     }

@@ -295,4 +295,28 @@ class TransactionsTest {
       world.assertOtherDisksEmpty();
     }
   }
+
+  @Test
+  void theSnapshotHasAcknowledgedInserts() throws IOException {
+    run(other, "SET async_insert = 1, wait_for_async_insert = 0; INSERT INTO t VALUES (4, 0)");
+    assertThat(
+            run(
+                own,
+                "BEGIN; DELETE FROM t WHERE k = 4; COMMIT; SYSTEM FLUSH ASYNC INSERT QUEUE; "
+                    + ALL))
+        .isEqualTo(BEFORE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"_partition_id", "_part", "_part_offset", "_part_data_version"})
+  void aColumnMayHideAVirtualOneOutsideTransactionsToo(String name) throws IOException {
+    run(
+        own,
+        "CREATE TABLE p (k Int32, %s String) PARTITION BY k > 1 ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1; INSERT INTO p VALUES (1, '1'), (2, '0'), (3, '0')"
+            .formatted(name));
+    assertThat(own.update("UPDATE p SET %s = 'new' IN PARTITION 1 WHERE k < 3".formatted(name)))
+        .isOne();
+    assertThat(own.update("DELETE FROM p IN PARTITION 1 WHERE k = 3")).isOne();
+    assertThat(run(own, "SELECT * FROM p ORDER BY k")).isEqualTo("1\t1\n2\tnew");
+  }
 }

@@ -11,7 +11,6 @@ import io.coppice.query.Session;
 import io.coppice.server.admission.Admission;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,8 +27,11 @@ final class Sessions {
   @GuardedBy("this")
   private final Map<List<String>, Kept> kept = new HashMap<>();
 
+  /**
+   * @param counted empty after the timeout, when only a failed transaction is left
+   */
   private record Kept(
-      Session session, UserLimits.OpenSession counted, boolean used, long untilNanos) {}
+      Session session, Optional<UserLimits.OpenSession> counted, boolean used, long untilNanos) {}
 
   /** A session that one request has, until it is closed. */
   record Lease(Session session, Runnable release) implements AutoCloseable {
@@ -92,28 +94,42 @@ final class Sessions {
       throw EngineException.of(
           ErrorCode.SESSION_IS_LOCKED, "another request is using session %s", id.get());
     }
+    boolean closes = asked.flag("close_session");
     Session session = known == null ? first : known.session();
-    kept.put(key, new Kept(session, known == null ? session.open() : known.counted(), true, 0));
-    Duration timeout =
-        Duration.ofSeconds(asked.flag("close_session") ? 0 : Integer.parseInt(seconds));
-    return new Lease(session, () -> release(key, session, timeout));
+    UserLimits.OpenSession counted =
+        Optional.ofNullable(known).flatMap(Kept::counted).orElseGet(session::open);
+    kept.put(key, new Kept(session, Optional.of(counted), true, 0));
+    return new Lease(
+        session,
+        () -> {
+          if (closes) {
+            session.end();
+          }
+          release(key, session, Duration.ofSeconds(closes ? 0 : Integer.parseInt(seconds)));
+        });
   }
 
   private synchronized void endExpired() {
     long now = time.monotonicNanos();
-    for (Iterator<Kept> all = kept.values().iterator(); all.hasNext(); ) {
-      Kept one = all.next();
+    for (var all = kept.entrySet().iterator(); all.hasNext(); ) {
+      Map.Entry<List<String>, Kept> entry = all.next();
+      Kept one = entry.getValue();
       long overdueNanos = now - one.untilNanos();
       if (one.used() || overdueNanos < 0) {
         continue;
       }
+      one.counted().ifPresent(UserLimits.OpenSession::close);
       Optional<Transaction> open = one.session().transaction();
       // In a new session, the client's next statements would be committed one by one.
       if (open.isPresent() && overdueNanos < FAILED_TRANSACTION_KEPT.toNanos()) {
-        open.get()
-            .fail(new EngineException(ErrorCode.TIMEOUT_EXCEEDED, "its session has timed out"));
+        if (one.counted().isPresent()) {
+          open.get()
+              .fail(new EngineException(ErrorCode.TIMEOUT_EXCEEDED, "its session has timed out"));
+          one.session().dropTemporaryTables();
+          entry.setValue(new Kept(one.session(), Optional.empty(), false, one.untilNanos()));
+        }
       } else {
-        one.counted().close();
+
         one.session().end();
         all.remove();
       }
@@ -126,7 +142,6 @@ final class Sessions {
         new Kept(
             session, kept.get(key).counted(), false, time.monotonicNanos() + timeout.toNanos()));
     if (timeout.isZero()) {
-      session.end();
       endExpired();
     }
   }
