@@ -16,7 +16,6 @@ import io.coppice.language.statement.TableName;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -83,8 +82,9 @@ public final class AsyncInserts {
   private final Set<Thread> writers = ConcurrentHashMap.newKeySet();
 
   private final Map<TableName, Long> lostRows = new ConcurrentHashMap<>();
-  private final Map<CompletableFuture<InsertResult>, Storage> acknowledged =
-      new ConcurrentHashMap<>();
+
+  /** How many acknowledged inserts wait for each plain table. */
+  private final Map<Storage, Integer> acknowledged = new ConcurrentHashMap<>();
 
   /** Watches the time; null until the first insert. */
   @GuardedBy("lock")
@@ -431,16 +431,20 @@ public final class AsyncInserts {
   @Internal
   public void noteAcknowledged(InsertRoute route, CompletableFuture<InsertResult> result) {
     if (route.version().storage() instanceof MergeTreeStorage) {
-      acknowledged.put(result, route.table());
-      var unused = result.whenComplete((done, failure) -> acknowledged.remove(result));
+      Storage table = route.table();
+      acknowledged.merge(table, 1, Integer::sum);
+      var unused =
+          result.whenComplete(
+              (done, failure) ->
+                  acknowledged.compute(table, (any, count) -> count == 1 ? null : count - 1));
     }
   }
 
   /** Writes the acknowledged inserts of plain tables. */
   void flushAcknowledged() {
     if (!acknowledged.isEmpty()) {
-      Set<Storage> tables = new HashSet<>(acknowledged.values());
-      flushRoutes(route -> tables.contains(route.table()));
+
+      flushRoutes(route -> acknowledged.containsKey(route.table()));
     }
   }
 
