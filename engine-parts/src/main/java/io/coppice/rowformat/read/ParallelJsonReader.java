@@ -23,6 +23,9 @@ final class ParallelJsonReader implements BatchReader {
   /** No further text is cut while this much is being parsed. */
   private static final long MAX_PENDING_BYTES = Math.min(256 << 20, Heap.budgetBytes() / 16);
 
+  /** With less heap, rows are parsed on one thread, which copies no text. */
+  private static final long MIN_FREE_BYTES = 96 << 20;
+
   private final JsonReader source;
   private final Workers workers;
   private final Deque<Piece> pending = new ArrayDeque<>();
@@ -120,7 +123,10 @@ final class ParallelJsonReader implements BatchReader {
   }
 
   private void cutAhead() {
-    while (!cut && pending.size() <= workers.threads() && pendingBytes < MAX_PENDING_BYTES) {
+    while (!cut
+        && pending.size() <= workers.threads()
+        && pendingBytes < MAX_PENDING_BYTES
+        && Heap.freeBytes() >= MIN_FREE_BYTES) {
       if (idle.isEmpty()) {
         all.add(new Piece());
         idle.push(all.get(all.size() - 1));

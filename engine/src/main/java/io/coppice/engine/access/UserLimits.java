@@ -1,6 +1,7 @@
 package io.coppice.engine.access;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
@@ -73,6 +74,7 @@ public final class UserLimits {
       this.counted = counted;
       this.userBytes = userBytes;
       this.allocator = allocator;
+      Heap.countStatements(1);
     }
 
     public BufferAllocator allocator() {
@@ -84,6 +86,7 @@ public final class UserLimits {
       try {
         allocator.close();
       } finally {
+        Heap.countStatements(-1);
         end(this);
       }
     }
