@@ -9,6 +9,7 @@ import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.view.RunningInserts;
 import io.coppice.engine.view.ViewFeed;
 import io.coppice.parts.sent.BlockContents;
+import io.coppice.parts.sent.BlockSizes;
 import io.coppice.parts.sent.SentValues;
 import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.sent.Variation;
@@ -48,6 +49,8 @@ public abstract class FeedingInsert implements StorageInsert {
   private Set<String> computed = Set.of();
   private final List<SplitClaim> claims = new ArrayList<>();
   private final BlockContents contents = new BlockContents();
+  private final BlockSizes numbered = new BlockSizes();
+  private boolean checksBlocks = true;
   private boolean hasOrderedBlocks;
   private Optional<String> identity = Optional.empty();
 
@@ -124,6 +127,7 @@ public abstract class FeedingInsert implements StorageInsert {
 
   /** Notes a block that the targets of views know by a token and its number. */
   public final void noteNumbered(GatheredBlock block, TableDefinition table) {
+    numbered.add(block.rows().getRowCount());
     if (!unordered) {
       hasOrderedBlocks = block.number() > 0;
       return;
@@ -149,6 +153,24 @@ public abstract class FeedingInsert implements StorageInsert {
       }
     }
     return all;
+  }
+
+  /** Adds the claims of a spool's block. Its sizes count only if the sender has claimed its own. */
+  public final void ofSpool(List<SplitClaim> sent) {
+    claim(sent);
+    checksBlocks = sent.stream().anyMatch(claim -> claim.kind() == SplitClaim.Kind.SIZES);
+  }
+
+  /** The token of a client or a spool, if the sizes of its blocks are checked. */
+  final Optional<String> sizedToken(Map<String, String> sourceHolders) {
+    return token().filter(any -> checksBlocks && sourceKeys.isEmpty() && sourceHolders.isEmpty());
+  }
+
+  /** The claim for the sizes of the numbered blocks. At the commit. */
+  protected final Optional<SplitClaim> numberedSizes(Map<String, String> sourceHolders) {
+    return sizedToken(sourceHolders)
+        .filter(any -> !numbered.isEmpty())
+        .map(text -> numbered.claim(0, text));
   }
 
   /** The claims that the targets of views must check, because this table does not. */
@@ -236,6 +258,7 @@ public abstract class FeedingInsert implements StorageInsert {
 
   @Override
   public StorageInsert withOptions(InsertOptions options) {
+    checksBlocks = options.checksBlocks();
     views.ifPresent(feed -> feed.options(options));
     return this;
   }

@@ -37,6 +37,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.dictionary.DictionaryProvider;
 
@@ -142,6 +143,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
    * @param ownFiles whether the parts have no hard links to files of other parts
    * @param position of a producer, which is committed with the parts
    * @param parts all ids of each part; none if it has only the token
+   * @param sizes the claim for the blocks of the token
    */
   @Internal
   public record Blocks(
@@ -151,7 +153,8 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       boolean ownFiles,
       Optional<PositionChange> position,
       List<PartIds> parts,
-      List<SplitClaim> claims) {
+      List<SplitClaim> claims,
+      Optional<SplitClaim> sizes) {
     /** Those of parts that have at most a token. */
     public Blocks(
         List<String> ids,
@@ -159,7 +162,11 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
         Optional<String> token,
         boolean ownFiles,
         Optional<PositionChange> position) {
-      this(ids, blocks, token, ownFiles, position, List.of(), List.of());
+      this(ids, blocks, token, ownFiles, position, List.of(), List.of(), Optional.empty());
+    }
+
+    public List<SplitClaim> allClaims() {
+      return Stream.concat(claims.stream(), sizes.stream()).toList();
     }
 
     /** The ids of each part; none if they are not deduplicated. */
@@ -488,7 +495,8 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                 !builder.reuses(),
                 position,
                 ids,
-                deduplicated ? claims(sourceHolders) : List.of()));
+                deduplicated ? claims(sourceHolders) : List.of(),
+                sizes()));
     InsertResult result = committed.counted(written, statistics);
     if (result.duplicateRows() > 0 && mayConflict()) {
       if (guarded) {
@@ -505,6 +513,18 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       }
     }
     return result;
+  }
+
+  /** Several blocks that commit together may have any sizes. */
+  private Optional<SplitClaim> sizes() {
+    return sizedToken(sourceHolders)
+        .filter(any -> deduplicated)
+        .map(text -> builder.sizes().claim(0, text))
+        .filter(claim -> !claim.binds() || !commitsAcrossBlocks());
+  }
+
+  private boolean commitsAcrossBlocks() {
+    return isUnordered() && views().isEmpty();
   }
 
   /** Views and former ids know rows by their block, which may have had other rows before. */
@@ -564,6 +584,9 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     parts.forEach(part -> partsOfBlocks.merge(part.block().number(), 1, Integer::sum));
     // Rows that fill one block in this order may need two in another.
     boolean large = partsOfBlocks.size() > 1 || builder.rowCount() > EvenBatches.USUAL_ROWS;
+    Optional<String> only =
+        sizedToken(sourceHolders)
+            .filter(any -> grouped || (built && !builder.sizes().hasSeveral()));
     Map<Long, Long> partitionHashes = new HashMap<>();
     if (isFedByToken()) {
       parts.forEach(
@@ -591,9 +614,12 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       if (token.isPresent() && keys.size() <= 1 && (large || guardsOrder())) {
         String key = keys.isEmpty() ? former.orElseThrow() : keys.get(0);
         own =
-            large && isUnordered() && views().isEmpty()
+            large && commitsAcrossBlocks()
                 ? ids.acrossBlocks(part, own, key)
                 : own.orKnownAs(InsertIds.acrossBlocks(part, key, 0));
+      }
+      if (only.isPresent()) {
+        own = InsertIds.ofOnlyBlock(part, own, only.get(), builder.rowCount());
       }
       if (aliasIds.isPresent()) {
         own = own.orKnownAs(aliasIds.get().next(part, alias));

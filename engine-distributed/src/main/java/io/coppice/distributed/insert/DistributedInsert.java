@@ -317,6 +317,7 @@ public final class DistributedInsert implements AutoCloseable {
       List<SplitClaim> known =
           claims.ofBlock(
               blockNumber,
+              blockRows,
               last && blockNumber == 0,
               byShard.size() > 1,
               placement.startsWith(RepeatableSplit.SEEDED));

@@ -4,6 +4,7 @@ import io.coppice.base.hash.SipHash;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.language.expression.Expression;
 import io.coppice.parts.sent.BlockContents;
+import io.coppice.parts.sent.BlockSizes;
 import io.coppice.parts.sent.SentBatch;
 import io.coppice.parts.sent.SentValues;
 import io.coppice.parts.sent.SplitClaim;
@@ -27,6 +28,7 @@ final class InsertClaims {
   private final String chosenShard;
 
   private final BlockContents contents = new BlockContents();
+  private final BlockSizes sizes = new BlockSizes();
   private final List<SplitClaim> late = new ArrayList<>();
 
   /** The columns that a query computes anew; empty if the order is fixed. */
@@ -81,7 +83,7 @@ final class InsertClaims {
    * @param alone whether the insert has no other block
    * @param divided whether several shards get rows of it
    */
-  List<SplitClaim> ofBlock(long block, boolean alone, boolean divided, boolean seeded) {
+  List<SplitClaim> ofBlock(long block, long rows, boolean alone, boolean divided, boolean seeded) {
     if (token.isEmpty()) {
       return List.of();
     }
@@ -90,6 +92,10 @@ final class InsertClaims {
     claims.add(
         SplitClaim.of(
             SplitClaim.Kind.SHARDS, depth, identity(), layout, !alone || divided || seeded));
+    sizes.add(rows);
+    if (alone) {
+      ofSizes().ifPresent(claims::add);
+    }
     if (seeded) {
       claims.add(
           SplitClaim.of(
@@ -109,9 +115,18 @@ final class InsertClaims {
   List<SplitClaim> ofAllBlocks() {
     return token.isEmpty()
         ? List.of()
-        : Stream.concat(
-                late.stream(), contents.claim(options.depth(), identity() + chosenShard).stream())
+        : Stream.of(
+                late.stream(),
+                contents.claim(options.depth(), identity() + chosenShard).stream(),
+                ofSizes().filter(SplitClaim::binds).stream())
+            .flatMap(some -> some)
             .toList();
+  }
+
+  /** Its id differs from that of the blocks which a shard makes. */
+  private Optional<SplitClaim> ofSizes() {
+    return Optional.of(sizes.claim(options.depth(), identity() + ":sent" + chosenShard))
+        .filter(any -> options.hasTokenOfClient() && options.checksBlocks());
   }
 
   private String identity() {

@@ -24,7 +24,7 @@ final class SentClaims {
   private static final String FILE = "sent_claims.txt";
   private static final String HEAD = "format version: 1\n";
   private static final Pattern LINE = Pattern.compile("(?m)^(\\w+) ([0-9]{1,18}) ([0-9]{1,18})$");
-  private static final int MAX_CLAIMS = 20_000;
+  private static final int MAX_CLAIMS = 30_000;
   private static final int MAX_BYTES = 16 << 20;
   private static final Duration MAX_AGE = Duration.ofHours(1);
 

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 public record SplitClaim(Kind kind, long depth, String token, long note) {
   private static final Pattern TEXT =
       Pattern.compile(
-          "(SHARDS|SEED|BLOCKS|PARTITIONS):([0-9]{1,9}):([0-9]{1,15}):(.*)", Pattern.DOTALL);
+          "(SHARDS|SEED|BLOCKS|SIZES|PARTITIONS):([0-9]{1,9}):([0-9]{1,15}):(.*)", Pattern.DOTALL);
   private static final long HASH_MASK = (1L << 48) - 1;
 
   /** What has split the rows. The names are stored. */
@@ -31,6 +31,9 @@ public record SplitClaim(Kind kind, long depth, String token, long note) {
     /** The order of a result. */
     BLOCKS(
         "had other rows in its blocks, because a query or a view lacks ORDER BY ALL. Check which rows are there, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
+    /** The sizes of the blocks. */
+    SIZES(
+        "had blocks of other sizes. Repeat it with its format and settings, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
     /** The partitions of a block. */
     PARTITIONS(
         "had other partitions, and a materialized view needs whole blocks. Repeat it unchanged");
@@ -39,6 +42,13 @@ public record SplitClaim(Kind kind, long depth, String token, long note) {
 
     Kind(String advice) {
       this.advice = advice;
+    }
+
+    public EngineException refusal() {
+      return EngineException.of(
+          ErrorCode.DUPLICATE_DATA_PART,
+          "the retry could lose or double rows: an earlier attempt %s, or store all rows again with deduplicate_insert = 'disable'",
+          advice);
     }
   }
 
@@ -103,9 +113,6 @@ public record SplitClaim(Kind kind, long depth, String token, long note) {
   }
 
   public EngineException refusal() {
-    return EngineException.of(
-        ErrorCode.DUPLICATE_DATA_PART,
-        "the retry could lose or double rows: an earlier attempt %s, or store all rows again with deduplicate_insert = 'disable'",
-        kind.advice);
+    return kind.refusal();
   }
 }

@@ -16,6 +16,7 @@ import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.sent.BlockHash;
 import io.coppice.parts.sent.BlockIdentity;
+import io.coppice.parts.sent.BlockSizes;
 import io.coppice.parts.sent.ColumnHashes;
 import io.coppice.parts.sent.InsertIdentity;
 import io.coppice.parts.sent.SentQueue;
@@ -105,6 +106,7 @@ public final class PartBuilder implements AutoCloseable {
   private Optional<PartitionHasher> hasher = Optional.empty();
   private Set<String> varying = Set.of();
   private final SentQueue sent = new SentQueue();
+  private final BlockSizes sizes = new BlockSizes();
   private final List<PartIdentity> identities = new ArrayList<>();
 
   /**
@@ -436,6 +438,12 @@ public final class PartBuilder implements AutoCloseable {
     }
   }
 
+  /** The sizes of the blocks, after {@link #finish}. */
+  @Internal
+  public BlockSizes sizes() {
+    return sizes;
+  }
+
   /** How many rows were added. */
   public long rowCount() {
     return rowsAdded;
@@ -564,6 +572,7 @@ public final class PartBuilder implements AutoCloseable {
       writeParts(block, rows, selections.values());
       show(block, rows, selections, Optional.empty());
     }
+    sizes.add(rows);
     blockCount++;
   }
 

@@ -42,6 +42,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -674,9 +676,121 @@ class InsertIdentityTest {
     views = true;
     create(chosen, "k UInt8", "tuple()", "k");
     // The first block alone stands for an attempt that has failed after it.
-    insertTwice("", SMALL_BLOCKS + sparse(1) + " LIMIT 40");
+    // A replica takes it for a whole insert, and compares the sizes of whole attempts instead.
+    boolean replica =
+        List.of(Route.REPLICATED, Route.ASYNCHRONOUS, Route.VIEW_TO_SHARDS).contains(route);
+    insertTwice("", SMALL_BLOCKS + sparse(1) + (replica ? "" : " LIMIT 40"));
     insertTwice("", SMALL_BLOCKS + sparse(7));
     expect(100, "other batches");
+  }
+
+  /** A hundred rows with a token, in blocks of a size. A single block comes as data. */
+  private static String inBlocks(int first, int size) {
+    return ", insert_deduplication_token = 'from %d', max_block_size = %d, min_insert_block_size_rows = %<d "
+            .formatted(first, size)
+        + (size < 100
+            ? "SELECT number FROM numbers(%d, 100)".formatted(first)
+            : IntStream.range(first, first + 100)
+                .mapToObj(k -> "(" + k + ")")
+                .collect(Collectors.joining(", ", "VALUES ", "")));
+  }
+
+  static Stream<Arguments> routesAndPartitions() {
+    return Stream.of(Route.values())
+        .flatMap(
+            route ->
+                Stream.of(
+                    Arguments.of(route, "tuple()", false),
+                    Arguments.of(route, "intDiv(k, 50)", true),
+                    Arguments.of(route, "d % 2", false)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("routesAndPartitions")
+  void aTokenIsRefusedInBlocksOfOtherSizes(Route chosen, String partitionKey, boolean withViews)
+      throws IOException {
+    views = withViews;
+    create(chosen, "k UInt32, d UInt64 DEFAULT rand64()", partitionKey, "k");
+    List<Integer> sizes = route == Route.THROUGH_NULL ? List.of(40, 45) : List.of(40, 45, 1000);
+    for (int first : sizes) {
+      insertTwice("(k)", inBlocks(rowCount, first));
+      for (int size : sizes) {
+        if (size != first) {
+          assertThatThrownBy(
+                  () ->
+                      insertTwice(
+                          "(k)", ", distributed_foreground_insert = 1" + inBlocks(rowCount, size)),
+                  "%d after %d",
+                  size,
+                  first)
+              .hasMessageContaining("other sizes");
+        }
+      }
+      insertTwice("(k)", inBlocks(rowCount, first));
+      insertTwice(
+          "(k)",
+          ", insert_deduplication_token = 'from %d' VALUES (%<d), (%<d + 1)".formatted(rowCount));
+      rowCount += 100;
+      expect(rowCount, "blocks of " + first);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REPLICATED", "ASYNCHRONOUS"})
+  void blocksWithoutAClaimOfSizesAreKnownAgain(Route chosen) throws IOException {
+    create(chosen, "k UInt32", "intDiv(k, 50)", "k");
+    insertTwice("", inBlocks(0, 20) + " ORDER BY number % 7");
+    insertTwice("", inBlocks(0, 1000));
+    insertTwice("", inBlocks(0, 30));
+    expect(100, "committed together");
+    insertTwice(
+        "", ", deduplicate_insert_select = 'enable_even_for_bad_queries'" + inBlocks(100, 20));
+    insertTwice("", inBlocks(100, 20));
+    run("ALTER TABLE s1.t DROP PARTITION 2");
+    insertTwice("", inBlocks(100, 20));
+    expect(200, "refilled");
+    run("TRUNCATE TABLE s1.t");
+    insertTwice("", inBlocks(100, 1000));
+    expect(100, "truncated");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"20, 1000", "1000, 20", "20, 30"})
+  void ofTwoSizesThatRaceOneIsRefused(int slow, int fast) throws IOException {
+    create(Route.REPLICATED, "k UInt32", "intDiv(k, 50)", "k");
+    Runnable other =
+        () -> {
+          try {
+            new Session(engine)
+                .execute("INSERT INTO s1.t SETTINGS insert_deduplicate = 1" + inBlocks(0, fast))
+                .close();
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        };
+    ensemble.beforeNext(
+        SimEnsemble.touching("deduplication_hashes/"),
+        () -> CompletableFuture.runAsync(other).join());
+    refused(inBlocks(0, slow), "other sizes");
+    expect(100, "overtaken");
+  }
+
+  @Test
+  @Tag("slow")
+  void claimsAndIdsOfAllSizesFitIntoRequests() throws IOException {
+    run(
+        "CREATE TABLE t (k UInt32) ENGINE = ReplicatedMergeTree('/%s', 'r') PARTITION BY intDiv(k, 2) ORDER BY k"
+            .formatted("p".repeat(500)));
+    String load =
+        "INSERT INTO t SETTINGS insert_deduplication_token = 'a', max_block_size = 99, min_insert_block_size_rows = 99 SELECT * FROM numbers(1400)";
+    run(load, load);
+    for (int i = 0; i < 400; i++) {
+      run(
+          "INSERT INTO t SETTINGS insert_deduplication_token = '%d', async_insert = 1, async_insert_deduplicate = 1, wait_for_async_insert = 0, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_max_ms = 600000 VALUES (0)"
+              .formatted(i));
+    }
+    run("SYSTEM FLUSH ASYNC INSERT QUEUE");
+    assertThat(value("SELECT count() FROM t")).isEqualTo("1800");
   }
 
   @Test

@@ -116,8 +116,8 @@ class AlterPeerTest {
     StringBuilder lines = new StringBuilder();
     for (Path path : below(data)) {
       if (path.getFileName().toString().startsWith("deduplication_log_")) {
-        // 26.7 has no ids with the names and types of the columns.
-        lines.append(Files.readString(path).replaceAll("2\t.*\tidentity-1:.*\n", ""));
+        // 26.7 has no ids with the names and types of the columns, and no claims.
+        lines.append(Files.readString(path).replaceAll("2\t.*\t(identity|claim)-1:.*\n", ""));
       }
     }
     // 26.7 hashes only the values of INSERT INTO w (b, a), and would take them for those of (a, b).

@@ -20,24 +20,38 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The {@link SplitClaim}s of one insert, which it takes in one transaction before it commits a
- * part. Their znodes are named and filled like {@link DedupIds}, so DROP PARTITION and the window
- * remove them too. Each names block 0 of a partition. Confined to one thread, used once.
+ * The {@link SplitClaim}s of one insert, which it takes before it commits a part. Their znodes are
+ * named and filled like {@link DedupIds}, so DROP PARTITION and the window remove them too. Each
+ * names block 0 of a partition. Confined to one thread, used once.
  */
 public final class ClaimZnodes {
   private static final String BLOCKS = "blocks";
+  private static final String SIZES = "_sizes-1-";
+
+  /** Of one transaction. */
+  private static final int MAX_CLAIMS = 400;
 
   /** By their paths below the table's. */
+  private final Map<String, Wanted> waiting = new LinkedHashMap<>();
+
+  /** Those of the present transaction. */
   private final Map<String, Wanted> open = new LinkedHashMap<>();
 
   private final Map<String, SplitClaim> rivals = new LinkedHashMap<>();
 
   private final Set<String> expired = new LinkedHashSet<>();
+
+  /** By the paths of their claims. */
+  private final Map<String, BlockPaths> sized = new LinkedHashMap<>();
+
   private final Replica replica;
   private final boolean gathered;
 
   /** Of {@code blocks}, before the expired claims were read. */
   private int blocksVersion;
+
+  /** The ids that a token has in a partition for its first block, and for the others. */
+  private record BlockPaths(String first, List<String> later) {}
 
   private record Wanted(SplitClaim claim, String partition) {
     String text() {
@@ -56,11 +70,41 @@ public final class ClaimZnodes {
   /** Adds a claim for rows of a partition. */
   public void add(SplitClaim claim, String partition) {
     Wanted wanted = new Wanted(claim, partition);
-    open.putIfAbsent(path(DedupIds.ANY_PARTITION, claim), wanted);
+    waiting.putIfAbsent(path(DedupIds.ANY_PARTITION, claim), wanted);
     // The first znode goes when its partition is dropped, and the other partitions keep their ids.
     if (claim.kind() != SplitClaim.Kind.SEED && !partition.equals("all")) {
-      open.put(path(partition, claim), wanted);
+      waiting.put(path(partition, claim), wanted);
     }
+  }
+
+  /**
+   * Adds the sizes of a token's several blocks. This claim lies among the ids, where the commit of
+   * a single block looks for it. Such a block leaves no claim, and is known by a first id without
+   * later ones.
+   *
+   * @param id from {@link #sizesId}
+   * @param first the id of the first block in the partition
+   * @param later those of the other blocks
+   */
+  public void addSizes(
+      SplitClaim claim, String id, String partition, String first, List<String> later) {
+    String path = DedupIds.unified(id);
+    waiting.put(path, new Wanted(claim, partition));
+    if (!later.isEmpty()) {
+      sized.put(
+          path,
+          new BlockPaths(DedupIds.unified(first), later.stream().map(DedupIds::unified).toList()));
+    }
+  }
+
+  /** The name that a claim of sizes has among the ids. */
+  public static String sizesId(String partition, SplitClaim claim) {
+    return partition + SIZES + claim.id();
+  }
+
+  /** Whether an id or its path is a {@link #sizesId}. */
+  static boolean isSizes(String id) {
+    return id.contains(SIZES);
   }
 
   private static String path(String partition, SplitClaim claim) {
@@ -79,6 +123,19 @@ public final class ClaimZnodes {
    * Takes the claims of some inserts, or throws the refusal of one. 1 RTT, and 2 for known claims.
    */
   public static void take(Tenures tenures, ReplicatedInsert asked, List<ClaimZnodes> inserts) {
+    while (inserts.stream().anyMatch(one -> !one.waiting.isEmpty())) {
+      inserts.forEach(ClaimZnodes::openNext);
+      takeOpen(tenures, asked, inserts);
+    }
+  }
+
+  private void openNext() {
+    for (String path : waiting.keySet().stream().limit(MAX_CLAIMS).toList()) {
+      open.put(path, waiting.remove(path));
+    }
+  }
+
+  private static void takeOpen(Tenures tenures, ReplicatedInsert asked, List<ClaimZnodes> inserts) {
     for (int attempt = 0; ; attempt++) {
       List<ClaimZnodes> left = inserts.stream().filter(one -> !one.open.isEmpty()).toList();
       if (left.isEmpty()) {
@@ -105,11 +162,17 @@ public final class ClaimZnodes {
     for (int i = 0; i < inserts.size(); i++) {
       ClaimZnodes insert = inserts.get(i);
       if (Znodes.answered(results.get(i)) instanceof MultiResult.Committed) {
+        insert.sized.keySet().removeAll(insert.open.keySet());
         insert.open.clear();
       } else {
         sought.add(BLOCKS);
         sought.addAll(insert.open.keySet());
+        sought.addAll(insert.sized.keySet());
         sought.addAll(insert.rivals.keySet());
+        for (BlockPaths blocks : insert.sized.values()) {
+          sought.add(blocks.first());
+          sought.addAll(blocks.later());
+        }
       }
     }
     if (!sought.isEmpty()) {
@@ -117,6 +180,7 @@ public final class ClaimZnodes {
       sought.add(TablePaths.CLAIMS);
       Map<String, Znode> found = Znodes.data(tenure.session(), paths.root(), List.copyOf(sought));
       inserts.forEach(insert -> found.forEach(insert::check));
+      inserts.forEach(insert -> insert.checkSingleBlock(found.keySet()));
       if (!found.containsKey(TablePaths.CLAIMS)) {
         tenure.multi(List.of(Op.create(paths.of(TablePaths.CLAIMS), "")));
       }
@@ -140,7 +204,20 @@ public final class ClaimZnodes {
                     ? Op.create(paths.of(path), wanted.text())
                     : Op.checkAbsent(paths.of(path))));
     rivals.keySet().forEach(path -> ops.add(Op.checkAbsent(paths.of(path))));
+    open.keySet().stream()
+        .filter(sized::containsKey)
+        .map(sized::get)
+        .forEach(blocks -> ops.add(Op.checkAbsent(paths.of(blocks.first()))));
     return ops;
+  }
+
+  private void checkSingleBlock(Set<String> found) {
+    sized.keySet().removeAll(found);
+    // Earlier releases store several blocks without a claim.
+    sized.values().removeIf(blocks -> blocks.later().stream().anyMatch(found::contains));
+    if (sized.values().stream().map(BlockPaths::first).anyMatch(found::contains)) {
+      throw SplitClaim.Kind.SIZES.refusal();
+    }
   }
 
   private void check(String path, Znode node) {
@@ -149,7 +226,7 @@ public final class ClaimZnodes {
     }
     if (path.equals(BLOCKS)) {
       blocksVersion = node.version();
-    } else if (open.containsKey(path) && isExpired(node)) {
+    } else if (open.containsKey(path) && !isSizes(path) && isExpired(node)) {
       expired.add(path);
     } else if (open.containsKey(path)) {
       Wanted wanted = open.remove(path);

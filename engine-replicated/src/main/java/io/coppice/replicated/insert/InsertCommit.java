@@ -11,6 +11,7 @@ import io.coppice.coordination.Read;
 import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.producer.LoggedPosition;
@@ -86,7 +87,10 @@ public final class InsertCommit {
     void run(NewPart part) throws IOException;
   }
 
-  /** The failure of a {@link TypeCheck} before any part was committed. */
+  /**
+   * The failure of a {@link TypeCheck} before any part was committed, or the refusal of a token.
+   * Inserts that share the parts may be repeated one by one.
+   */
   public static final class Unfit extends EngineException {
     private static final long serialVersionUID = 1;
 
@@ -510,6 +514,9 @@ public final class InsertCommit {
           .forEach(
               id ->
                   ids.next().ifPresent(node -> slice.known.put(id, BlockNote.partIn(node.text()))));
+      if (slice.known.keySet().stream().anyMatch(ClaimZnodes::isSizes)) {
+        throw new Unfit(SplitClaim.Kind.SIZES.refusal());
+      }
       // A server that gives a part up deletes only the id that its entry names.
       List<PartName> givenUp =
           Replica.partNames(

@@ -21,24 +21,51 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two servers send one token with its rows in two orders, to two replicas of a shard, while
- * ZooKeeper fails. One order must be stored, and the other refused.
+ * Two servers send one token with its rows in two orders or block sizes, to two replicas of a
+ * shard, while ZooKeeper fails. One attempt must be stored, and the other refused.
  */
 @Tag("simulation")
 @Tag("sweep")
 class SplitClaimsTest {
   private static final String INSERT =
       "INSERT INTO d SETTINGS insert_deduplication_token = 'a', max_block_size = 4, min_insert_block_size_rows = 4, distributed_foreground_insert = %d SELECT number FROM numbers(12) ORDER BY number %s";
+  private static final String SIZED =
+      "INSERT INTO t SETTINGS insert_deduplication_token = 'a', max_block_size = %d, min_insert_block_size_rows = %<d SELECT number FROM numbers(12)";
   private static final String COUNTS = "SELECT toInt64(count()), toInt64(uniqExact(k)) FROM t";
 
   @Test
   void oneOfTwoOrdersIsStored() {
-    Seeds.until(Seeds.count(6, 60), () -> true).forEach(seed -> race(seed, same -> same));
+    Seeds.until(Seeds.count(6, 60), () -> true)
+        .forEach(
+            seed ->
+                race(seed, same -> same, INSERT.formatted(1, "ASC"), INSERT.formatted(1, "DESC")));
+  }
+
+  @Test
+  void oneOfTwoBlockSizesIsStored() {
+    Seeds.until(Seeds.count(6, 60), () -> true)
+        .forEach(
+            seed ->
+                race(
+                    seed,
+                    same -> same,
+                    SIZED.formatted(4),
+                    SIZED.formatted(seed % 2 == 0 ? 5 : 12)));
+  }
+
+  @Test
+  void aTableThatRecordsNoSizesIsCaught() {
+    assertThatThrownBy(() -> race(1, WithoutClaims::new, SIZED.formatted(2), SIZED.formatted(6)))
+        .hasMessageContaining("rows of the shard");
   }
 
   @Test
   void aShardThatRecordsNoClaimsIsCaught() {
-    assertThatThrownBy(() -> race(1, WithoutClaims::new)).hasMessageContaining("rows of the shard");
+    assertThatThrownBy(
+            () ->
+                race(
+                    1, WithoutClaims::new, INSERT.formatted(1, "ASC"), INSERT.formatted(1, "DESC")))
+        .hasMessageContaining("rows of the shard");
   }
 
   @Test
@@ -114,13 +141,15 @@ class SplitClaimsTest {
     return machine;
   }
 
-  private static void race(long seed, UnaryOperator<Coordinator> sessions) {
+  private static void race(
+      long seed, UnaryOperator<Coordinator> sessions, String one, String other) {
     try (SimWorld world = new SimWorld(seed)) {
       SimReplica a = start(world, "a", sessions, "");
       SimReplica b = start(world, "b", sessions, "");
+      world.settle();
       world.setWeather(new Weather(0.2, 0.05, 0.02, 0.2));
-      SimWorld.Task<Boolean> up = world.begin(() -> isStored(world, a, "ASC"));
-      SimWorld.Task<Boolean> down = world.begin(() -> isStored(world, b, "DESC"));
+      SimWorld.Task<Boolean> up = world.begin(() -> succeeds(world, a, one));
+      SimWorld.Task<Boolean> down = world.begin(() -> succeeds(world, b, other));
       world.run(Duration.ofSeconds(20));
       world.setWeather(Weather.CALM);
       List<Boolean> stored = List.of(up.join(), down.join());
@@ -131,9 +160,13 @@ class SplitClaimsTest {
   }
 
   private static boolean isStored(SimWorld world, SimReplica machine, String order) {
+    return succeeds(world, machine, INSERT.formatted(1, order));
+  }
+
+  private static boolean succeeds(SimWorld world, SimReplica machine, String insert) {
     while (true) {
       try {
-        machine.insert(INSERT.formatted(1, order));
+        machine.insert(insert);
         return true;
       } catch (EngineException e) {
         if (e.code() == ErrorCode.DUPLICATE_DATA_PART) {
@@ -160,7 +193,7 @@ class SplitClaimsTest {
     }
 
     private static Op skipped(Op op) {
-      return op.path().contains("/coppice_claims/") ? Op.check("/", Op.ANY) : op;
+      return op.path().matches(".*(/coppice_claims/|_sizes-).*") ? Op.check("/", Op.ANY) : op;
     }
   }
 }

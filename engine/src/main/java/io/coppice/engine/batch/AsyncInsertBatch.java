@@ -82,6 +82,7 @@ public final class AsyncInsertBatch {
   private final AtomicBoolean claimed = new AtomicBoolean();
   private final List<Runnable> outcomes = new ArrayList<>();
   private long sizeBytes;
+  private boolean spooled;
   private Set<String> varying = Set.of();
 
   public AsyncInsertBatch(Key key, InsertRoute route, long firstMillis, long dueNanos) {
@@ -124,8 +125,12 @@ public final class AsyncInsertBatch {
     sizeBytes += entry.sizeBytes();
   }
 
-  /** Names the columns that a retry may send with other values. */
-  void vary(Set<String> columns) {
+  /**
+   * Says that the inserts are blocks of a spool, and names the columns that a retry may send with
+   * other values.
+   */
+  void ofSpool(Set<String> columns) {
+    spooled = true;
     varying = columns;
   }
 
@@ -186,8 +191,9 @@ public final class AsyncInsertBatch {
   private void writeDeduplicated(ReplicatedStorage replica, List<Entry> together) {
     Deque<Entry> waiting = new ArrayDeque<>(together);
     while (!waiting.isEmpty()) {
+      int before = waiting.size();
       writeWithOwnIds(replica, waiting);
-      if (!waiting.isEmpty()) {
+      if (waiting.size() == before) {
         write(List.of(waiting.remove()));
       }
     }
@@ -206,7 +212,7 @@ public final class AsyncInsertBatch {
               () -> {
                 ReplicatedInsertBatch gathering =
                     new ReplicatedInsertBatch(
-                        key, replica, route.version().present().orElseThrow(), varying);
+                        key, replica, route.version().present().orElseThrow(), varying, spooled);
                 while (!waiting.isEmpty()) {
                   try {
                     if (!gathering.add(waiting.element())) {
@@ -273,7 +279,9 @@ public final class AsyncInsertBatch {
       into.withoutDeduplication();
     } else {
       into.vary(varying);
-      into.claim(first.claims());
+      if (spooled) {
+        into.ofSpool(first.claims());
+      }
       first.token().ifPresent(into::withToken);
       first.alias().ifPresent(into::orToken);
     }

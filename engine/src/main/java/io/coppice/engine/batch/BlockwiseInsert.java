@@ -213,7 +213,7 @@ public final class BlockwiseInsert implements StorageInsert {
         inserts.add(insert);
         insert.withOptions(options).ofColumns(columns);
         insert.vary(options.varying());
-        insert.claim(entry.claims());
+        insert.ofSpool(entry.claims());
         entry.token().ifPresent(insert::withToken);
         if (insert instanceof TableInsert parts
             && insert.repeat() == FeedingInsert.Repeat.DROPPED) {
@@ -244,7 +244,7 @@ public final class BlockwiseInsert implements StorageInsert {
     List<AsyncInsertBatch.Entry> taken = List.copyOf(blocks);
     blocks.clear();
     taken.forEach(batch::add);
-    batch.vary(options.varying());
+    batch.ofSpool(options.varying());
     batch.write();
     for (AsyncInsertBatch.Entry entry : taken) {
       try {

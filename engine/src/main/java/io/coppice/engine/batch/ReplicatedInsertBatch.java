@@ -2,6 +2,7 @@ package io.coppice.engine.batch;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Op;
 import io.coppice.engine.Event;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.insert.InsertIds;
@@ -21,6 +22,7 @@ import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.NewPart;
+import io.coppice.replicated.replica.TablePaths;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,12 +44,16 @@ final class ReplicatedInsertBatch {
   private static final BlockLimits ONE_BLOCK =
       new BlockLimits(Integer.MAX_VALUE, Long.MAX_VALUE, Integer.MAX_VALUE, 0, false);
 
+  /** Of the ids of one part. ZooKeeper takes requests of 1 MB by default. */
+  private static final long MAX_ID_BYTES = 768 << 10;
+
   private final AsyncInsertBatch.Key key;
   private final TableState table;
   private final ReplicatedStorage replica;
   private final ReplicaSchema shape;
   private final TableState.Present begun;
   private final Set<String> varying;
+  private final boolean spooled;
 
   /** One moment for all attempts, so that rows with {@code now()} stay in their partitions. */
   private final Surroundings surroundings;
@@ -60,6 +66,7 @@ final class ReplicatedInsertBatch {
   private final Set<String> ids = new HashSet<>();
   private final List<PartName> parts = new ArrayList<>();
   private final List<ClaimZnodes> claims = new ArrayList<>();
+  private final Map<String, Long> idBytes = new HashMap<>();
   private long sizeBytes;
   private int roundTrips;
 
@@ -83,7 +90,9 @@ final class ReplicatedInsertBatch {
       AsyncInsertBatch.Key key,
       ReplicatedStorage replica,
       TableState.Present begun,
-      Set<String> varying) {
+      Set<String> varying,
+      boolean spooled) {
+    this.spooled = spooled;
     this.begun = begun;
     this.varying = varying;
     this.key = key;
@@ -103,9 +112,13 @@ final class ReplicatedInsertBatch {
   /**
    * Takes an insert, or throws what is wrong with its rows.
    *
-   * @return false if it needs a commit of its own, because a retry may divide its rows otherwise
+   * @return false if the batch is full, or if it needs a commit of its own, because a retry may
+   *     divide its rows otherwise
    */
   boolean add(AsyncInsertBatch.Entry entry) throws IOException {
+    if (idBytes.values().stream().anyMatch(bytes -> bytes > MAX_ID_BYTES)) {
+      return false;
+    }
     List<PartIdentity> identities;
     try (PartBuilder survey =
         builder(table.temporary())
@@ -130,6 +143,10 @@ final class ReplicatedInsertBatch {
       }
       member.rows.put(part.partition(), part.rows());
       PartIds own = insertIds.next(part, entry.token());
+      // The claims of a spool's block have its sizes.
+      if (entry.token().isPresent() && !spooled) {
+        own = InsertIds.ofOnlyBlock(part, own, entry.token().get(), entry.rows());
+      }
       if (aliasIds.isPresent()) {
         own = own.orKnownAs(aliasIds.get().next(part, entry.alias()));
       }
@@ -146,12 +163,18 @@ final class ReplicatedInsertBatch {
     member.ids.forEach(
         (partition, own) -> {
           open.computeIfAbsent(partition, any -> new HashSet<>());
+          idBytes.merge(partition, requestBytes(own), Long::sum);
           if ((entry.alias().isPresent() && own.former().stream().anyMatch(ids::contains))
               || !ids.addAll(own.written())) {
             leaveOut(member, partition);
           }
         });
     return true;
+  }
+
+  private long requestBytes(DedupIds.Ids own) {
+    TablePaths paths = replica.protocol().tenures().replica().paths();
+    return own.all().stream().map(paths::of).map(Op::checkAbsent).mapToLong(Op::sizeBytes).sum();
   }
 
   private void leaveOut(Member member, String partition) {

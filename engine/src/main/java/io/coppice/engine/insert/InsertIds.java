@@ -6,10 +6,12 @@ import io.coppice.engine.store.Mutations;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.statement.Alter;
 import io.coppice.parts.sent.BlockIdentity;
+import io.coppice.parts.sent.BlockSizes;
 import io.coppice.parts.sent.InsertIdentity;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PartIdentity;
+import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.replica.SchemaHistory;
 import java.util.ArrayList;
@@ -29,6 +31,8 @@ import java.util.Set;
 public final class InsertIds {
   /** A retry is known across so many renames of columns. */
   private static final int MAX_RENAMES = 2;
+
+  private static final String PLACE = ":part-";
 
   private final PartitionDedupIds formerByRows;
   private final boolean altered;
@@ -95,7 +99,7 @@ public final class InsertIds {
   public PartIds ofTokens(
       PartIdentity part, PartIds.Kind kind, String former, List<String> tokens) {
     BlockIdentity block = part.block();
-    String place = ":part-" + (block.moves() ? nextPlace(block) : 0);
+    String place = PLACE + (block.moves() ? nextPlace(block) : 0);
     List<PartIds.Id> anywhere =
         block.partitions() == BlockIdentity.Partitions.ONE
             ? List.of()
@@ -136,6 +140,22 @@ public final class InsertIds {
   /** The id of a part that was committed across blocks, by its place in its partition. */
   public static PartIds acrossBlocks(PartIdentity part, String token, int place) {
     return PartIds.ofToken(fixedPartition(part), token + ":all-blocks-1", place);
+  }
+
+  /**
+   * The ids of a part of a token's only block, which also look for an attempt in several blocks.
+   */
+  public static PartIds ofOnlyBlock(PartIdentity part, PartIds own, String token, long rows) {
+    String sizes = ClaimZnodes.sizesId(fixedPartition(part), BlockSizes.ofOne(token, rows));
+    return own.orKnownAs(
+            PartIds.of(PartIds.Id.ofOneForm(acrossBlocks(part, token, 0).former().unified())))
+        .orKnownAs(PartIds.of(PartIds.Id.ofOneForm(sizes)));
+  }
+
+  /** The id that a token's first block has in a partition, or in {@link DedupIds#ANY_PARTITION}. */
+  static PartIds.Id first(String partition, String token) {
+    return PartIds.Id.ofToken(
+        partition, partition.equals(DedupIds.ANY_PARTITION) ? token + PLACE + 0 : token, 0);
   }
 
   private static String fixedPartition(PartIdentity part) {

@@ -66,6 +66,15 @@ public record PartIds(
    * @param byRows that of the partition's sorted rows, and others that these may have
    */
   public record Id(String unified, Optional<String> separate, List<String> byRows) {
+    /** An id that only tables with identities write, and in one form. */
+    static Id ofOneForm(String id) {
+      return new Id(id, Optional.of(id), List.of());
+    }
+
+    boolean hasOneForm() {
+      return separate.filter(unified::equals).isPresent();
+    }
+
     static Id ofToken(String partition, String token, long block) {
       return new Id(
           TableInsert.blockId(

@@ -1,5 +1,6 @@
 package io.coppice.engine.insert;
 
+import io.coppice.engine.TableInsert;
 import io.coppice.parts.sent.SplitClaim;
 import io.coppice.replicated.insert.BlockNote;
 import io.coppice.replicated.insert.ClaimZnodes;
@@ -10,6 +11,8 @@ import io.coppice.replicated.replica.Znodes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -48,6 +51,12 @@ public final class ReplicaIds {
     List<String> created = new ArrayList<>();
     List<String> sought = new ArrayList<>();
     for (PartIds.Id id : part.all()) {
+      if (id.hasOneForm()) {
+        if (byIdentity) {
+          sought.add(DedupIds.unified(id.unified()));
+        }
+        continue;
+      }
       DedupIds.Ids own = of(id, ofFiles.filter(any -> !byIdentity || id.equals(part.former())));
       sought.addAll(own.all());
       if (written.contains(id)) {
@@ -149,6 +158,10 @@ public final class ReplicaIds {
   /** The znodes for the claims of rows in some partitions. */
   public ClaimZnodes claims(List<SplitClaim> claims, Collection<String> partitions) {
     ClaimZnodes znodes = new ClaimZnodes(replica, gathered);
+    if (claims.stream()
+        .allMatch(claim -> claim.kind() == SplitClaim.Kind.SIZES && !claim.binds())) {
+      return znodes; // a single block takes no round trip for its size
+    }
     for (SplitClaim claim : claims) {
       for (String partition : partitions) {
         znodes.add(claim, partition);
@@ -159,5 +172,38 @@ public final class ReplicaIds {
       }
     }
     return znodes;
+  }
+
+  /** The znodes for all claims of an insert, whose parts have these partitions. */
+  public ClaimZnodes claims(TableInsert.Blocks blocks, List<String> partitions) {
+    ClaimZnodes znodes = claims(blocks.claims(), new LinkedHashSet<>(partitions));
+    if (byIdentity && !replica.loader()) {
+      blocks
+          .sizes()
+          .filter(SplitClaim::binds)
+          .ifPresent(claim -> addSizes(znodes, claim, blocks, partitions));
+    }
+    return znodes;
+  }
+
+  private static void addSizes(
+      ClaimZnodes znodes, SplitClaim claim, TableInsert.Blocks blocks, List<String> partitions) {
+    Map<String, List<Integer>> places = new LinkedHashMap<>();
+    for (int i = 0; i < partitions.size(); i++) {
+      String partition =
+          blocks.parts().get(i).moving().isEmpty() ? partitions.get(i) : DedupIds.ANY_PARTITION;
+      places.computeIfAbsent(partition, any -> new ArrayList<>()).add(i);
+    }
+    places.forEach(
+        (partition, own) ->
+            znodes.addSizes(
+                claim,
+                ClaimZnodes.sizesId(partition, claim),
+                partitions.get(own.get(0)),
+                InsertIds.first(partition, blocks.token().orElseThrow()).unified(),
+                own.stream()
+                    .filter(i -> blocks.blocks().get(i).number() > 0)
+                    .map(i -> blocks.parts().get(i).written().get(0).unified())
+                    .toList()));
   }
 }

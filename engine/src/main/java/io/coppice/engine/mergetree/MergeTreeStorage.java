@@ -153,7 +153,11 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
             blocks.ids().isEmpty()
                 ? localInserts.commit(staged(written).orElseThrow())
                 : localInserts.commitNew(
-                    temporary, written, blocks.of(written), blocks.claims(), begun.lastMutation()),
+                    temporary,
+                    written,
+                    blocks.of(written),
+                    blocks.allClaims(),
+                    begun.lastMutation()),
             blocks,
             begun);
       }

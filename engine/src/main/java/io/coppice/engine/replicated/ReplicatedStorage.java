@@ -520,14 +520,13 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     if (parts.isEmpty()) {
       blocks.position().ifPresent(positions::change);
     }
-    if (!blocks.claims().isEmpty()) {
+    if (!blocks.allClaims().isEmpty()) {
       ClaimZnodes.take(
           protocol.tenures(),
           asked,
           List.of(
               znodes.claims(
-                  blocks.claims(),
-                  written.stream().map(part -> part.name().partition()).distinct().toList())));
+                  blocks, written.stream().map(part -> part.name().partition()).toList())));
     }
     InsertCommit commit =
         commitOf(begun, asked).joining(replica.loader() ? List.of() : znodes.groups(ids));

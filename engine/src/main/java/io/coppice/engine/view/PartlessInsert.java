@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
@@ -124,7 +125,7 @@ public abstract class PartlessInsert extends FeedingInsert {
 
   @Override
   public final List<SplitClaim> uncheckedClaims() {
-    return claims(holders);
+    return Stream.concat(claims(holders).stream(), numberedSizes(holders).stream()).toList();
   }
 
   @Override

@@ -1,0 +1,40 @@
+package io.coppice.parts.sent;
+
+import io.coppice.base.hash.SipHash;
+
+/** Hashes where the blocks of an insert end. Confined to one thread at a time. */
+public final class BlockSizes {
+  private long hash;
+  private long rowCount;
+  private boolean several;
+
+  /** Adds the next block. */
+  public void add(long rows) {
+    several = rowCount > 0;
+    rowCount += rows;
+    hash = SipHash.combine(hash, rows);
+  }
+
+  public boolean hasSeveral() {
+    return several;
+  }
+
+  public boolean isEmpty() {
+    return rowCount == 0;
+  }
+
+  /**
+   * The claim after the last block. An insert with another number of rows is no retry, and has
+   * another id.
+   */
+  public SplitClaim claim(long depth, String token) {
+    return SplitClaim.of(SplitClaim.Kind.SIZES, depth, token + ":rows-" + rowCount, hash, several);
+  }
+
+  /** The claim of an insert that is one block. */
+  public static SplitClaim ofOne(String token, long rows) {
+    BlockSizes sizes = new BlockSizes();
+    sizes.add(rows);
+    return sizes.claim(0, token);
+  }
+}
