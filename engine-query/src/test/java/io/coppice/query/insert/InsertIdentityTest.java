@@ -711,7 +711,7 @@ class InsertIdentityTest {
       throws IOException {
     views = withViews;
     create(chosen, "k UInt32, d UInt64 DEFAULT rand64()", partitionKey, "k");
-    List<Integer> sizes = route == Route.THROUGH_NULL ? List.of(40, 45) : List.of(40, 45, 1000);
+    List<Integer> sizes = List.of(40, 45, 1000);
     for (int first : sizes) {
       insertTwice("(k)", inBlocks(rowCount, first));
       for (int size : sizes) {

@@ -158,10 +158,6 @@ public final class ReplicaIds {
   /** The znodes for the claims of rows in some partitions. */
   public ClaimZnodes claims(List<SplitClaim> claims, Collection<String> partitions) {
     ClaimZnodes znodes = new ClaimZnodes(replica, gathered);
-    if (claims.stream()
-        .allMatch(claim -> claim.kind() == SplitClaim.Kind.SIZES && !claim.binds())) {
-      return znodes; // a single block takes no round trip for its size
-    }
     for (SplitClaim claim : claims) {
       for (String partition : partitions) {
         znodes.add(claim, partition);
