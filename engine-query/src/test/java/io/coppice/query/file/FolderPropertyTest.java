@@ -2,6 +2,7 @@ package io.coppice.query.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.language.text.Identifiers;
 import java.io.IOException;
@@ -95,9 +96,7 @@ class FolderPropertyTest extends FileStatements {
               .as("seed %d", seed)
               .isEqualTo("Int64");
         }
-        run(
-            "INSERT INTO FUNCTION file('DIR/out%d', %s, partition_strategy = 'hive') PARTITION BY p SELECT * FROM %s"
-                .formatted(seed, output, whole));
+        export(seed, output, whole);
         String options =
             switch (theirs) {
               case "csv" -> ", header = true, nullstr = '\\N', all_varchar = true";
@@ -118,6 +117,24 @@ class FolderPropertyTest extends FileStatements {
             .as("seed %d", seed)
             .isEqualTo(expected);
       }
+    }
+  }
+
+  /**
+   * An INSERT keeps the first file's types. It refuses a later text among dates, and names the
+   * cure.
+   */
+  private void export(long seed, String format, String from) throws IOException {
+    String insert =
+        "INSERT INTO FUNCTION file('DIR/out%d', %s, partition_strategy = 'hive') PARTITION BY p SELECT * FROM %s"
+            .formatted(seed, format, from);
+    try {
+      run(insert);
+    } catch (EngineException refused) {
+      assertThat(refused)
+          .hasMessageContainingAll("expected a date", "schema_inference_mode = 'union'");
+      assertThat(listing()).noneMatch(name -> name.startsWith("out" + seed + "/"));
+      run(insert + " SETTINGS schema_inference_mode = 'union'");
     }
   }
 
