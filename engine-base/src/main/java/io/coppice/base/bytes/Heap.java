@@ -54,8 +54,6 @@ public final class Heap {
   /** Above this size of the heap, a smaller share of it has to stay free. */
   private static final long LARGE_HEAP_BYTES = 1L << 30;
 
-  private static final int MAX_SCATTERING_STATEMENTS = 4;
-
   private static final ReentrantLock TURN = new ReentrantLock();
   private static final AtomicLong RESERVED = new AtomicLong();
   private static final ThreadLocal<long[]> UNCHECKED = ThreadLocal.withInitial(() -> new long[1]);
@@ -162,20 +160,11 @@ public final class Heap {
   private static boolean hasSharedRoom(long arrayBytes, double level) {
     long margin =
         (long) ((1 - level) * SHARED_MARGIN * Math.min(MAX_BYTES, LARGE_HEAP_BYTES + MAX_BYTES / 4))
-            + scatteredBytes(arrayBytes);
+            + Shared.HEAP.scatteredBytes(arrayBytes, STATEMENTS.get());
     return Shared.HEAP.admits(arrayBytes, margin)
         || inTurn(
             () ->
                 Shared.HEAP.admitsLater(arrayBytes, margin, () -> caches().forEach(Cache::clear)));
-  }
-
-  /**
-   * The free heap that a large array cannot use. G1 does not move the large batches of other
-   * statements, which cut it up.
-   */
-  private static long scatteredBytes(long arrayBytes) {
-    int others = Math.max(0, Math.min(MAX_SCATTERING_STATEMENTS, STATEMENTS.get() - 1));
-    return Math.min(MAX_BYTES / 8, others * Math.min(arrayBytes, MAX_BYTES));
   }
 
   /** Counts a statement that begins, or with -1 one that ends. */

@@ -14,6 +14,8 @@ final class SharedHeap {
    */
   private static final int CYCLE_COLLECTIONS = 10;
 
+  private static final int MAX_SCATTERING_STATEMENTS = 4;
+
   private final Collector collector;
   private final long maxBytes;
   private final LongSupplier own;
@@ -107,6 +109,18 @@ final class SharedHeap {
   /** The room that the next large array will need, such as a granule of long strings. */
   long arrayRoomBytes() {
     return collector.isConcurrent() ? 3 * largestBytes : 0;
+  }
+
+  /**
+   * The free heap that a large array cannot use. G1 does not move the large batches of other
+   * statements, which cut it up. A stopping collector compacts the whole heap.
+   */
+  long scatteredBytes(long arrayBytes, int statements) {
+    if (!collector.isConcurrent()) {
+      return 0;
+    }
+    int others = Math.max(0, Math.min(MAX_SCATTERING_STATEMENTS, statements - 1));
+    return Math.min(maxBytes / 8, others * Math.min(arrayBytes, maxBytes));
   }
 
   /** Whether so many bytes stay free, by what is known now. A large array is counted if they do. */

@@ -79,6 +79,17 @@ class SharedHeapTest implements SharedHeap.Collector {
   }
 
   @Test
+  void otherStatementsCutUpOnlyTheHeapOfAConcurrentCollector() {
+    assertThat(heap.scatteredBytes(20, 0)).isZero();
+    assertThat(heap.scatteredBytes(20, 1)).isZero();
+    assertThat(heap.scatteredBytes(20, 3)).isEqualTo(40);
+    assertThat(heap.scatteredBytes(20, 100)).isEqualTo(80);
+    assertThat(heap.scatteredBytes(Long.MAX_VALUE, 100)).isEqualTo(125);
+    concurrent = false;
+    assertThat(heap.scatteredBytes(20, 3)).isZero();
+  }
+
+  @Test
   void theLowestLimitCountsUntilItEnds() {
     Runnable low = Heap.lowerBudget(1 << 20);
     Runnable high = Heap.lowerBudget(2 << 20);
