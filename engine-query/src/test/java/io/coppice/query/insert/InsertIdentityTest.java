@@ -755,6 +755,17 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"TRUNCATE TABLE s1.t", "ALTER TABLE s1.t DROP PARTITION 0"})
+  void theSizeOfABlockThroughNullLeavesWithItsRows(String removal) throws IOException {
+    create(Route.THROUGH_NULL, "k UInt32", "intDiv(k, 100)", "k");
+    for (int size : List.of(1000, 40, 1000)) {
+      insertTwice("", inBlocks(0, size));
+      expect(100, "blocks of " + size);
+      run(removal);
+    }
+  }
+
+  @ParameterizedTest
   @CsvSource({"20, 1000", "1000, 20", "20, 30"})
   void ofTwoSizesThatRaceOneIsRefused(int slow, int fast) throws IOException {
     create(Route.REPLICATED, "k UInt32", "intDiv(k, 50)", "k");
