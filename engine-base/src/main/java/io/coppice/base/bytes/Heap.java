@@ -297,7 +297,9 @@ public final class Heap {
   public static void taking(long sizeBytes) {
     injectRefusal(sizeBytes);
     long[] unchecked = UNCHECKED.get();
-    unchecked[0] += sizeBytes;
+    boolean medium = sizeBytes >= SharedHeap.MIN_REGION_BYTES / 2 && sizeBytes < SMALL_BYTES;
+    unchecked[0] += medium && !measured ? Shared.HEAP.countRegions(sizeBytes) : sizeBytes;
+
     if (unchecked[0] >= SMALL_BYTES) {
       unchecked[0] = 0;
       if (!hasRoom(sizeBytes, ALLOCATING_LEVEL)) {

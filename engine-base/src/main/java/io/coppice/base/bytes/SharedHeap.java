@@ -16,6 +16,9 @@ final class SharedHeap {
 
   private static final int MAX_SCATTERING_STATEMENTS = 4;
 
+  static final long MIN_REGION_BYTES = 1 << 20;
+  private static final long MAX_REGION_BYTES = 32 << 20;
+
   private final Collector collector;
   private final long maxBytes;
   private final LongSupplier own;
@@ -121,6 +124,24 @@ final class SharedHeap {
     }
     int others = Math.max(0, Math.min(MAX_SCATTERING_STATEMENTS, statements - 1));
     return Math.min(maxBytes / 8, others * Math.min(arrayBytes, maxBytes));
+  }
+
+  /**
+   * Counts an array that needs no admission, and returns the room that it takes. From half a region
+   * on, G1 gives it whole regions outside the young generation, so no collection limits their sum.
+   */
+  synchronized long countRegions(long arrayBytes) {
+    long region =
+        Math.max(
+            MIN_REGION_BYTES,
+            Math.min(MAX_REGION_BYTES, Long.highestOneBit((maxBytes - 1) / 1024)));
+    if (!collector.isConcurrent() || arrayBytes < region / 2) {
+      return arrayBytes;
+    }
+    refresh();
+    long room = (arrayBytes / region + 1) * region;
+    largeBytes += room;
+    return room;
   }
 
   /** Whether so many bytes stay free, by what is known now. A large array is counted if they do. */

@@ -90,6 +90,19 @@ class SharedHeapTest implements SharedHeap.Collector {
   }
 
   @Test
+  void arraysThatTakeWholeRegionsCountBeforeTheNextCollection() {
+    SharedHeap regions = new SharedHeap(this, 256 << 20, () -> 0);
+    hostAfter(200 << 20, false);
+    assertThat(regions.admits(0, 30 << 20)).isTrue();
+    last = new SharedHeap.Survivors(240 << 20, false);
+    for (int i = 0; i < 14; i++) {
+      assertThat(regions.admits(0, 30 << 20)).isTrue();
+      assertThat(regions.countRegions(1_100_000)).isEqualTo(2 << 20);
+    }
+    assertThat(regions.admits(0, 30 << 20)).isFalse();
+  }
+
+  @Test
   void theLowestLimitCountsUntilItEnds() {
     Runnable low = Heap.lowerBudget(1 << 20);
     Runnable high = Heap.lowerBudget(2 << 20);
