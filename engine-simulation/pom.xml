@@ -27,6 +27,10 @@
     </dependency>
     <dependency>
       <groupId>io.coppice</groupId>
+      <artifactId>engine-protocol</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.coppice</groupId>
       <artifactId>engine-coordination</artifactId>
     </dependency>
     <dependency>
