@@ -220,6 +220,12 @@ public final class Heap {
     return Math.max(0, limitBytes() - RESERVED.get());
   }
 
+  /** Whether so little heap is left that the young generation is collected all the time. */
+  @Internal
+  public static boolean isShort() {
+    return limitBytes() < SHORT_BYTES;
+  }
+
   /** The size for a batch: the usual one, or less where the heap is short. */
   @Internal
   public static long batchBytes(long usualBytes) {

@@ -1,9 +1,9 @@
 package io.coppice.parts.compress;
 
-import com.github.luben.zstd.Zstd;
 import io.airlift.compress.snappy.SnappyCompressor;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
+import io.coppice.base.error.EngineException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -30,8 +30,6 @@ public enum PageCompression {
   /** A Brotli stream. Read only. */
   BROTLI(1 << 24);
 
-  private static final int ZSTD_LEVEL = 3;
-
   private final long mostRatio;
 
   PageCompression(long mostRatio) {
@@ -49,7 +47,7 @@ public enum PageCompression {
         int size = snappy.compress(plain, 0, plain.length, to, 0, to.length);
         yield Heap.copyOf(to, size);
       }
-      case ZSTD -> Zstd.compress(plain, ZSTD_LEVEL);
+      case ZSTD -> ZstdPages.compress(plain);
       case LZ4_RAW -> LZ4Factory.fastestInstance().fastCompressor().compress(plain);
       case GZIP -> {
         ByteArrayOutputStream to = new ByteArrayOutputStream();
@@ -94,7 +92,7 @@ public enum PageCompression {
               yield count;
             }
             case SNAPPY -> SnappyPages.decompress(from, at, count, to, size);
-            case ZSTD -> Zstd.decompressByteArray(to, 0, size, from, at, count);
+            case ZSTD -> ZstdPages.decompress(from, at, count, to, size);
             case LZ4_RAW ->
                 LZ4Factory.fastestInstance()
                     .safeDecompressor()
@@ -117,6 +115,10 @@ public enum PageCompression {
             }
           };
     } catch (RuntimeException e) {
+      if (e instanceof EngineException refusal) {
+        Heap.rethrowIfFull(refusal);
+      }
+
       throw new IOException("a page of " + this + " is damaged: " + e.getMessage(), e);
     }
     if (made != size) {
