@@ -223,7 +223,7 @@ public final class Heap {
   /** Whether so little heap is left that the young generation is collected all the time. */
   @Internal
   public static boolean isShort() {
-    return limitBytes() < SHORT_BYTES;
+    return freeBytes() <= Math.max(SHORT_BYTES, MAX_BYTES / 16);
   }
 
   /** The size for a batch: the usual one, or less where the heap is short. */

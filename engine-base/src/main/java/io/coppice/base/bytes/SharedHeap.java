@@ -126,22 +126,26 @@ final class SharedHeap {
     return Math.min(maxBytes / 8, others * Math.min(arrayBytes, maxBytes));
   }
 
-  /**
-   * Counts an array that needs no admission, and returns the room that it takes. From half a region
-   * on, G1 gives it whole regions outside the young generation, so no collection limits their sum.
-   */
+  /** Counts an array that needs no admission, and returns the room that it takes. */
   synchronized long countRegions(long arrayBytes) {
+    refresh();
+    long regions = regionBytes(arrayBytes);
+    largeBytes += regions;
+    return Math.max(regions, arrayBytes);
+  }
+
+  /**
+   * From half a region on, G1 gives an array whole regions outside the young generation, so no
+   * collection limits their sum. Returns their size, or 0.
+   */
+  private long regionBytes(long arrayBytes) {
     long region =
         Math.max(
             MIN_REGION_BYTES,
             Math.min(MAX_REGION_BYTES, Long.highestOneBit((maxBytes - 1) / 1024)));
-    if (!collector.isConcurrent() || arrayBytes < region / 2) {
-      return arrayBytes;
-    }
-    refresh();
-    long room = (arrayBytes / region + 1) * region;
-    largeBytes += room;
-    return room;
+    return collector.isConcurrent() && arrayBytes >= region / 2
+        ? (arrayBytes / region + 1) * region
+        : 0;
   }
 
   /** Whether so many bytes stay free, by what is known now. A large array is counted if they do. */
@@ -159,8 +163,8 @@ final class SharedHeap {
         > maxBytes - marginBytes) {
       return false;
     }
-    largeBytes += arrayBytes;
-    lastLargeBytes = arrayBytes;
+    lastLargeBytes = Math.max(regionBytes(arrayBytes), arrayBytes);
+    largeBytes += lastLargeBytes;
     return true;
   }
 
