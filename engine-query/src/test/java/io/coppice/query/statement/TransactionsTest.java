@@ -101,6 +101,16 @@ class TransactionsTest {
   }
 
   @Test
+  void aChangedPartMergesWithOneThatHasAnOlderPatch() throws IOException {
+    run(
+        own,
+        "ALTER TABLE t MODIFY SETTING enable_block_number_column = 1, enable_block_offset_column = 1");
+    run(own, "UPDATE t SET v = 5 WHERE k != 2; BEGIN; UPDATE t SET v = v + 2 WHERE k = 1; COMMIT");
+    assertThat(run(own, "OPTIMIZE TABLE t FINAL; " + ALL)).isEqualTo("[107,200,305]");
+    assertThat(run(own, "SELECT uniqExact(_part) FROM t")).isEqualTo("2");
+  }
+
+  @Test
   void aPartitionIsReplacedByUncommittedRows() throws IOException {
     run(
         own,

@@ -530,7 +530,9 @@ public final class TableMerges {
     }
     PartName result = merge.resultName();
     long version = patches.stream().mapToLong(PartName::dataVersion).max().orElse(0);
-    return new Patched(parts, patches, version > 0 ? Mutations.through(result, version) : result);
+    // A transaction or a killed mutation can leave one source later than all patches.
+    return new Patched(
+        parts, patches, Mutations.through(result, Math.max(version, result.mutation())));
   }
 
   /**
