@@ -26,7 +26,7 @@ public final class JdbcTransactions {
   private JdbcTransactions() {}
 
   /**
-   * @param numbers a source of the column {@code number}, with a placeholder for its length
+   * @param numbers a source of the column "number", with a placeholder for its length
    */
   private record Side(Connection connection, String layout, String numbers) {
     void run(String sql) throws SQLException {
