@@ -146,7 +146,12 @@ final class LeafTypes {
   private static DataType given(Node node, DataType file, DataType wanted, boolean nullAsDefault) {
     DataType want = wanted.withoutLowCardinality();
     if (file instanceof NullableType nullable) {
-      boolean keeps = want.holdsNull() || !nullAsDefault;
+      // The text of the file's default, such as '0', is not the default of a string.
+      boolean printed =
+          want.isFixedString()
+              ? !nullable.inner().isStringOrFixedString()
+              : want == PlainType.STRING && nullable.inner() != PlainType.STRING;
+      boolean keeps = want.holdsNull() || !nullAsDefault || printed;
       DataType inner = given(node, nullable.inner(), want.withoutNullable(), nullAsDefault);
       return keeps ? new NullableType(inner) : inner;
     }

@@ -61,7 +61,9 @@ public final class ColumnarInput {
 
   private final Map<String, DataType> types = new LinkedHashMap<>();
 
-  /** The columns whose NULLs stand for a DEFAULT expression, with the types that keep them. */
+  /**
+   * The columns whose NULLs get their default after the conversion, with the types that keep them.
+   */
   private final Map<String, DataType> defaulted = new HashMap<>();
 
   public ColumnarInput(
@@ -89,7 +91,8 @@ public final class ColumnarInput {
       if (found.get(i).isPresent() && !isPlaceholder(own.get(i), found.get(i).get().type())) {
         names.put(found.get(i).get().name(), own.get(i));
         types.put(found.get(i).get().name(), found.get(i).get().type());
-        DataType kept = WholeFileInput.readAs(found.get(i).get(), options);
+        DataType kept =
+            WholeFileInput.readAs(found.get(i).get(), fileTypes.get(own.get(i)), options);
         if (fileTypes.get(own.get(i)).nullable() && !kept.equals(found.get(i).get().type())) {
           defaulted.put(found.get(i).get().name(), kept);
         }
@@ -265,7 +268,7 @@ public final class ColumnarInput {
   }
 
   /** Whether the conversion, which refuses a value that would change, keeps values in order. */
-  private static boolean keepsOrder(DataType from, DataType to) {
+  static boolean keepsOrder(DataType from, DataType to) {
     return from.equals(to)
         || ((from.isInteger() || from.isDecimal()) && (to.isInteger() || to.isDecimal()))
         || (from == PlainType.FLOAT32 && to == PlainType.FLOAT64)

@@ -41,6 +41,10 @@ public final class WholeFileInput implements BatchReader {
   private Optional<FileStream> file = Optional.empty();
   private Optional<WholeFileFormat.Opened> opened = Optional.empty();
   private final Map<String, ColumnDefinition> columns = new LinkedHashMap<>();
+
+  /** The types in which they are read. */
+  private final Map<String, DataType> wanted = new LinkedHashMap<>();
+
   private long rowsRead;
   private boolean ended;
 
@@ -63,13 +67,13 @@ public final class WholeFileInput implements BatchReader {
     file = Optional.of(FileStream.of(in));
     WholeFileFormat.Opened open = WholeFileFormat.of(format).open(file.get().path(), name);
     opened = Optional.of(open);
-    Map<String, DataType> wanted = new LinkedHashMap<>();
     List<String> names = List.copyOf(open.columns().keySet());
     List<Optional<ColumnDefinition>> found = columns(table, names, options, name);
     for (int i = 0; i < names.size(); i++) {
       if (found.get(i).isPresent()) {
         columns.put(names.get(i), found.get(i).get());
-        wanted.put(names.get(i), readAs(found.get(i).get(), options));
+        wanted.put(
+            names.get(i), readAs(found.get(i).get(), open.columns().get(names.get(i)), options));
       }
     }
     if (!options.settings().is(FormatSetting.FORMER_INFERENCE)) {
@@ -100,9 +104,21 @@ public final class WholeFileInput implements BatchReader {
     return columns;
   }
 
-  /** The file's reader gives NULL the default of a type, but knows no DEFAULT expression. */
-  static DataType readAs(ColumnDefinition column, Options options) {
-    return column.expression().isPresent() ? NullDefaults.readAs(column, options) : column.type();
+  /**
+   * The file's reader gives NULL the default of the file's type. So NULLs are kept for a DEFAULT
+   * expression, and for a conversion that would make another value of that, such as '0' of 0.
+   */
+  static DataType readAs(ColumnDefinition column, DataType inFile, Options options) {
+    DataType from = inFile.bare();
+    DataType to = column.type().bare();
+    boolean keepsDefault =
+        !inFile.nullable()
+            || options.settings().inferred()
+            || ColumnarInput.keepsOrder(from, to)
+            || (from.isNumber() && to.isNumber());
+    return keepsDefault && column.expression().isEmpty()
+        ? column.type()
+        : NullDefaults.readAs(column, options);
   }
 
   private static void refuseNested(TableDefinition table, String column, String name) {
@@ -141,7 +157,7 @@ public final class WholeFileInput implements BatchReader {
                   vector,
                   ArrowMapping.typeOf(vector.getField()),
                   column.name(),
-                  readAs(column, options),
+                  wanted.get(vector.getName()),
                   opened.orElseThrow().isJsonText(vector.getName()),
                   options.surroundings(),
                   allocator));

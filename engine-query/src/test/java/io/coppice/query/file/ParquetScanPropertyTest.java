@@ -24,6 +24,7 @@ import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -167,6 +168,35 @@ class ParquetScanPropertyTest extends FileStatements {
     }
     session.dropTemporaryTables();
     assertThat(skipping).as("queries that skipped a row group").isGreaterThan(seeds / 2 * 10L);
+  }
+
+  @Test
+  void aNullBecomesTheDefaultOfTheDeclaredType() throws IOException {
+    run("SET engine_file_truncate_on_insert = 1, session_timezone = 'America/New_York'");
+    run("INSERT INTO FUNCTION file('DIR/null.tsv') SELECT NULL");
+    for (Column column : COLUMNS) {
+      for (String name : List.of("a.parquet", "a.parquet.gz")) {
+        run(
+            "INSERT INTO FUNCTION file('DIR/%s') SELECT CAST(NULL AS Nullable(%s)) AS x"
+                .formatted(name, column.type()));
+        for (String type :
+            Stream.concat(
+                    column.declared().stream(),
+                    Stream.of(
+                        "String",
+                        column.name().matches("i|s|t") ? "Date32" : "LowCardinality(String)"))
+                .toList()) {
+          String quoted = type.replace("'", "''");
+          assertThat(rows("SELECT x FROM file('DIR/%s', Parquet, 'x %s')".formatted(name, quoted)))
+              .as("%s as %s", column.type(), type)
+              .isEqualTo(rows("SELECT x FROM file('DIR/null.tsv', TSV, 'x " + quoted + "')"));
+        }
+      }
+    }
+    run("INSERT INTO FUNCTION file('DIR/a.parquet') SELECT [1, NULL] AS x");
+    refuses(
+        ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+        "SELECT * FROM file('DIR/a.parquet', Parquet, 'x Array(String)')");
   }
 
   @Test
