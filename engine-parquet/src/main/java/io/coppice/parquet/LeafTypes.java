@@ -9,6 +9,7 @@ import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.InputNames;
+import io.coppice.rowformat.columnar.ColumnarFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -146,12 +147,8 @@ final class LeafTypes {
   private static DataType given(Node node, DataType file, DataType wanted, boolean nullAsDefault) {
     DataType want = wanted.withoutLowCardinality();
     if (file instanceof NullableType nullable) {
-      // The text of the file's default, such as '0', is not the default of a string.
-      boolean printed =
-          want.isFixedString()
-              ? !nullable.inner().isStringOrFixedString()
-              : want == PlainType.STRING && nullable.inner() != PlainType.STRING;
-      boolean keeps = want.holdsNull() || !nullAsDefault || printed;
+      boolean keeps =
+          want.holdsNull() || !nullAsDefault || ColumnarFile.changesDefault(nullable.inner(), want);
       DataType inner = given(node, nullable.inner(), want.withoutNullable(), nullAsDefault);
       return keeps ? new NullableType(inner) : inner;
     }

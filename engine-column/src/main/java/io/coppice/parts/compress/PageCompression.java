@@ -3,6 +3,7 @@ package io.coppice.parts.compress;
 import io.airlift.compress.snappy.SnappyCompressor;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
+import io.coppice.base.error.EngineException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -114,6 +115,9 @@ public enum PageCompression {
             }
           };
     } catch (RuntimeException e) {
+      if (e instanceof EngineException refusal) {
+        Heap.rethrowIfFull(refusal);
+      }
 
       throw new IOException("a page of " + this + " is damaged: " + e.getMessage(), e);
     }

@@ -123,6 +123,17 @@ public interface ColumnarFile extends Closeable {
   /** The type in which {@link #read} gives a column. */
   DataType givenType(String column, DataType wanted, boolean nullAsDefault);
 
+  /** Whether the default of a file's type converts to another value than the default of a type. */
+  static boolean changesDefault(DataType from, DataType to) {
+    if (to instanceof DataType.EnumType names) {
+      return !from.isInteger()
+          || names.entries().stream().mapToInt(DataType.EnumType.Entry::value).min().orElse(0) != 0;
+    }
+    return to.isFixedString()
+        ? !from.isStringOrFixedString()
+        : to == PlainType.STRING && from != PlainType.STRING;
+  }
+
   /**
    * The statistics of a column in a row group.
    *

@@ -268,7 +268,7 @@ public final class ColumnarInput {
   }
 
   /** Whether the conversion, which refuses a value that would change, keeps values in order. */
-  static boolean keepsOrder(DataType from, DataType to) {
+  private static boolean keepsOrder(DataType from, DataType to) {
     return from.equals(to)
         || ((from.isInteger() || from.isDecimal()) && (to.isInteger() || to.isDecimal()))
         || (from == PlainType.FLOAT32 && to == PlainType.FLOAT64)

@@ -3,6 +3,7 @@ package io.coppice.rowformat.read;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExactConversion;
 import io.coppice.parts.expression.RefusedValue;
@@ -15,6 +16,7 @@ import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileStream;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.WholeFileFormat;
+import io.coppice.rowformat.columnar.ColumnarFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -111,14 +113,14 @@ public final class WholeFileInput implements BatchReader {
   static DataType readAs(ColumnDefinition column, DataType inFile, Options options) {
     DataType from = inFile.bare();
     DataType to = column.type().bare();
-    boolean keepsDefault =
-        !inFile.nullable()
-            || options.settings().inferred()
-            || ColumnarInput.keepsOrder(from, to)
-            || (from.isNumber() && to.isNumber());
-    return keepsDefault && column.expression().isEmpty()
-        ? column.type()
-        : NullDefaults.readAs(column, options);
+    boolean changed =
+        ColumnarFile.changesDefault(from, to)
+            || (from.isDateOrDate32() && (to.isDateTime() || to.isDateTime64()))
+            || (from == PlainType.STRING && (to.isNumber() || to.isDateOrInstant()));
+    return column.expression().isPresent()
+            || (changed && inFile.nullable() && !options.settings().inferred())
+        ? NullDefaults.readAs(column, options)
+        : column.type();
   }
 
   private static void refuseNested(TableDefinition table, String column, String name) {
