@@ -121,14 +121,14 @@ class SystemTablesPeerTest {
 
   private static List<String> tables() {
     // A server makes its logs when it first writes to them, and chDB has no tables of ZooKeeper
-    // and no asynchronous metrics.
+    // or of transactions, and no asynchronous metrics.
     // Of processes the four aliases of subcolumns, as Settings.Names, are not supported.
     return io.coppice.query.system.SystemTables.all().stream()
         .map(table -> table.name())
         .filter(
             name ->
                 !name.matches(
-                    "(part|query|.*metric)_log|asynchronous_metrics|zookeeper.*|processes|coppice_.*|orphaned_objects"))
+                    "(part|query|.*metric)_log|asynchronous_metrics|zookeeper.*|transactions|processes|coppice_.*|orphaned_objects"))
         .toList();
   }
 
