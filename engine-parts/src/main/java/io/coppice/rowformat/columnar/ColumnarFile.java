@@ -12,6 +12,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.time.ZoneId;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -126,8 +127,9 @@ public interface ColumnarFile extends Closeable {
   /** Whether the default of a file's type converts to another value than the default of a type. */
   static boolean changesDefault(DataType from, DataType to) {
     if (to instanceof DataType.EnumType names) {
-      return !from.isInteger()
-          || names.entries().stream().mapToInt(DataType.EnumType.Entry::value).min().orElse(0) != 0;
+      DataType.EnumType.Entry first =
+          Collections.min(names.entries(), Comparator.comparingInt(DataType.EnumType.Entry::value));
+      return from.isInteger() ? first.value() != 0 : !first.name().isEmpty();
     }
     return to.isFixedString()
         ? !from.isStringOrFixedString()

@@ -193,6 +193,11 @@ class ParquetScanPropertyTest extends FileStatements {
         }
       }
     }
+    run("INSERT INTO FUNCTION file('DIR/a.parquet') SELECT ['a', NULL] AS x");
+    assertThat(
+            rows(
+                "SELECT * FROM file('DIR/a.parquet', Parquet, $$x Array(Enum8('' = 0, 'a' = 1))$$)"))
+        .isEqualTo("['a','']");
     run("INSERT INTO FUNCTION file('DIR/a.parquet') SELECT [1, NULL] AS x");
     refuses(
         ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
