@@ -23,11 +23,11 @@ class DeletionsTest {
       ArchiveOutput AtomicFile BackupOutput BlockWriter BucketLocation BuildCommand BulkLoad
       CachedStore DatabaseReplica DeduplicationLog DefinitionNames DirectoryOutput
       DirectoryStore DiskSpace DistributedInsert Downloads EmptyPart EngineBackupHost FetchBatch
-      FileListExchange FileStore FileStream FirstStart FreedNames IncrementNotes JointCommits
+      FileListExchange FileStore FileStream FirstStart FreedNames IncrementNotes CommitRecords
       KeptParts LeavingWitness LinkedParts Links LocalDisk LocalFiles LostParts MergeExecutor
       MergeTask MetadataFiles MutationChain MutationTask Mutations NewTables ObjectDisk
       OfflineInserts PartAdaptation PartBuilder PartCopier PartImport PartMove PartReceiver
-      PartRegistry PendingAppend PlainCommit ProjectionList ProjectionTask Publishing Ranges
+      PartRegistry PendingAppend LocalInserts ProjectionList ProjectionTask Publishing Ranges
       Receipts Rejoining ReplicaStore ReplicatedInsertBatch ReplicatedTable RestoreFile
       RestoreJob RestorePhase RestoreReceipts RestoreStaging RowSources S3Bucket S3Files S3Lock
       S3Object S3Objects S3Store SchemaFollower Scratch ScratchDirectories ShardIntake

@@ -84,7 +84,7 @@ public record Housekeeping(
 
   /** Repeats the steps of commits at which the disk kept failing. */
   public void finishCommits() {
-    registry.jointCommits().deleteAbandoned();
+    registry.jointCommits().records().deleteAbandoned();
     registry.lock().finishChange();
   }
 }

@@ -21,6 +21,7 @@ import io.coppice.engine.catalog.Links;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.catalog.Unserved;
 import io.coppice.engine.distributed.DistributedFactory;
+import io.coppice.engine.insert.CommitRecords;
 import io.coppice.engine.insert.JointCommits;
 import io.coppice.engine.mergetree.MergeTreeFactory;
 import io.coppice.engine.producer.FreedNames;
@@ -120,11 +121,13 @@ public final class TableRegistry implements Tables {
     views = new ViewDefinitions(engine, this);
     objects = new EngineObjects(this, resources);
     catalog.bindDefinitions(objects::bound);
-    jointCommits = new JointCommits(resources.disks(), config.durability() == Durability.DURABLE);
+    CommitRecords records =
+        new CommitRecords(resources.disks(), config.durability() == Durability.DURABLE);
     if (!config.readOnly()) {
-      jointCommits.recover();
+      records.recover();
     }
     lock = new CatalogLock(catalog, this::publish);
+    jointCommits = new JointCommits(records, lock);
     snapshots = new SnapshotSource(resources.versions(), lock);
     following = new DefinitionRewrites(catalog, disk, objects);
     Scheduler scheduler =

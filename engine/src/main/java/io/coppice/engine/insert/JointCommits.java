@@ -1,92 +1,175 @@
 package io.coppice.engine.insert;
 
-import io.coppice.base.disk.Disk;
-import io.coppice.base.disk.WritableFile;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
+import io.coppice.engine.catalog.Catalog;
+import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.Layout;
-import io.coppice.engine.disks.Disks;
 import io.coppice.engine.runtime.Cleanup;
-import io.coppice.parts.name.PartName;
-import io.coppice.replicated.producer.Position;
-import io.coppice.replicated.producer.PositionChange;
-import io.coppice.replicated.producer.PositionList;
+import io.coppice.engine.runtime.IoAction;
+import io.coppice.engine.table.PartitionCommands;
+import io.coppice.engine.table.TablePublisher;
+import io.coppice.engine.table.TableState;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
 import java.util.Comparator;
-import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
- * Makes an insert of several parts, into one plain table or several, atomic across a crash or an
- * error. Before the first part is renamed, a file lists the parts of all, which are complete under
- * their temporary names. The next start commits those that are still there.
+ * Commits the parts of an insert or a transaction to one plain table or several: it locks the
+ * tables, records the ids, renames the parts and activates them.
  *
- * <pre>
- * view_commits/TABLE-UUID.TEMPORARY.txt
- *
- * format version: 1
- * TABLE-UUID \t LAST-MUTATION \t PREFIX \t PART      for each part; its directory is PREFIX + PART
- * end
- * </pre>
- *
- * <p>Version 2 is the commit of a producer into one table. Before {@code end} it has this line,
- * with the names that the parts get. The position counts if the table has all of them.
- *
- * <pre>
- * TABLE-UUID \t mark \t KEY \t EPOCH FIRST NEXT \t NAME NAME
- * </pre>
- *
- * <p>In version 3 each line ends with the name that the deduplication log has for its part.
- *
- * <p>A file without its last line counts for nothing. Thread-safe.
+ * <p>A single new part commits by its rename. Several parts of an insert have one of the {@link
+ * CommitRecords}, so inserts do not exclude each other. Those of a transaction go through the
+ * catalog's journal, which is never undone. Thread-safe.
  */
 public final class JointCommits {
-  private static final String DIRECTORY = "view_commits";
-  private static final String HEAD = "format version: 1\n";
-  private static final String HEAD_WITH_POSITION = "format version: 2\n";
-  private static final String HEAD_WITH_NAMES = "format version: 3\n";
-  private static final String END = "end\n";
-  private static final int LIMIT_BYTES = 1 << 28;
-  private static final Pattern MUTATION = Pattern.compile("mutation_([0-9]{1,18})\\.txt");
-  private static final System.Logger LOG = System.getLogger(JointCommits.class.getName());
+  private final CommitRecords records;
+  private final CatalogLock catalog;
 
-  private final Disks disks;
-  private final Disk disk;
-  private final boolean durable;
-  private volatile boolean directoryMade;
-
-  /** Files of failed commits that could not be deleted. */
-  private final Set<String> abandoned = ConcurrentHashMap.newKeySet();
-
-  public JointCommits(Disks disks, boolean durable) {
-    this.disks = disks;
-    this.disk = disks.home().root();
-    this.durable = durable;
+  public JointCommits(CommitRecords records, CatalogLock catalog) {
+    this.records = records;
+    this.catalog = catalog;
   }
 
-  /** Parts that are placed in their tables. Closing it takes back those that are not active. */
+  public CommitRecords records() {
+    return records;
+  }
+
+  /** Commits the parts of an insert. */
+  void commit(PlainCommit insert) throws IOException {
+    try (Intent intent = begin(List.of(insert))) {
+      intent.activate();
+    }
+  }
+
+  /** Places the parts of some inserts in their tables. The caller activates them. */
+  public Intent begin(List<PlainCommit> inserts) throws IOException {
+    Intent intent = new Intent(inserts);
+    intent.whileLocked(intent::rename);
+    return intent;
+  }
+
+  /**
+   * Commits the parts of a transaction, while no definition changes and no backup begins.
+   *
+   * @param lastCheck runs first
+   */
+  public void commitTransaction(List<PlainCommit> tables, Runnable lastCheck) throws IOException {
+    try (Intent intent = new Intent(tables)) {
+      if (intent.commits.isEmpty()) {
+        return;
+      }
+      IoAction commit =
+          () -> {
+            lastCheck.run();
+            if (intent.isOneNewPart()) {
+              intent.rename();
+            } else {
+              intent.renameThrough(catalog.get());
+            }
+            intent.activate();
+          };
+      String table = intent.tables().get(0).name().text();
+      intent.whileLocked(() -> catalog.change("change parts of table " + table, commit));
+    }
+  }
+
+  /** One commit. Closing it takes back the parts that are not active. */
   public final class Intent implements AutoCloseable {
+    /** In the order in which a statement about two tables takes their locks. */
     private final List<PlainCommit> commits;
-    private Optional<String> path = Optional.empty();
+
+    private Optional<String> record = Optional.empty();
     private boolean fulfilled;
 
-    private Intent(List<PlainCommit> commits) {
-      this.commits = commits;
+    private Intent(List<PlainCommit> given) {
+      commits =
+          given.stream()
+              .filter(commit -> !commit.parts().isEmpty())
+              .sorted(Comparator.comparing(commit -> commit.table().uuid()))
+              .toList();
+    }
+
+    private List<TableState> tables() {
+      return commits.stream().map(PlainCommit::table).toList();
+    }
+
+    private int partCount() {
+      return commits.stream().mapToInt(commit -> commit.parts().size()).sum();
+    }
+
+    private boolean isOneNewPart() {
+      PlainCommit first = commits.get(0);
+      return partCount() == 1
+          && first.parts().get(0).effect() == NewPart.Effect.ADDS
+          && first.ids().filter(CommitIds::takesOver).isEmpty();
+    }
+
+    /** Locks the tables and runs a step. After a failure this is closed. */
+    private void whileLocked(IoAction step) throws IOException {
+      try {
+        for (PlainCommit commit : commits) {
+          commit.lock();
+        }
+        step.run();
+      } catch (IOException | RuntimeException | Error e) {
+        try {
+          close();
+        } catch (EngineException unknown) {
+          throw new EngineException(
+              unknown.code(), unknown.getMessage() + ": " + IoFailures.describe(e), e);
+        }
+        throw e;
+      }
+    }
+
+    private void rename() throws IOException {
+      for (PlainCommit commit : commits) {
+        if (commit.ids().isPresent()) {
+          commit.number();
+          commit.ids().get().record();
+        }
+      }
+      if (commits.stream().anyMatch(this::needsRecord)) {
+        records.write(commits, path -> record = Optional.of(path));
+      }
+      for (PlainCommit commit : commits) {
+        commit.place();
+      }
+    }
+
+    /** A crash may leave some parts that have ids, because the retry adds the rest. */
+    private boolean needsRecord(PlainCommit commit) {
+      return commit.position().isPresent()
+          || (partCount() > 1 && commit.ids().map(CommitIds::isGrouped).orElse(true));
+    }
+
+    private void renameThrough(Catalog journal) throws IOException {
+      Map<String, String> renames = new LinkedHashMap<>();
+      Map<String, String> files = new LinkedHashMap<>();
+      for (PlainCommit commit : commits) {
+        String store = Layout.store(commit.table().uuid()) + "/";
+        commit.stage().forEach((from, to) -> renames.put(store + from, store + to));
+        Optional<CommitIds> ids = commit.ids();
+        if (ids.filter(CommitIds::takesOver).isPresent()) {
+          // If a start forgot these ids, the parts that have them now would lose them too.
+          Map.Entry<String, String> file = ids.get().asFile();
+          files.put(store + file.getKey(), file.getValue());
+        } else if (ids.isPresent()) {
+          ids.get().record();
+        }
+      }
+      PartitionCommands.changeParts(journal, tables(), renames, files);
+      commits.forEach(PlainCommit::noteRenamed);
+    }
+
+    private void activate() {
+      TablePublisher.together(tables(), () -> commits.forEach(PlainCommit::activate));
+      fulfilled();
     }
 
     /** Says that all tables have committed. */
@@ -96,293 +179,28 @@ public final class JointCommits {
 
     /** Says that the table has committed. The caller deletes the record, whose path this is. */
     String keep() {
-      String kept = path.orElseThrow();
-      path = Optional.empty();
+      String kept = record.orElseThrow();
+      record = Optional.empty();
       return kept;
     }
 
     @Override
     public void close() throws IOException {
+      Optional<String> file = record;
+      record = Optional.empty();
       try {
-        Closing.all(commits); // first, so that a crash finds all parts that the file lists
+        Closing.all(commits); // first, so that a crash finds all parts that the record lists
       } finally {
-        path.ifPresent(this::delete);
+        file.ifPresent(this::delete);
       }
     }
 
     private void delete(String file) {
       if (fulfilled) {
-        Cleanup.run("delete the record of a commit", () -> disk.delete(file));
-        return;
-      }
-      abandoned.add(file);
-      deleteAbandoned();
-      if (abandoned.contains(file)) {
-        throw EngineException.of(
-            ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-            "the disk failed a commit and its undoing. The rows are not visible; a restart commits"
-                + " them if it finds %s, which is deleted when the disk works again",
-            disk.describe(file));
-      }
-    }
-  }
-
-  /** Places the parts of some inserts in their tables. The caller activates them. */
-  public Intent begin(List<PlainCommit> commits) throws IOException {
-    return begin(commits, Optional.empty(), false);
-  }
-
-  /** Places parts that must keep their numbers after a crash. */
-  Intent beginNumbered(PlainCommit commit) throws IOException {
-    return begin(List.of(commit), Optional.empty(), true);
-  }
-
-  /** Places the parts of a producer's insert, and records its position with them. */
-  Intent begin(PlainCommit commit, PositionChange position) throws IOException {
-    return begin(List.of(commit), Optional.of(position), false);
-  }
-
-  private Intent begin(
-      List<PlainCommit> commits, Optional<PositionChange> position, boolean numbered)
-      throws IOException {
-    // In the order in which a statement about two tables takes their locks.
-    List<PlainCommit> ordered = new ArrayList<>(commits);
-    ordered.sort(Comparator.comparing(PlainCommit::table));
-    Intent intent = new Intent(ordered);
-    try {
-      for (PlainCommit commit : ordered) {
-        commit.lock();
-      }
-      if (position.isPresent()
-          || commits.stream().mapToInt(commit -> commit.written().size()).sum() > 1) {
-        record(intent, position, numbered);
-      }
-      for (PlainCommit commit : commits) {
-        commit.place();
-      }
-      return intent;
-    } catch (IOException | RuntimeException | Error e) {
-      try {
-        intent.close();
-      } catch (EngineException unknown) {
-        throw PlainCommit.causedBy(unknown, e);
-      }
-      throw e;
-    }
-  }
-
-  private void record(Intent intent, Optional<PositionChange> position, boolean numbered)
-      throws IOException {
-    if (!directoryMade) {
-      disk.createDirectories(DIRECTORY);
-      disk.syncDirectory("");
-      directoryMade = true;
-    }
-    StringBuilder text =
-        new StringBuilder(
-            position.isPresent() ? HEAD_WITH_POSITION : numbered ? HEAD_WITH_NAMES : HEAD);
-    for (PlainCommit insert : intent.commits) {
-      if (durable) {
-        insert.directory().syncDirectory("");
-      }
-      Iterator<PartName> numbers =
-          numbered ? insert.number().iterator() : Collections.emptyIterator();
-      for (PartName part : insert.written()) {
-        text.append(insert.table() + "\t" + insert.lastMutation() + "\t" + insert.prefix());
-        text.append("\t" + part.text() + (numbered ? "\t" + numbers.next().text() : "") + "\n");
-      }
-    }
-    PlainCommit first = intent.commits.get(0);
-    if (position.isPresent()) {
-      String names = first.number().stream().map(PartName::text).collect(Collectors.joining(" "));
-      text.append(
-          first.table() + "\tmark\t" + position.get().key() + "\t" + position.get().after().text());
-      text.append("\t" + names + "\n");
-    }
-    String path = DIRECTORY + "/" + first.table() + "." + first.prefix() + ".txt";
-    try (WritableFile file = disk.create(path)) {
-      intent.path = Optional.of(path);
-      file.write(ByteBuffer.wrap(text.append(END).toString().getBytes(StandardCharsets.UTF_8)));
-      if (durable) {
-        file.sync();
-        disk.syncDirectory(DIRECTORY);
-      }
-    }
-  }
-
-  /** Deletes the files of failed commits, so that no start carries them out. */
-  public void deleteAbandoned() {
-    for (String file : abandoned) {
-      Cleanup.run(
-          "delete the record of a failed commit",
-          () -> {
-            disk.deleteRecursively(file);
-            disk.syncDirectory(DIRECTORY);
-            abandoned.remove(file);
-          });
-    }
-  }
-
-  /** Throws while a start would carry out a commit that has failed. Its retry would be doubled. */
-  void requireNoneAbandoned() {
-    deleteAbandoned();
-    if (!abandoned.isEmpty()) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
-          "can't delete the records of failed commits, %s; try again when the disk works",
-          abandoned);
-    }
-  }
-
-  /** Deletes a record that was {@link Intent#keep kept}. It may come back after a crash. */
-  void delete(String path) throws IOException {
-    disk.deleteRecursively(path);
-  }
-
-  /** Makes sure that no deleted record comes back. */
-  void syncDeletions() throws IOException {
-    if (directoryMade) {
-      disk.syncDirectory(DIRECTORY);
-    }
-  }
-
-  /** Finishes the commits that a crash has interrupted, before any table is opened. */
-  public void recover() throws IOException {
-    if (!disk.exists(DIRECTORY)) {
-      return;
-    }
-    for (Disk.Entry file : disk.list(DIRECTORY)) {
-      String path = DIRECTORY + "/" + file.name();
-      String text = new String(disk.readAll(path, LIMIT_BYTES), StandardCharsets.UTF_8);
-      if (text.endsWith("\n" + END) && text.indexOf('\0') < 0) {
-        if (Stream.of(HEAD, HEAD_WITH_POSITION, HEAD_WITH_NAMES).noneMatch(text::startsWith)) {
-          throw damaged(path);
-        }
-        List<String[]> lines =
-            text.substring(HEAD.length(), text.length() - END.length())
-                .lines()
-                .map(line -> line.split("\t", -1))
-                .toList();
-        if (text.startsWith(HEAD_WITH_POSITION)) {
-          recoverMarked(lines, path);
-        } else if (text.startsWith(HEAD_WITH_NAMES)) {
-          for (String[] line : lines) {
-            PartName name = partName(line[line.length - 1]).orElseThrow(() -> damaged(path));
-            recover(Arrays.copyOf(line, line.length - 1), path, Optional.of(name));
-          }
-        } else {
-          for (String[] line : lines) {
-            recover(line, path, Optional.empty());
-          }
-        }
-      }
-      disk.delete(path);
-    }
-    disk.syncDirectory(DIRECTORY); // temporary names are used again from now on
-  }
-
-  private EngineException damaged(String path) {
-    return EngineException.of(
-        ErrorCode.CORRUPTED_DATA,
-        "%s is not a list of parts in format version 1 to 3; deleting it leaves its insert out of some tables",
-        disk.describe(path));
-  }
-
-  private static Optional<PartName> partName(String text) {
-    return PartName.tryParse(text).or(() -> PartName.tryParseWithDays(text));
-  }
-
-  private void recoverMarked(List<String[]> lines, String path) throws IOException {
-    String[] last = lines.get(lines.size() - 1);
-    if (last.length != 5 || lines.size() < 2 || !last[0].equals(lines.get(0)[0])) {
-      throw damaged(path);
-    }
-    Position position = Position.parse(last[3]).orElseThrow(() -> damaged(path));
-    List<PartName> names =
-        Stream.of(last[4].split(" "))
-            .map(name -> partName(name).orElseThrow(() -> damaged(path)))
-            .toList();
-    if (names.size() != lines.size() - 1) {
-      throw damaged(path);
-    }
-    for (int i = 0; i < names.size(); i++) {
-      recover(lines.get(i), path, Optional.of(names.get(i)));
-    }
-    UUID uuid = UUID.fromString(last[0]);
-    if (!disk.exists(Layout.store(uuid))) {
-      return;
-    }
-    List<PartName> there =
-        disks.everywhere(uuid).list("").stream()
-            .flatMap(entry -> partName(entry.name()).stream())
-            .toList();
-    if (names.stream().allMatch(name -> there.stream().anyMatch(part -> part.covers(name)))) {
-      Disk home = disk.within(Layout.store(uuid));
-      SortedMap<String, Position> positions = PositionList.read(home, LocalPositions.FILE);
-      positions.merge(last[2], position, Position::raisedTo);
-      PositionList.write(home, LocalPositions.FILE, positions);
-    }
-  }
-
-  /**
-   * @param numbered the name that the part was to get; without one it gets a new number
-   */
-  private void recover(String[] fields, String path, Optional<PartName> numbered)
-      throws IOException {
-    if (fields.length != 4
-        || !fields[0].matches("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
-        || !fields[1].matches("-?[0-9]{1,18}")
-        || !fields[2].matches("tmp_\\w+")) {
-      throw damaged(path);
-    }
-    PartName part = partName(fields[3]).orElseThrow(() -> damaged(path));
-    String directory = Layout.store(UUID.fromString(fields[0]));
-    if (!disk.exists(directory)) {
-      return;
-    }
-    Disk table = disks.everywhere(UUID.fromString(fields[0]));
-    String staged = fields[2] + fields[3];
-    if (table.exists(staged)) {
-      long lastBlock = 0;
-      long lastMutation = 0;
-      for (Disk.Entry entry : table.list("")) {
-        Matcher mutation = MUTATION.matcher(entry.name());
-        if (mutation.matches()) {
-          lastMutation = Math.max(lastMutation, Long.parseLong(mutation.group(1)));
-        }
-        lastBlock =
-            Math.max(
-                lastBlock,
-                partName(entry.name())
-                    .map(one -> Math.max(one.maxBlock(), one.mutation()))
-                    .orElse(0L));
-      }
-      long block = Math.max(lastBlock, lastMutation) + 1;
-      String name =
-          numbered
-              .orElse(new PartName(part.partition(), block, block, part.level(), 0, part.days()))
-              .text();
-      if (lastMutation > Long.parseLong(fields[1])) {
-        detach(table, staged, name);
+        Cleanup.run("delete the record of a commit", () -> records.delete(file));
       } else {
-        table.rename(staged, name);
+        records.abandon(file);
       }
     }
-    table.syncDirectory(""); // also for a rename that the ended process has not synced
-  }
-
-  /** A part with a later number would not follow the ALTER that came during its insert. */
-  private static void detach(Disk table, String staged, String name) throws IOException {
-    table.createDirectories("detached");
-    String free = "detached/ignored_" + name;
-    for (int i = 1; table.exists(free); i++) {
-      free = "detached/ignored_" + name + "_try" + i;
-    }
-    table.rename(staged, free);
-    table.syncDirectory("detached");
-    LOG.log(
-        System.Logger.Level.WARNING,
-        "{0} has rows of an interrupted insert that other tables got; the table was altered meanwhile",
-        table.describe(free));
   }
 }

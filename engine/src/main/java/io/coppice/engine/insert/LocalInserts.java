@@ -1,13 +1,17 @@
 package io.coppice.engine.insert;
 
 import io.coppice.base.check.Check;
+import io.coppice.base.disk.Disk;
 import io.coppice.engine.TableInsert;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.runtime.Cleanup;
+import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.DeduplicationLog;
+import io.coppice.engine.table.PartCopier;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.JointPublications;
 import io.coppice.language.setting.TableKeys;
+import io.coppice.language.statement.Alter;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.set.Part;
@@ -15,14 +19,13 @@ import io.coppice.parts.set.PartSet;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Numbers, deduplicates and commits the inserts of a table that is not replicated. Thread-safe. */
 public final class LocalInserts {
@@ -36,7 +39,9 @@ public final class LocalInserts {
   private final JointPublications publications;
   private final Runnable afterCommit;
 
-  /** Guards itself. */
+  /** Guards the log. It comes before the lock of the table's commits. */
+  private final Lock idsLock = new ReentrantLock();
+
   private final DeduplicationLog deduplication;
 
   /**
@@ -72,24 +77,72 @@ public final class LocalInserts {
    *     definition since changes them too
    */
   public PlainCommit plan(String temporary, List<WrittenPart> written, long known) {
-    return new PlainCommit(
-        table, temporary, names(written), known, this::numbered, publications.current());
+    return plan(temporary, written, known, this::numbered, publications.current());
   }
 
-  private static List<PartName> names(List<WrittenPart> written) {
-    return written.stream().map(WrittenPart::name).toList();
+  private PlainCommit plan(
+      String temporary,
+      List<WrittenPart> written,
+      long known,
+      UnaryOperator<PartName> naming,
+      Optional<JointPublications.Publication> publication) {
+    String prefix = PlainCommit.prefix(temporary);
+    List<NewPart> added =
+        written.stream()
+            .map(
+                part -> new NewPart(prefix + part.name(), part.name(), naming, NewPart.Effect.ADDS))
+            .toList();
+    IoAction following =
+        () -> {
+          for (NewPart part : added) {
+            follow(part, known, temporary + "_following");
+          }
+        };
+    return new PlainCommit(table, added, table.commits().readLock(), following, publication);
+  }
+
+  /** Lets a part follow the ALTERs that it has missed. */
+  private void follow(NewPart part, long known, String place) throws IOException {
+    List<Alter.Command> missed = table.mutations().changesSince(known, part.written());
+    if (missed.isEmpty()) {
+      return;
+    }
+    Disk directory = table.directory();
+    directory.beside(part.directory()).createDirectories(place);
+    try {
+      directory.rename(part.directory(), place + "/" + part.written());
+      String followed =
+          new PartCopier(table)
+              .follow(directory.within(place), part.written(), missed, table.definition());
+      directory.rename(place + "/" + followed, part.directory());
+    } finally {
+      Cleanup.run("delete " + place, () -> directory.deleteRecursively(place));
+    }
+  }
+
+  /**
+   * The commit of a transaction's parts, which takes the table exclusively.
+   *
+   * @param ids each with the {@link NewPart#written} name of its part
+   * @param check runs when no other writer can change the table or, if there are ids, its ids
+   */
+  public PlainCommit planExclusive(
+      List<NewPart> written, List<DeduplicationLog.Entry> ids, IoAction check) {
+    PlainCommit commit =
+        new PlainCommit(table, written, table.commits().writeLock(), check, Optional.empty());
+    return ids.isEmpty() ? commit : commit.with(new CommitIds(deduplication, idsLock, ids, true));
   }
 
   /** Puts parts into the table, all or none. They may have been placed with those of others. */
   public TableInsert.Committed commit(PlainCommit commit) throws IOException {
     return committing(
         () -> {
-          try (JointCommits.Intent intent =
-              jointCommits.begin(commit.placed() ? List.of() : List.of(commit))) {
+          if (commit.placed()) {
             commit.activate();
-            intent.fulfilled();
-            return new TableInsert.Committed(commit.number(), List.of(), 0);
+          } else {
+            jointCommits.commit(commit);
           }
+          return new TableInsert.Committed(commit.number(), List.of(), 0);
         });
   }
 
@@ -126,102 +179,48 @@ public final class LocalInserts {
       List<SplitClaim> claims,
       long known)
       throws IOException {
-    synchronized (deduplication) {
-      deduplication.window(remembered());
-      for (int i = 0; i < written.size(); i++) {
-        for (SplitClaim claim : claimsOf(ids.get(i), claims)) {
-          check(claim, written.get(i).name().partition());
-        }
+    idsLock.lock();
+    try {
+      KnownIds before = knownIds(any -> true);
+      KnownIds.Sifted sifted = before.sift(written, ids, claims);
+      revealWithRetry(ids.stream().flatMap(before::holders).toList());
+      // As ClickHouse, which finds a duplicate with a number in its hand.
+      table.nextBlocks(written.size() - sifted.fresh().size());
+      List<PartIds> fresh = sifted.ofFresh(ids);
+      if (fresh.stream().anyMatch(part -> part.group().isPresent())) {
+        jointCommits.records().requireNoneAbandoned();
       }
-      List<Optional<PartName>> earlier = findAll(ids);
-      revealWithRetry(ids.stream().flatMap(this::holders).toList());
-      List<List<String>> holders = new ArrayList<>();
-      List<Integer> fresh = new ArrayList<>();
-      for (int i = 0; i < written.size(); i++) {
-        holders.add(
-            ids.get(i)
-                .holders(
-                    id -> find(id).map(PartName::text),
-                    earlier.get(i).map(PartName::text).orElse("")));
-        if (earlier.get(i).isPresent()) {
-          table.nextBlock(); // as ClickHouse, which finds out with a number in its hand
-        } else {
-          fresh.add(i);
-        }
-      }
-      List<PartName> names =
-          committing(
-              () ->
-                  commitRecorded(
-                      plan(temporary, fresh.stream().map(written::get).toList(), known),
-                      fresh.stream().map(ids::get).toList(),
-                      claims));
-      List<PartName> all = new ArrayList<>(Collections.nCopies(written.size(), null));
-      for (int i = 0; i < names.size(); i++) {
-        int place = fresh.get(i);
-        all.set(place, names.get(i));
-        holders.set(
-            place, Collections.nCopies(ids.get(place).current().size(), names.get(i).text()));
-      }
-      return new TableInsert.Committed(
-          all, holders.stream().map(own -> own.get(0)).toList(), 0, holders);
+      PlainCommit commit = plan(temporary, sifted.ofFresh(written), known);
+      commit.with(
+          new CommitIds(
+              deduplication,
+              idsLock,
+              sifted.entries(commit.written(), claims),
+              !PartIds.groups(fresh).isEmpty()));
+      return sifted.named(commit(commit).parts());
+    } finally {
+      idsLock.unlock();
     }
   }
 
-  /** The claims of an insert, and the note of a part that has a token. */
-  private static List<SplitClaim> claimsOf(PartIds part, List<SplitClaim> ofInsert) {
-    Optional<SplitClaim> own =
-        part.note()
-            .filter(any -> part.former().separate().isPresent())
-            .map(
-                note ->
-                    SplitClaim.of(
-                        SplitClaim.Kind.PARTITIONS,
-                        0,
-                        part.former().unified(),
-                        note.block(),
-                        note.whole()));
-    return Stream.concat(ofInsert.stream(), own.stream()).toList();
+  private KnownIds knownIds(Predicate<PartName> counting) {
+    deduplication.window(remembered());
+    return new KnownIds(
+        id -> deduplication.find(id).filter(counting),
+        claim -> deduplication.notes(claim, counting));
   }
 
-  private void check(SplitClaim claim, String partition) {
-    deduplication.notes(claim.id()).forEach(claim::check);
-    if (claim.rival().flatMap(token -> find(PartIds.Id.ofToken(partition, token, 0))).isPresent()) {
-      throw claim.refusal();
-    }
-  }
-
-  /** For each part, one that has its rows or those of its group. */
-  private List<Optional<PartName>> findAll(List<PartIds> ids) {
-    List<Optional<PartName>> found = new ArrayList<>();
-    ids.forEach(part -> found.add(holders(part).findFirst()));
-    for (List<Integer> group : PartIds.groups(ids)) {
-      Optional<PartName> any =
-          group.stream()
-              .flatMap(i -> ids.get(i).written().stream())
-              .flatMap(id -> find(id).stream())
-              .findFirst();
-      group.forEach(i -> found.set(i, found.get(i).or(() -> any)));
-    }
-    return found;
-  }
-
-  private Stream<PartName> holders(PartIds part) {
-    return part.all().stream().flatMap(id -> find(id).stream());
-  }
-
-  private Optional<PartName> find(PartIds.Id id) {
-    return deduplication.find(id.unified());
-  }
-
-  /** Looks for the ids of some parts. */
-  public EarlierAttempts earlier(List<PartIds> ids) {
-    synchronized (deduplication) {
-      return new EarlierAttempts(
-          ids.stream().flatMap(this::holders).findAny().isPresent(),
-          ids.stream().anyMatch(part -> find(part.former()).isPresent()),
-          true,
-          false);
+  /**
+   * Asks a question about the ids of the table, while no commit changes them.
+   *
+   * @param counting the parts whose ids count
+   */
+  public <T> T withIds(Predicate<PartName> counting, Function<KnownIds, T> question) {
+    idsLock.lock();
+    try {
+      return question.apply(knownIds(counting));
+    } finally {
+      idsLock.unlock();
     }
   }
 
@@ -245,60 +244,7 @@ public final class LocalInserts {
           long first = table.nextBlocks(inserts);
           return new PartName(name.partition(), first, first + inserts - 1, 1);
         };
-    return commit(
-        new PlainCommit(table, temporary, names(written), known, merged, Optional.empty()));
-  }
-
-  /**
-   * A crash can leave some of the parts, but not some of a group. The retry then knows their
-   * blocks, and adds the rest.
-   */
-  private List<PartName> commitRecorded(
-      PlainCommit commit, List<PartIds> ids, List<SplitClaim> claims) throws IOException {
-    if (ids.stream().anyMatch(part -> part.group().isPresent())) {
-      jointCommits.requireNoneAbandoned();
-    }
-    try (commit) {
-      commit.lock();
-      List<PartName> names = commit.number();
-      List<DeduplicationLog.Entry> entries = new ArrayList<>();
-      for (int i = 0; i < names.size(); i++) {
-        Map<String, Long> notes =
-            claimsOf(ids.get(i), claims).stream()
-                .filter(SplitClaim::isRemembered)
-                .collect(
-                    Collectors.toUnmodifiableMap(
-                        SplitClaim::id, SplitClaim::note, (first, second) -> first));
-        List<PartIds.Id> own = ids.get(i).written();
-        for (int k = 0; k < own.size(); k++) {
-          // The last id of a part stays longest in the window.
-          entries.add(
-              new DeduplicationLog.Entry(
-                  own.get(k).unified(),
-                  names.get(i),
-                  ids.get(i).former().unified(),
-                  k == own.size() - 1 ? notes : Map.of()));
-        }
-      }
-      deduplication.record(entries);
-      try {
-        if (PartIds.groups(ids).isEmpty()) {
-          commit.place();
-          commit.activate();
-        } else {
-          try (JointCommits.Intent intent = jointCommits.beginNumbered(commit)) {
-            commit.activate();
-            intent.fulfilled();
-          }
-        }
-      } catch (IOException | RuntimeException | Error e) {
-        deduplication.abandon(entries);
-        commit.closeAfter(e);
-        throw e;
-      }
-      deduplication.remember(entries);
-      return names;
-    }
+    return commit(plan(temporary, written, known, merged, Optional.empty()));
   }
 
   private <T> T committing(CatalogLock.Step<T> commit) throws IOException {
@@ -313,14 +259,16 @@ public final class LocalInserts {
     }
   }
 
-  private PartName numbered(PartName name) {
+  /** The name with the table's next block number. */
+  public PartName numbered(PartName name) {
     long block = table.nextBlock();
     return new PartName(name.partition(), block, block, name.level(), 0, name.days());
   }
 
   /** Rows of parts that are not there any more may come again. */
   public void forgetDropped() {
-    synchronized (deduplication) {
+    idsLock.lock();
+    try {
       List<Part> active = parts.active();
       Cleanup.run(
           "write the deduplication log",
@@ -333,26 +281,34 @@ public final class LocalInserts {
                                   part.loaded().orElseThrow().rowCount() > 0
                                       && (part.name().equals(name) || part.name().covers(name)))));
       table.skipBlocksUpTo(deduplication.lastUnsavedBlock());
+    } finally {
+      idsLock.unlock();
     }
   }
 
   /** Makes it durable that blocks were forgotten, before a merge can cover their numbers. */
   public void saveForgotten() throws IOException {
     if (deduplication.hasUnsaved()) {
-      synchronized (deduplication) {
+      idsLock.lock();
+      try {
         deduplication.save();
+      } finally {
+        idsLock.unlock();
       }
     }
   }
 
   public void close() {
-    synchronized (deduplication) {
+    idsLock.lock();
+    try {
       try {
         deduplication.close();
       } catch (IOException e) {
         System.getLogger(LocalInserts.class.getName())
             .log(System.Logger.Level.WARNING, "deduplication log of " + table.name().text(), e);
       }
+    } finally {
+      idsLock.unlock();
     }
   }
 }

@@ -30,14 +30,15 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The positions of a plain table. A position commits with its parts through a record of {@link
- * JointCommits}, which stays until the {@link PositionList} has it. Thread-safe.
+ * The positions of a plain table. A position commits with its parts through one of the {@link
+ * CommitRecords}, which stays until the {@link PositionList} has it. Thread-safe.
  */
 public final class LocalPositions implements PositionStore {
   static final String FILE = "coppice_producers.txt";
 
   private final TableState table;
   private final JointCommits jointCommits;
+  private final CommitRecords records;
 
   /**
    * Held while a position and its parts become visible. Nothing waits for another lock under it.
@@ -61,6 +62,7 @@ public final class LocalPositions implements PositionStore {
   public LocalPositions(TableState table, JointCommits jointCommits) {
     this.table = table;
     this.jointCommits = jointCommits;
+    this.records = jointCommits.records();
   }
 
   @Override
@@ -122,7 +124,7 @@ public final class LocalPositions implements PositionStore {
             SortedMap<String, Position> now = new TreeMap<>(all());
             Position.afterLoss(now);
             publish(now);
-            jointCommits.syncDeletions();
+            records.syncDeletions();
             save(now);
           });
     }
@@ -158,8 +160,8 @@ public final class LocalPositions implements PositionStore {
   /** Puts parts into the table together with their position, and returns their names. */
   synchronized List<PartName> commit(PlainCommit commit, PositionChange change) throws IOException {
     SortedMap<String, Position> now = changed(change);
-    jointCommits.requireNoneAbandoned();
-    try (JointCommits.Intent intent = jointCommits.begin(commit, change)) {
+    records.requireNoneAbandoned();
+    try (JointCommits.Intent intent = jointCommits.begin(List.of(commit.with(change)))) {
       synchronized (visible) {
         commit.activate();
         publish(now);
@@ -176,7 +178,7 @@ public final class LocalPositions implements PositionStore {
     }
     PositionList.write(table.disks().home(), FILE, stored(now));
     while (!unsaved.isEmpty()) {
-      jointCommits.delete(unsaved.get(0));
+      records.delete(unsaved.get(0));
       unsaved.remove(0);
     }
   }
@@ -255,12 +257,12 @@ public final class LocalPositions implements PositionStore {
     table.refuseIfReadOnly("change the producers of");
     table.begin();
     try {
-      jointCommits.requireNoneAbandoned();
+      records.requireNoneAbandoned();
       SortedMap<String, Position> before = all();
       if (!unsaved.isEmpty()) {
         save(before);
       }
-      jointCommits.syncDeletions();
+      records.syncDeletions();
       try {
         if (now.isEmpty()) { // needs no space, so a copy can be taken back on a full disk
           table.disks().home().deleteRecursively(FILE);

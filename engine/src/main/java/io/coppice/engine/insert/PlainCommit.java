@@ -1,39 +1,38 @@
 package io.coppice.engine.insert;
 
-import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.base.error.IoFailures;
-import io.coppice.engine.runtime.Cleanup;
-import io.coppice.engine.table.PartCopier;
+import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.JointPublications;
-import io.coppice.language.statement.Alter;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
+import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
-import java.util.function.UnaryOperator;
+import java.util.concurrent.locks.Lock;
 
 /**
- * The steps by which the written parts of one statement enter a plain table: {@link #lock}, {@link
- * #number}, {@link #place} and {@link #activate}. Only the last makes them visible, and it cannot
- * fail on the disk, so several tables can commit together. Closing it before that step takes the
- * parts back.
+ * What one plain table gets from an insert or a transaction: parts, with their deduplication ids or
+ * a producer's position. {@link JointCommits} runs the steps: {@link #lock}, {@link #number}, the
+ * renames, and {@link #activate}. Only the last makes the parts visible, and it cannot fail on the
+ * disk, so several tables can commit together. Closing it before that step takes all back.
  *
  * <p>Confined to one thread.
  */
 public final class PlainCommit implements AutoCloseable {
   private final TableState table;
-  private final String temporary;
-  private final List<PartName> written;
-  private final UnaryOperator<PartName> numbering;
+  private final List<NewPart> parts;
+  private final Lock lock;
+  private final IoAction fitting;
   private final Optional<JointPublications.Publication> publication;
+  private Optional<CommitIds> ids = Optional.empty();
+  private Optional<PositionChange> position = Optional.empty();
 
   /** Where each numbered part lies until it is placed. */
   private final Map<PartName, String> directories = new LinkedHashMap<>();
@@ -41,30 +40,29 @@ public final class PlainCommit implements AutoCloseable {
   /** The publication can read it on another thread. */
   private volatile List<PartName> hidden = List.of();
 
-  private long lastMutation;
   private boolean locked;
   private boolean placed;
-  private boolean activated;
+  private boolean decided;
+  private final List<Part> staged = new ArrayList<>();
   private List<Part> prepared = List.of();
 
   /**
-   * @param written the parts, each in a directory named {@link #prefix} and its name
-   * @param lastMutation the table's when the rows' definition was taken
+   * @param lock the shared or the exclusive one of the table's commits
+   * @param fitting runs under that lock, and fits the parts to what has happened since they were
+   *     begun, or throws
    * @param publication hides the parts until it ends
    */
   PlainCommit(
       TableState table,
-      String temporary,
-      List<PartName> written,
-      long lastMutation,
-      UnaryOperator<PartName> numbering,
+      List<NewPart> parts,
+      Lock lock,
+      IoAction fitting,
       Optional<JointPublications.Publication> publication) {
-    this.publication = publication;
     this.table = table;
-    this.temporary = temporary;
-    this.written = List.copyOf(written);
-    this.lastMutation = lastMutation;
-    this.numbering = numbering;
+    this.parts = List.copyOf(parts);
+    this.lock = lock;
+    this.fitting = fitting;
+    this.publication = publication;
   }
 
   /** The prefix of the names of an insert's parts until they are committed. */
@@ -72,69 +70,63 @@ public final class PlainCommit implements AutoCloseable {
     return temporary + "_";
   }
 
-  String prefix() {
-    return prefix(temporary);
+  PlainCommit with(CommitIds given) {
+    ids = Optional.of(given);
+    return this;
   }
 
-  UUID table() {
-    return table.uuid();
+  PlainCommit with(PositionChange change) {
+    position = Optional.of(change);
+    return this;
   }
 
-  Disk directory() {
-    return table.directory();
+  TableState table() {
+    return table;
+  }
+
+  List<NewPart> parts() {
+    return parts;
   }
 
   public List<PartName> written() {
-    return written;
+    return parts.stream().map(NewPart::written).toList();
   }
 
-  /** The last mutation that the parts have followed. */
-  long lastMutation() {
-    return lastMutation;
+  Optional<CommitIds> ids() {
+    return ids;
+  }
+
+  Optional<PositionChange> position() {
+    return position;
   }
 
   boolean placed() {
     return placed;
   }
 
-  /** Keeps ALTERs out until this is closed, and lets the parts follow those that they missed. */
+  /** Keeps ALTERs out until this is closed, and other inserts that have ids. */
+  @SuppressWarnings("LockNotBeforeTry") // close releases it
   void lock() throws IOException {
-    if (locked) {
-      return;
-    }
-    if (written.isEmpty()) {
-      return; // it may come after the locks of other tables, out of their order
-    }
-    table.commits().readLock().lock();
+    ids.ifPresent(CommitIds::lock);
+    lock.lock();
     locked = true;
-    Disk directory = table.directory();
-    for (PartName part : written) {
-      List<Alter.Command> missed = table.mutations().changesSince(lastMutation, part);
-      if (!missed.isEmpty()) {
-        String place = temporary + "_following";
-        directory.beside(prefix() + part).createDirectories(place);
-        try {
-          directory.rename(prefix() + part, place + "/" + part);
-          String followed =
-              new PartCopier(table)
-                  .follow(directory.within(place), part, missed, table.definition());
-          directory.rename(place + "/" + followed, prefix() + part);
-        } finally {
-          Cleanup.run("delete " + place, () -> directory.deleteRecursively(place));
-        }
-      }
-    }
-    lastMutation = table.mutations().last();
+    fitting.run();
   }
 
   /** Gives the parts their names in the table, once, and returns those. */
   List<PartName> number() {
-    if (directories.isEmpty()) {
+    if (directories.isEmpty() && !parts.isEmpty()) {
       // The publication is told first, so that OPTIMIZE finds every insert that has a number.
-      publication.ifPresent(joint -> joint.add(table(), () -> table.publisher().reveal(hidden)));
-      for (PartName part : written) {
-        directories.put(table.arriving().add(() -> numbering.apply(part)), prefix() + part);
+      publication.ifPresent(
+          joint -> joint.add(table.uuid(), () -> table.publisher().reveal(hidden)));
+      Map<PartName, PartName> names = new HashMap<>();
+      for (NewPart part : parts) {
+        // No merge may choose a part before it is published.
+        PartName name = table.arriving().add(() -> part.naming().apply(part.written()));
+        directories.put(name, part.directory());
+        names.put(part.written(), name);
       }
+      ids.ifPresent(own -> own.number(names));
     }
     return new ArrayList<>(directories.keySet());
   }
@@ -146,16 +138,40 @@ public final class PlainCommit implements AutoCloseable {
     placed = true;
   }
 
+  /**
+   * Instead of {@link #place}: opens the parts, and returns the renames that the caller is to make.
+   * {@link #noteRenamed} follows.
+   */
+  Map<String, String> stage() throws IOException {
+    List<PartName> names = number();
+    Map<String, String> renames = new LinkedHashMap<>();
+    for (int i = 0; i < parts.size(); i++) {
+      Part part = table.partSet().stage(parts.get(i).directory(), names.get(i));
+      staged.add(part);
+      if (parts.get(i).effect() == NewPart.Effect.DROPS) {
+        part.noteDrop();
+      }
+      renames.put(parts.get(i).directory(), names.get(i).text());
+    }
+    return renames;
+  }
+
+  /** Says that the staged parts have their names for good. */
+  void noteRenamed() {
+    prepared = List.copyOf(staged);
+    prepared.forEach(table.partSet()::placed);
+    decided = true;
+  }
+
   /** Makes all parts active at once. */
   void activate() {
-    if (!prepared.isEmpty()) {
-      if (publication.isPresent()) {
-        hidden = List.copyOf(directories.keySet());
-        table.publisher().hide(hidden);
-      }
-      table.partSet().replace(prepared, List.of());
+    if (publication.isPresent()) {
+      hidden = List.copyOf(directories.keySet());
+      table.publisher().hide(hidden);
     }
-    activated = true;
+    table.partSet().replace(prepared, List.of());
+    decided = true;
+    ids.ifPresent(CommitIds::remember);
   }
 
   /**
@@ -169,18 +185,20 @@ public final class PlainCommit implements AutoCloseable {
     }
     locked = false;
     try {
-      if (!activated) {
+      if (!decided) {
         takeBack();
       }
     } finally {
       // A merge would reveal hidden rows.
       Runnable arrived = () -> table.arriving().remove(directories.keySet());
+      ids.ifPresent(own -> own.close(table.isOpen()));
       publication.ifPresentOrElse(joint -> joint.afterwards(arrived), arrived);
-      table.commits().readLock().unlock();
+      lock.unlock();
     }
   }
 
   private void takeBack() {
+    staged.forEach(table.partSet()::unstage);
     table.partSet().withdraw(prepared, directories);
     if (directories.keySet().stream().anyMatch(name -> table.partSet().part(name).isPresent())) {
       throw EngineException.of(
@@ -188,21 +206,6 @@ public final class PlainCommit implements AutoCloseable {
           "table %s: the disk failed a commit and its undoing. The new parts are not visible, and"
               + " are deleted when the disk works again; a restart before that can find them",
           table.name().text());
-    }
-  }
-
-  /** The error of {@link #close}, with the failure that ended the commit. */
-  static EngineException causedBy(EngineException unknown, Throwable failure) {
-    return new EngineException(
-        unknown.code(), unknown.getMessage() + ": " + IoFailures.describe(failure), failure);
-  }
-
-  /** Closes it after a failure, and throws instead of the caller if the outcome is unknown. */
-  void closeAfter(Throwable failure) {
-    try {
-      close();
-    } catch (EngineException unknown) {
-      throw causedBy(unknown, failure);
     }
   }
 }

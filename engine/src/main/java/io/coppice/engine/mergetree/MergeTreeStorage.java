@@ -106,6 +106,10 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     }
   }
 
+  public LocalInserts localInserts() {
+    return localInserts;
+  }
+
   @Override
   public LocalPositions positions() {
     return positions;
@@ -169,7 +173,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
 
       @Override
       public EarlierAttempts earlier(List<PartIds> parts) {
-        return localInserts.earlier(parts);
+        return localInserts.withIds(any -> true, known -> known.earlier(parts));
       }
 
       @Override

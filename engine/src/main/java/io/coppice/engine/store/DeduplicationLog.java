@@ -1,7 +1,9 @@
 package io.coppice.engine.store;
 
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.WritableFile;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -14,10 +16,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * Which blocks of rows a table has taken: {@code deduplication_logs/deduplication_log_N.txt}, lines
@@ -48,14 +52,17 @@ public final class DeduplicationLog implements AutoCloseable {
   private final Disk directory;
   private final Map<String, Entry> records = new LinkedHashMap<>();
 
-  /** For the id of each claim, how many records have each note. */
-  private final Map<String, Map<Long, Integer>> claims = new HashMap<>();
+  /** For the id of each claim, and each of its notes, how many records of each part have it. */
+  private final Map<String, Map<Long, Map<PartName, Integer>>> claims = new HashMap<>();
 
   /** How many blocks each file remembers, by its number. */
   private final TreeMap<Long, Integer> files = new TreeMap<>();
 
   /** Blocks that are forgotten in memory, but not yet in the files. */
   private final List<Entry> unsaved = new CopyOnWriteArrayList<>();
+
+  /** What a crash has left of a {@link #nextFile}. ClickHouse would take it for a log. */
+  private final List<String> unfinished = new ArrayList<>();
 
   private long window;
   private boolean directorySynced;
@@ -71,6 +78,11 @@ public final class DeduplicationLog implements AutoCloseable {
     /** A block that has one id everywhere. */
     public Entry(String block, PartName part) {
       this(block, part, block, Map.of());
+    }
+
+    /** The same block in another part. */
+    public Entry in(PartName other) {
+      return new Entry(block, other, former, notes);
     }
   }
 
@@ -90,6 +102,8 @@ public final class DeduplicationLog implements AutoCloseable {
       Matcher name = FILE.matcher(entry.name());
       if (name.matches()) {
         files.put(Long.parseLong(name.group(1)), 0);
+      } else if (entry.name().endsWith(AtomicFile.TEMPORARY_SUFFIX)) {
+        unfinished.add(DIRECTORY + "/" + entry.name());
       }
     }
     Map<Entry, List<Entry>> byFormer = new HashMap<>();
@@ -160,7 +174,7 @@ public final class DeduplicationLog implements AutoCloseable {
   private void remember(Entry entry) {
     remove(entry.block());
     records.put(entry.block(), entry);
-    entry.notes().forEach((id, note) -> count(id, note, 1));
+    count(entry, 1);
     while (records.size() > window) {
       remove(records.keySet().iterator().next());
     }
@@ -169,21 +183,35 @@ public final class DeduplicationLog implements AutoCloseable {
   private void remove(String block) {
     Entry entry = records.remove(block);
     if (entry != null) {
-      entry.notes().forEach((id, note) -> count(id, note, -1));
+      count(entry, -1);
     }
   }
 
-  private void count(String claim, long note, int change) {
-    Map<Long, Integer> counts = claims.computeIfAbsent(claim, any -> new TreeMap<>());
-    if (counts.merge(note, change, Integer::sum) == 0) {
-      counts.remove(note);
-      claims.remove(claim, Map.of());
-    }
+  private void count(Entry entry, int change) {
+    entry
+        .notes()
+        .forEach(
+            (claim, note) -> {
+              Map<Long, Map<PartName, Integer>> notes =
+                  claims.computeIfAbsent(claim, any -> new TreeMap<>());
+              Map<PartName, Integer> counts = notes.computeIfAbsent(note, any -> new HashMap<>());
+              counts.merge(entry.part(), change, Integer::sum);
+              counts.remove(entry.part(), 0);
+              notes.remove(note, Map.of());
+              claims.remove(claim, Map.of());
+            });
   }
 
   /** The notes that the remembered blocks have for a claim. */
   public Set<Long> notes(String claim) {
     return claims.getOrDefault(claim, Map.of()).keySet();
+  }
+
+  /** The notes that the blocks of some parts have for a claim. */
+  public Set<Long> notes(String claim, Predicate<PartName> counting) {
+    return notes(claim).stream()
+        .filter(note -> claims.get(claim).get(note).keySet().stream().anyMatch(counting))
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /** Remembers another number of blocks from now on. */
@@ -239,6 +267,9 @@ public final class DeduplicationLog implements AutoCloseable {
     entries.forEach(entry -> remove(entry.block()));
     unsaved.addAll(entries);
     save();
+    while (!unfinished.isEmpty()) {
+      directory.deleteRecursively(unfinished.remove(0));
+    }
   }
 
   /**
@@ -274,7 +305,27 @@ public final class DeduplicationLog implements AutoCloseable {
     }
   }
 
-  private void append(String operation, List<Entry> entries) throws IOException {
+  /**
+   * Instead of {@link #record}: the path and the text of a further file, which the caller writes
+   * atomically with the parts. If it has, it calls {@link #noteNextFile}.
+   */
+  public Map.Entry<String, String> nextFile(List<Entry> entries) throws IOException {
+    save();
+    close();
+    return Map.entry(path(nextNumber()), lines("1", entries));
+  }
+
+  /** Says that the {@link #nextFile} is there. */
+  public void noteNextFile(List<Entry> entries) {
+    files.put(nextNumber(), entries.size());
+    Cleanup.run("delete old deduplication logs", this::deleteOld);
+  }
+
+  private long nextNumber() {
+    return files.isEmpty() ? 1 : files.lastKey() + 1;
+  }
+
+  private static String lines(String operation, List<Entry> entries) {
     StringBuilder lines = new StringBuilder();
     for (Entry entry : entries) {
       if (operation.equals("1")) {
@@ -295,12 +346,16 @@ public final class DeduplicationLog implements AutoCloseable {
           .append(entry.former())
           .append('\n');
     }
+    return lines.toString();
+  }
+
+  private void append(String operation, List<Entry> entries) throws IOException {
     boolean full = !files.isEmpty() && files.lastEntry().getValue() >= 2 * window;
     if (open.isEmpty() || full) {
       next();
     }
     WritableFile file = open.orElseThrow();
-    file.write(ByteBuffer.wrap(lines.toString().getBytes(StandardCharsets.UTF_8)));
+    file.write(ByteBuffer.wrap(lines(operation, entries).getBytes(StandardCharsets.UTF_8)));
     file.sync();
     files.merge(files.lastKey(), operation.equals("1") ? entries.size() : 0, Integer::sum);
   }
@@ -310,7 +365,7 @@ public final class DeduplicationLog implements AutoCloseable {
     close();
 
     directory.createDirectories(DIRECTORY);
-    long number = files.isEmpty() ? 1 : files.lastKey() + 1;
+    long number = nextNumber();
     open = Optional.of(directory.create(path(number)));
     files.put(number, 0);
     directory.syncDirectory(DIRECTORY);
@@ -318,9 +373,13 @@ public final class DeduplicationLog implements AutoCloseable {
       directory.syncDirectory("");
       directorySynced = true;
     }
+    deleteOld();
+  }
+
+  private void deleteOld() throws IOException {
     long later = 0;
     for (long old : List.copyOf(files.descendingKeySet())) {
-      if (later >= window && old != number) {
+      if (later >= window && old != files.lastKey()) {
         directory.delete(path(old));
         files.remove(old);
       } else {

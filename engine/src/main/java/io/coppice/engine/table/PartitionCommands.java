@@ -3,6 +3,7 @@ package io.coppice.engine.table;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.disks.TableDisks;
@@ -90,7 +91,6 @@ public final class PartitionCommands {
     private final Map<TableState, List<Part>> staged = new LinkedHashMap<>();
     private final List<Directory> temporary = new ArrayList<>();
     private final List<Directory> replaced = new ArrayList<>();
-    private Runnable lastCheck = () -> {};
 
     private String path(TableState table, String directory) {
       return Layout.store(table.uuid()) + "/" + directory;
@@ -132,23 +132,10 @@ public final class PartitionCommands {
 
     /** The active part goes: a part without rows takes its place. */
     void drop(TableState table, Part part) throws IOException {
-      PartName old = part.name();
-      PartName name =
-          new PartName(
-              old.partition(),
-              old.minBlock(),
-              old.maxBlock(),
-              old.level() + 1,
-              old.mutation(),
-              old.days());
+      PartName name = covering(part.name());
       String directory = COVERING + name.text();
       temporary.add(new Directory(table, directory));
-      EmptyPart.write(
-          table.disks().forEmptyParts(),
-          directory,
-          table.definition(),
-          part.loaded().orElseThrow(),
-          table.allocator());
+      writeEmpty(table, part, directory);
       place(table, directory, name).noteDrop();
     }
 
@@ -204,11 +191,7 @@ public final class PartitionCommands {
       try {
         if (!renames.isEmpty()) {
           commit(
-              of,
-              lastCheck,
-              renames,
-              files,
-              () -> TablePublisher.together(staged.keySet(), this::activate));
+              of, renames, files, () -> TablePublisher.together(staged.keySet(), this::activate));
         }
         done = true;
       } finally {
@@ -238,37 +221,61 @@ public final class PartitionCommands {
     }
   }
 
+  /** The name of the part without rows that takes the place of a dropped one. */
+  public static PartName covering(PartName old) {
+    return new PartName(
+        old.partition(),
+        old.minBlock(),
+        old.maxBlock(),
+        old.level() + 1,
+        old.mutation(),
+        old.days());
+  }
+
+  /** Writes the part without rows that takes the place of a dropped one. */
+  public static void writeEmpty(TableState table, Part dropped, String directory)
+      throws IOException {
+    EmptyPart.write(
+        table.disks().forEmptyParts(),
+        directory,
+        table.definition(),
+        dropped.loaded().orElseThrow(),
+        table.allocator());
+  }
+
   /** Renames directories of parts at once, and says so to their sets. */
   private void commit(
-      List<TableState> of,
-      Runnable lastCheck,
-      Map<String, String> renames,
-      Map<String, String> files,
-      IoAction then) {
+      List<TableState> of, Map<String, String> renames, Map<String, String> files, IoAction then) {
     catalog.change(
         "change parts of table " + of.get(0).name().text(),
         () -> {
-          lastCheck.run();
-          for (TableState table : of) {
-            if (!table.isOpen()) {
-              throw EngineException.of(
-                  ErrorCode.UNKNOWN_TABLE, "table %s was removed meanwhile", table.name().text());
-            }
-          }
-          try {
-            catalog.get().changeParts(renames, files);
-          } catch (EngineException e) {
-            // The directories are renamed when the disk works again, and opening them sees that.
-            of.forEach(
-                table ->
-                    table.retire(
-                        "is closed, because the disk failed in a change of its parts; DETACH and"
-                            + " ATTACH it",
-                        () -> {}));
-            throw e;
-          }
+          changeParts(catalog.get(), of, renames, files);
           then.run();
         });
+  }
+
+  /** Runs {@link Catalog#changeParts} for some open tables, under the catalog's lock. */
+  public static void changeParts(
+      Catalog catalog, List<TableState> of, Map<String, String> renames, Map<String, String> files)
+      throws IOException {
+    for (TableState table : of) {
+      if (!table.isOpen()) {
+        throw EngineException.of(
+            ErrorCode.UNKNOWN_TABLE, "table %s was removed meanwhile", table.name().text());
+      }
+    }
+    try {
+      catalog.changeParts(renames, files);
+    } catch (EngineException e) {
+      // The directories are renamed when the disk works again, and opening them sees that.
+      of.forEach(
+          table ->
+              table.retire(
+                  "is closed, because the disk failed in a change of its parts; DETACH and"
+                      + " ATTACH it",
+                  () -> {}));
+      throw e;
+    }
   }
 
   private interface Filling {
@@ -306,34 +313,6 @@ public final class PartitionCommands {
     first.exclusively(() -> second.exclusively(work));
   }
 
-  /**
-   * What a transaction does to a table.
-   *
-   * @param placed the directories of new parts, by the names that they get
-   */
-  public record Outcome(TableState table, Map<PartName, String> placed, List<Part> dropped) {}
-
-  /**
-   * Changes the parts of several tables at once. The caller has the tables exclusively.
-   *
-   * @param lastCheck runs while no definition can change
-   */
-  public void commit(List<Outcome> outcomes, Runnable lastCheck) throws IOException {
-    change(
-        outcomes.stream().map(Outcome::table).toList(),
-        change -> {
-          change.lastCheck = lastCheck;
-          for (Outcome one : outcomes) {
-            for (Part part : one.dropped()) {
-              change.drop(one.table(), part);
-            }
-            for (Map.Entry<PartName, String> part : one.placed().entrySet()) {
-              change.place(one.table(), part.getValue(), part.getKey());
-            }
-          }
-        });
-  }
-
   /** Takes all rows out of a table. */
   public void truncate(TableState table) throws IOException {
     table.exclusively(() -> drop(table, withRows(table, name -> true), false));
@@ -362,7 +341,6 @@ public final class PartitionCommands {
     DroppedParts list = DroppedParts.of(names);
     commit(
         List.of(table),
-        () -> {},
         Map.of(),
         Map.of(Layout.store(table.uuid()) + "/" + list.file(), list.text()),
         () -> {

@@ -100,7 +100,7 @@ public final class TablePublisher {
   }
 
   /** Publishes changes of the parts of some tables at once. The caller has them exclusively. */
-  static void together(Collection<TableState> tables, Runnable changes) {
+  public static void together(Collection<TableState> tables, Runnable changes) {
     if (tables.size() < 2) {
       changes.run();
       return;

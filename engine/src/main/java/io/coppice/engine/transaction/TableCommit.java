@@ -3,6 +3,9 @@ package io.coppice.engine.transaction;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.background.PartReservations;
+import io.coppice.engine.insert.LocalInserts;
+import io.coppice.engine.insert.NewPart;
+import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Patches;
 import io.coppice.engine.table.PartitionCommands;
@@ -23,8 +26,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Fits the writes of a transaction to the parts that their table has now: {@link #prepare}, then
- * {@link #lock}. Closing it lets merges and other writers go on. Confined to one thread.
+ * Fits the writes of a transaction to the parts that their table has now. Closing it lets merges go
+ * on. Confined to one thread.
  */
 final class TableCommit implements AutoCloseable {
   private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
@@ -33,15 +36,15 @@ final class TableCommit implements AutoCloseable {
   private final TableState table;
   private final PartReservations inUse;
 
-  /** The directory that replaces each active part; empty if no row is left. */
-  private final Map<Part, Optional<String>> successors = new LinkedHashMap<>();
+  /** The active parts that get successors. */
+  private final List<Part> replaced = new ArrayList<>();
 
-  private final Map<PartName, String> added = new LinkedHashMap<>();
-  private final List<PartName> arriving = new ArrayList<>();
+  /** The directories of the parts without rows. */
+  private final List<String> empty = new ArrayList<>();
+
   private final RunningInserts.Entry counted;
   private List<PartName> reserved = List.of();
   private boolean user;
-  private boolean locked;
 
   TableCommit(TableWrites writes) {
     this.writes = writes;
@@ -51,24 +54,41 @@ final class TableCommit implements AutoCloseable {
   }
 
   /** Writes all that the commit needs, while inserts go on. */
-  void prepare() throws IOException {
+  PlainCommit prepare() throws IOException {
     user = table.tryBegin();
     writes.requireSameDefinition();
-    for (Part part : writes.added.finish()) {
-      if (TableWrites.rows(part) > 0) {
-        added.put(part.name(), writes.files.forCommit(part));
+    LocalInserts inserts = writes.storage.localInserts();
+    List<Part> added =
+        writes.added.finish().stream().filter(part -> TableWrites.rows(part) > 0).toList();
+    List<NewPart> parts = new ArrayList<>();
+    if (!writes.changed.isEmpty()) {
+      for (Map.Entry<Part, List<Part>> holder : reserve().entrySet()) {
+        replaced.add(holder.getKey());
+        parts.add(replacement(holder.getKey(), holder.getValue()));
       }
+      writes.storage.noteRemoval();
     }
-    if (writes.changed.isEmpty()) {
-      return;
+    for (Part part : added) {
+      parts.add(
+          new NewPart(
+              writes.files.forCommit(part), part.name(), inserts::numbered, NewPart.Effect.ADDS));
     }
-    for (Map.Entry<Part, List<Part>> holder : reserve().entrySet()) {
-      Optional<Part> next = successor(holder.getKey(), holder.getValue());
-      successors.put(
-          holder.getKey(),
-          next.isEmpty() ? Optional.empty() : Optional.of(writes.files.forCommit(next.get())));
+    return inserts.planExclusive(parts, List.of(), this::requireNoConflict);
+  }
+
+  private NewPart replacement(Part holder, List<Part> sources) throws IOException {
+    Optional<Part> next = successor(holder, sources);
+    if (next.isPresent()) {
+      return new NewPart(
+          writes.files.forCommit(next.get()),
+          holder.name(),
+          name -> Mutations.through(name, table.nextBlock()),
+          NewPart.Effect.REPLACES);
     }
-    writes.storage.noteRemoval();
+    String directory = table.temporary();
+    empty.add(directory);
+    PartitionCommands.writeEmpty(table, holder, directory);
+    return new NewPart(directory, holder.name(), PartitionCommands::covering, NewPart.Effect.DROPS);
   }
 
   /**
@@ -156,53 +176,28 @@ final class TableCommit implements AutoCloseable {
             writes.storage.merges().options(settings).ttl()));
   }
 
-  /** Keeps all writers out, looks for conflicts, and numbers the parts. */
-  PartitionCommands.Outcome lock() {
-    table.commits().writeLock().lock();
-    locked = true;
+  /** Runs while all other writers are kept out. */
+  private void requireNoConflict() {
+    Cancellation.current().check();
     writes.requireSameDefinition();
     table.refuseIfClosedByRestore(ErrorCode.TABLE_IS_READ_ONLY, "commit to");
-    Map<PartName, String> placed = new LinkedHashMap<>();
-    List<Part> dropped = new ArrayList<>();
     List<Part> patches = Patches.among(table.partSet().active());
-    successors.forEach(
-        (holder, next) -> {
-          if (holder.state() != PartState.ACTIVE
-              || awaitsMutation(holder.name())
-              || !Patches.of(holder.name(), patches, Long.MAX_VALUE).stream()
-                  .allMatch(writes.snapshot::hasRowsOf)) {
-            throw writes.conflict(
-                "another statement may have changed rows of part "
-                    + holder.name()
-                    + " after the transaction began");
-          }
-          next.ifPresentOrElse(
-              directory ->
-                  placed.put(
-                      arrive(Mutations.through(holder.name(), table.nextBlock())), directory),
-              () -> {
-                arrive(holder.name());
-                dropped.add(holder);
-              });
-        });
-    added.forEach((name, directory) -> placed.put(arrive(writes.added.numbered(name)), directory));
-    return new PartitionCommands.Outcome(table, placed, dropped);
-  }
-
-  /**
-   * No merge may choose a part before it is published, because a new snapshot could still lack it.
-   */
-  private PartName arrive(PartName name) {
-    arriving.add(table.arriving().add(() -> name));
-    return name;
+    for (Part holder : replaced) {
+      if (holder.state() != PartState.ACTIVE
+          || awaitsMutation(holder.name())
+          || !Patches.of(holder.name(), patches, Long.MAX_VALUE).stream()
+              .allMatch(writes.snapshot::hasRowsOf)) {
+        throw writes.conflict(
+            "another statement may have changed rows of part "
+                + holder.name()
+                + " after the transaction began");
+      }
+    }
   }
 
   @Override
   public void close() {
-    table.arriving().remove(arriving);
-    if (locked) {
-      table.commits().writeLock().unlock();
-    }
+    empty.forEach(table::deleteTemporary);
     inUse.free(reserved);
     counted.close();
     if (user) {

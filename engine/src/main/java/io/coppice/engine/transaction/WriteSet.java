@@ -4,11 +4,11 @@ import io.coppice.engine.InsertRoute;
 import io.coppice.engine.SmallEngines;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.table.HeldTable;
-import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.NullStorage;
 import io.coppice.engine.view.Routes;
@@ -254,15 +254,15 @@ public final class WriteSet {
       return;
     }
     List<TableCommit> commits = new ArrayList<>();
+    List<PlainCommit> prepared = new ArrayList<>();
     try {
       for (TableWrites writes : tables.values()) {
         TableCommit commit = new TableCommit(writes);
         commits.add(commit);
-        commit.prepare();
+        prepared.add(commit.prepare());
       }
       routes.values().forEach(context.ddl().gate()::noteCommit);
-      new PartitionCommands(context.resources(), context.catalog())
-          .commit(commits.stream().map(TableCommit::lock).toList(), this::requireSameDefinitions);
+      context.jointCommits().commitTransaction(prepared, this::requireSameDefinitions);
     } finally {
       commits.forEach(TableCommit::close);
     }

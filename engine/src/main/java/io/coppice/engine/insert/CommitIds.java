@@ -1,0 +1,86 @@
+package io.coppice.engine.insert;
+
+import io.coppice.engine.store.DeduplicationLog;
+import io.coppice.parts.name.PartName;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.Lock;
+
+/**
+ * The deduplication ids that a table takes with the parts of one commit. Confined to one thread.
+ */
+final class CommitIds {
+  private final DeduplicationLog log;
+  private final Lock lock;
+  private final List<DeduplicationLog.Entry> written;
+  private final boolean grouped;
+  private List<DeduplicationLog.Entry> numbered = List.of();
+  private boolean recorded;
+  private boolean inOwnFile;
+
+  /**
+   * @param lock guards the log
+   * @param written each with the {@link NewPart#written} name of its part
+   * @param grouped whether a retry takes one part for a sign of others
+   */
+  CommitIds(
+      DeduplicationLog log, Lock lock, List<DeduplicationLog.Entry> written, boolean grouped) {
+    this.log = log;
+    this.lock = lock;
+    this.written = written;
+    this.grouped = grouped;
+  }
+
+  boolean isGrouped() {
+    return grouped;
+  }
+
+  @SuppressWarnings("LockNotBeforeTry") // close releases it
+  void lock() {
+    lock.lock();
+  }
+
+  /** Takes the names that the parts get, by those that they were written with. */
+  void number(Map<PartName, PartName> names) {
+    numbered = written.stream().map(entry -> entry.in(names.get(entry.part()))).toList();
+  }
+
+  /** Whether the log has one of the ids still, for a part that the commit drops. */
+  boolean takesOver() {
+    return written.stream().anyMatch(entry -> log.find(entry.block()).isPresent());
+  }
+
+  /** Adds the ids to the log. A start forgets them if their parts are missing. */
+  void record() throws IOException {
+    log.record(numbered);
+    recorded = true;
+  }
+
+  /** Instead of {@link #record}: the path and text of a file that the caller commits. */
+  Map.Entry<String, String> asFile() throws IOException {
+    inOwnFile = true;
+    return log.nextFile(numbered);
+  }
+
+  /** Says that the table has the parts. */
+  void remember() {
+    recorded = false;
+    if (inOwnFile) {
+      log.noteNextFile(numbered);
+    }
+    log.remember(numbered);
+  }
+
+  /**
+   * Takes back what is recorded and not remembered, and releases the lock.
+   *
+   * @param open false if the table is closed. Its parts may still come, so the next start decides
+   */
+  void close(boolean open) {
+    if (recorded && open) {
+      log.abandon(numbered);
+    }
+    lock.unlock();
+  }
+}

@@ -1,0 +1,158 @@
+package io.coppice.engine.insert;
+
+import io.coppice.engine.TableInsert;
+import io.coppice.engine.store.DeduplicationLog;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.sent.SplitClaim;
+import io.coppice.parts.write.WrittenPart;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Compares the ids of an insert with those of a plain table, or of a transaction.
+ *
+ * @param parts gives the part that has the rows of an id
+ * @param notes gives those that are remembered for a claim
+ */
+public record KnownIds(
+    Function<String, Optional<PartName>> parts, Function<String, Set<Long>> notes) {
+
+  /**
+   * The parts of an insert, told from those whose rows are known.
+   *
+   * @param fresh the places of the new ones
+   * @param holders for each current id of each part, the part that has its rows
+   */
+  public record Sifted(List<PartIds> ids, List<Integer> fresh, List<List<String>> holders) {
+    /** The elements for the new parts, of a list that has one for each part. */
+    public <T> List<T> ofFresh(List<T> all) {
+      return fresh.stream().map(all::get).toList();
+    }
+
+    /** The outcome of the insert, given the names that its new parts have got. */
+    public TableInsert.Committed named(List<PartName> names) {
+      List<PartName> all = new ArrayList<>(Collections.nCopies(ids.size(), null));
+      List<List<String>> now = new ArrayList<>(holders);
+      for (int i = 0; i < names.size(); i++) {
+        int place = fresh.get(i);
+        all.set(place, names.get(i));
+        now.set(place, Collections.nCopies(ids.get(place).current().size(), names.get(i).text()));
+      }
+      return new TableInsert.Committed(all, now.stream().map(own -> own.get(0)).toList(), 0, now);
+    }
+
+    /** What the log is to remember of the new parts, if these have some names. */
+    public List<DeduplicationLog.Entry> entries(List<PartName> names, List<SplitClaim> claims) {
+      return IntStream.range(0, fresh.size())
+          .boxed()
+          .flatMap(i -> entriesOf(ids.get(fresh.get(i)), names.get(i), claims))
+          .toList();
+    }
+  }
+
+  /** Finds the new parts of an insert. Throws if an earlier attempt was split in another way. */
+  public Sifted sift(List<WrittenPart> written, List<PartIds> ids, List<SplitClaim> claims) {
+    for (int i = 0; i < written.size(); i++) {
+      for (SplitClaim claim : claimsOf(ids.get(i), claims)) {
+        check(claim, written.get(i).name().partition());
+      }
+    }
+    List<Optional<PartName>> earlier = findAll(ids);
+    List<List<String>> holders = new ArrayList<>();
+    List<Integer> fresh = new ArrayList<>();
+    for (int i = 0; i < written.size(); i++) {
+      holders.add(
+          ids.get(i)
+              .holders(
+                  id -> find(id).map(PartName::text),
+                  earlier.get(i).map(PartName::text).orElse("")));
+      if (earlier.get(i).isEmpty()) {
+        fresh.add(i);
+      }
+    }
+    return new Sifted(ids, fresh, holders);
+  }
+
+  /** Looks for the ids of some parts. */
+  public EarlierAttempts earlier(List<PartIds> ids) {
+    return new EarlierAttempts(
+        ids.stream().flatMap(this::holders).findAny().isPresent(),
+        ids.stream().anyMatch(part -> find(part.former()).isPresent()),
+        true,
+        false);
+  }
+
+  private static Stream<DeduplicationLog.Entry> entriesOf(
+      PartIds ids, PartName part, List<SplitClaim> claims) {
+    Map<String, Long> notes =
+        claimsOf(ids, claims).stream()
+            .filter(SplitClaim::isRemembered)
+            .collect(
+                Collectors.toUnmodifiableMap(
+                    SplitClaim::id, SplitClaim::note, (first, second) -> first));
+    List<PartIds.Id> own = ids.written();
+    // The last id of a part stays longest in the window.
+    return IntStream.range(0, own.size())
+        .mapToObj(
+            k ->
+                new DeduplicationLog.Entry(
+                    own.get(k).unified(),
+                    part,
+                    ids.former().unified(),
+                    k == own.size() - 1 ? notes : Map.of()));
+  }
+
+  /** The claims of an insert, and the note of a part that has a token. */
+  private static List<SplitClaim> claimsOf(PartIds part, List<SplitClaim> ofInsert) {
+    Optional<SplitClaim> own =
+        part.note()
+            .filter(any -> part.former().separate().isPresent())
+            .map(
+                note ->
+                    SplitClaim.of(
+                        SplitClaim.Kind.PARTITIONS,
+                        0,
+                        part.former().unified(),
+                        note.block(),
+                        note.whole()));
+    return Stream.concat(ofInsert.stream(), own.stream()).toList();
+  }
+
+  private void check(SplitClaim claim, String partition) {
+    notes.apply(claim.id()).forEach(claim::check);
+    if (claim.rival().flatMap(token -> find(PartIds.Id.ofToken(partition, token, 0))).isPresent()) {
+      throw claim.refusal();
+    }
+  }
+
+  /** For each part, one that has its rows or those of its group. */
+  private List<Optional<PartName>> findAll(List<PartIds> ids) {
+    List<Optional<PartName>> found = new ArrayList<>();
+    ids.forEach(part -> found.add(holders(part).findFirst()));
+    for (List<Integer> group : PartIds.groups(ids)) {
+      Optional<PartName> any =
+          group.stream()
+              .flatMap(i -> ids.get(i).written().stream())
+              .flatMap(id -> find(id).stream())
+              .findFirst();
+      group.forEach(i -> found.set(i, found.get(i).or(() -> any)));
+    }
+    return found;
+  }
+
+  Stream<PartName> holders(PartIds part) {
+    return part.all().stream().flatMap(id -> find(id).stream());
+  }
+
+  private Optional<PartName> find(PartIds.Id id) {
+    return parts.apply(id.unified());
+  }
+}
