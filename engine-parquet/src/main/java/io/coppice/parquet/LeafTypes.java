@@ -9,9 +9,9 @@ import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.InputNames;
-import io.coppice.rowformat.columnar.ColumnarFile;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.apache.parquet.format.ConvertedType;
@@ -147,10 +147,12 @@ final class LeafTypes {
   private static DataType given(Node node, DataType file, DataType wanted, boolean nullAsDefault) {
     DataType want = wanted.withoutLowCardinality();
     if (file instanceof NullableType nullable) {
-      boolean keeps =
-          want.holdsNull() || !nullAsDefault || ColumnarFile.changesDefault(nullable.inner(), want);
       DataType inner = given(node, nullable.inner(), want.withoutNullable(), nullAsDefault);
-      return keeps ? new NullableType(inner) : inner;
+      // The default of one type need not convert to that of another, so a conversion gets the
+      // NULLs.
+      return nullAsDefault && !want.holdsNull() && inner.equals(want)
+          ? inner
+          : new NullableType(inner);
     }
     DataType bare = want.bare();
     if (file.kind() == bare.kind() && (file.isArray() || file.isMap())) {
@@ -165,23 +167,21 @@ final class LeafTypes {
       }
       return file.withChildren(children);
     }
-    if (file instanceof TupleType f
-        && bare instanceof TupleType w
-        && f.elements().size() == w.elements().size()) {
-      List<Element> elements = new ArrayList<>();
-      for (int i = 0; i < f.elements().size(); i++) {
-        Element own = f.elements().get(i);
-        Element other =
-            w.elements().stream()
-                .filter(
-                    e ->
-                        e.name().map(InputNames::folded).equals(own.name().map(InputNames::folded)))
-                .findFirst()
-                .orElse(w.elements().get(i));
-        elements.add(
-            new Element(
-                own.name(),
-                given(node.children().get(i), own.type(), other.type(), nullAsDefault)));
+    if (file instanceof TupleType f && bare instanceof TupleType w) {
+      List<String> wantedNames = names(w);
+      List<String> matched = InputNames.matched(names(f), wantedNames);
+      boolean byName = !Collections.disjoint(matched, wantedNames);
+      List<Element> elements = new ArrayList<>(f.elements());
+      for (int i = 0; i < elements.size(); i++) {
+        Element own = elements.get(i);
+        int at = byName ? wantedNames.indexOf(matched.get(i)) : i;
+        if (at >= 0 && at < w.elements().size()) {
+          DataType other = w.elements().get(at).type();
+          elements.set(
+              i,
+              new Element(
+                  own.name(), given(node.children().get(i), own.type(), other, nullAsDefault)));
+        }
       }
       return new TupleType(elements);
     }
@@ -199,5 +199,9 @@ final class LeafTypes {
       return bare;
     }
     return file == PlainType.UINT32 && bare == PlainType.IPV4 ? bare : file;
+  }
+
+  private static List<String> names(TupleType type) {
+    return type.elements().stream().flatMap(element -> element.name().stream()).toList();
   }
 }

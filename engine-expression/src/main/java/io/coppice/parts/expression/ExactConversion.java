@@ -45,10 +45,16 @@ public final class ExactConversion {
   private final BufferAllocator allocator;
 
   private final boolean jsonText;
+  private final boolean nullAsDefault;
   private final Surroundings surroundings;
 
   private ExactConversion(
-      String name, boolean jsonText, Surroundings surroundings, BufferAllocator allocator) {
+      String name,
+      boolean jsonText,
+      boolean nullAsDefault,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
+    this.nullAsDefault = nullAsDefault;
     this.surroundings = surroundings;
     this.jsonText = jsonText;
     this.name = name;
@@ -98,12 +104,31 @@ public final class ExactConversion {
       boolean jsonText,
       Surroundings surroundings,
       BufferAllocator allocator) {
+    return convert(vector, from, name, to, jsonText, false, surroundings, allocator);
+  }
+
+  /**
+   * The same for an input whose NULLs may stand for defaults.
+   *
+   * @param nullAsDefault whether a NULL, at any depth, becomes the default of a type without NULL
+   */
+  public static FieldVector convert(
+      FieldVector vector,
+      DataType from,
+      String name,
+      DataType to,
+      boolean jsonText,
+      boolean nullAsDefault,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
     int rows = vector.getValueCount();
     FieldVector made = ArrowMapping.field(name, to).createVector(allocator);
     try {
       boolean leaf = made.getField().getChildren().isEmpty();
-      if (leaf ? sameBytes(from.bare(), to.bare()) : from.equals(to)) {
-        if (!made.getField().isNullable() && vector.getNullCount() > 0) {
+      boolean same = leaf ? sameBytes(from.bare(), to.bare()) : from.equals(to);
+      boolean strayNulls = same && !made.getField().isNullable() && vector.getNullCount() > 0;
+      if (same && !(strayNulls && nullAsDefault)) {
+        if (strayNulls) {
           throw RefusedValue.ofNull(
               IntStream.range(0, rows).filter(vector::isNull).findFirst().orElseThrow());
         }
@@ -111,7 +136,7 @@ public final class ExactConversion {
       } else {
         requireStorable(vector, from);
         Values values =
-            new ExactConversion(name, jsonText, surroundings, allocator)
+            new ExactConversion(name, jsonText, nullAsDefault, surroundings, allocator)
                 .convert(ArrowValues.read(vector, from), from, to);
         ResultVectors.write(values, to, made, rows);
       }
@@ -269,10 +294,19 @@ public final class ExactConversion {
     if (!target.withoutLowCardinality().nullable() && to != PlainType.NOTHING) {
       for (int i = 0; i < size; i++) {
         if (values.isNull(i)) {
-          throw RefusedValue.ofNull(i);
+          if (!nullAsDefault) {
+            throw RefusedValue.ofNull(i);
+          }
+          return DefaultValues.inPlaceOfNulls(keepingNulls(values, from, to), to).full(size);
         }
       }
     }
+    return keepingNulls(values, from, to);
+  }
+
+  /** Converts between types that are not Nullable. A row that is NULL stays so. */
+  private Values keepingNulls(Values values, DataType from, DataType to) {
+    int size = values.size();
     if (values instanceof Values.Nothings && to != PlainType.NOTHING) {
       return DefaultValues.of(to).pick(new int[size], size).withNulls(values.nulls());
     }

@@ -12,7 +12,6 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.time.ZoneId;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -86,7 +85,8 @@ public interface ColumnarFile extends Closeable {
    *
    * @param wanted the types that are wanted of columns. A column whose bytes are not of that type
    *     is given in its own
-   * @param nullAsDefault whether NULL stands for the default of a wanted type without NULL
+   * @param nullAsDefault whether NULL stands for the default of a wanted type without NULL. Values
+   *     that are given in another type keep their NULLs
    */
   GroupReader read(int group, Map<String, DataType> wanted, boolean nullAsDefault)
       throws IOException;
@@ -123,18 +123,6 @@ public interface ColumnarFile extends Closeable {
 
   /** The type in which {@link #read} gives a column. */
   DataType givenType(String column, DataType wanted, boolean nullAsDefault);
-
-  /** Whether the default of a file's type converts to another value than the default of a type. */
-  static boolean changesDefault(DataType from, DataType to) {
-    if (to instanceof DataType.EnumType names) {
-      DataType.EnumType.Entry first =
-          Collections.min(names.entries(), Comparator.comparingInt(DataType.EnumType.Entry::value));
-      return from.isInteger() ? first.value() != 0 : !first.name().isEmpty();
-    }
-    return to.isFixedString()
-        ? !from.isStringOrFixedString()
-        : to == PlainType.STRING && from != PlainType.STRING;
-  }
 
   /**
    * The statistics of a column in a row group.

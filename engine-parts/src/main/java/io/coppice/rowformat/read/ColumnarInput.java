@@ -61,9 +61,7 @@ public final class ColumnarInput {
 
   private final Map<String, DataType> types = new LinkedHashMap<>();
 
-  /**
-   * The columns whose NULLs get their default after the conversion, with the types that keep them.
-   */
+  /** The columns whose NULLs stand for a DEFAULT expression, with the types that keep them. */
   private final Map<String, DataType> defaulted = new HashMap<>();
 
   public ColumnarInput(
@@ -72,8 +70,7 @@ public final class ColumnarInput {
     this.table = table;
     this.name = name;
     this.options = options;
-    this.nullAsDefault =
-        options.settings().is(FormatSetting.NULL_AS_DEFAULT) && !options.settings().inferred();
+    this.nullAsDefault = WholeFileInput.nullAsDefault(options);
     List<String> own = List.copyOf(file.columns().keySet());
     List<Optional<ColumnDefinition>> found = WholeFileInput.columns(table, own, options, name);
     Map<String, DataType> declared = new HashMap<>();
@@ -91,8 +88,7 @@ public final class ColumnarInput {
       if (found.get(i).isPresent() && !isPlaceholder(own.get(i), found.get(i).get().type())) {
         names.put(found.get(i).get().name(), own.get(i));
         types.put(found.get(i).get().name(), found.get(i).get().type());
-        DataType kept =
-            WholeFileInput.readAs(found.get(i).get(), fileTypes.get(own.get(i)), options);
+        DataType kept = WholeFileInput.readAs(found.get(i).get(), options);
         if (fileTypes.get(own.get(i)).nullable() && !kept.equals(found.get(i).get().type())) {
           defaulted.put(found.get(i).get().name(), kept);
         }
@@ -280,7 +276,7 @@ public final class ColumnarInput {
       FieldVector vector, DataType from, String column, DataType to, BufferAllocator allocator) {
     boolean jsonText = file.isJsonText(names.get(column));
     return ExactConversion.convert(
-        vector, from, column, to, jsonText, options.surroundings(), allocator);
+        vector, from, column, to, jsonText, nullAsDefault, options.surroundings(), allocator);
   }
 
   /**

@@ -3,7 +3,6 @@ package io.coppice.rowformat.read;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.ExactConversion;
 import io.coppice.parts.expression.RefusedValue;
@@ -16,7 +15,6 @@ import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FileStream;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.WholeFileFormat;
-import io.coppice.rowformat.columnar.ColumnarFile;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -74,18 +72,13 @@ public final class WholeFileInput implements BatchReader {
     for (int i = 0; i < names.size(); i++) {
       if (found.get(i).isPresent()) {
         columns.put(names.get(i), found.get(i).get());
-        wanted.put(
-            names.get(i), readAs(found.get(i).get(), open.columns().get(names.get(i)), options));
+        wanted.put(names.get(i), readAs(found.get(i).get(), options));
       }
     }
     if (!options.settings().is(FormatSetting.FORMER_INFERENCE)) {
       open.useZonesOf(wanted, options.surroundings().zone());
     }
-    open.read(
-        wanted,
-        options.settings().is(FormatSetting.NULL_AS_DEFAULT),
-        options.batchRows(),
-        allocator);
+    open.read(wanted, nullAsDefault(options), options.batchRows(), allocator);
     return open;
   }
 
@@ -106,21 +99,14 @@ public final class WholeFileInput implements BatchReader {
     return columns;
   }
 
-  /**
-   * The file's reader gives NULL the default of the file's type. So NULLs are kept for a DEFAULT
-   * expression, and for a conversion that would make another value of that, such as '0' of 0.
-   */
-  static DataType readAs(ColumnDefinition column, DataType inFile, Options options) {
-    DataType from = inFile.bare();
-    DataType to = column.type().bare();
-    boolean changed =
-        ColumnarFile.changesDefault(from, to)
-            || (from.isDateOrDate32() && (to.isDateTime() || to.isDateTime64()))
-            || (from == PlainType.STRING && (to.isNumber() || to.isDateOrInstant()));
-    return column.expression().isPresent()
-            || (changed && inFile.nullable() && !options.settings().inferred())
-        ? NullDefaults.readAs(column, options)
-        : column.type();
+  /** The conversion gives NULL the default of a type, but knows no DEFAULT expression. */
+  static DataType readAs(ColumnDefinition column, Options options) {
+    return column.expression().isPresent() ? NullDefaults.readAs(column, options) : column.type();
+  }
+
+  /** Whether NULL stands for a default. It never does in a type that other files have given. */
+  static boolean nullAsDefault(Options options) {
+    return options.settings().is(FormatSetting.NULL_AS_DEFAULT) && !options.settings().inferred();
   }
 
   private static void refuseNested(TableDefinition table, String column, String name) {
@@ -161,6 +147,7 @@ public final class WholeFileInput implements BatchReader {
                   column.name(),
                   wanted.get(vector.getName()),
                   opened.orElseThrow().isJsonText(vector.getName()),
+                  nullAsDefault(options),
                   options.surroundings(),
                   allocator));
         } catch (RefusedValue e) {

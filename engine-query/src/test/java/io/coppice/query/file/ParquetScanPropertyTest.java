@@ -199,9 +199,8 @@ class ParquetScanPropertyTest extends FileStatements {
                 "SELECT * FROM file('DIR/a.parquet', Parquet, $$x Array(Enum8('' = 0, 'a' = 1))$$)"))
         .isEqualTo("['a','']");
     run("INSERT INTO FUNCTION file('DIR/a.parquet') SELECT [1, NULL] AS x");
-    refuses(
-        ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-        "SELECT * FROM file('DIR/a.parquet', Parquet, 'x Array(String)')");
+    assertThat(rows("SELECT * FROM file('DIR/a.parquet', Parquet, 'x Array(String)')"))
+        .isEqualTo("['1','']");
   }
 
   @Test

@@ -1,0 +1,158 @@
+package io.coppice.query.file;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A NULL of Parquet becomes the default of the declared type, whatever the file's type is. */
+@Tag("sweep")
+class ParquetNullsTest extends FileStatements {
+  private static final List<String> DECLARED =
+      List.of(
+          "Bool",
+          "UInt8",
+          "Int32",
+          "Int64",
+          "Int128",
+          "Float64",
+          "Decimal(18, 2)",
+          "String",
+          "LowCardinality(String)",
+          "FixedString(16)",
+          "Enum8('7' = 7, 'low' = -3, '' = 0)",
+          "Date",
+          "Date32",
+          "DateTime",
+          "DateTime64(6)",
+          "DateTime64(6, 'UTC')",
+          "Time",
+          "Time64(6)",
+          "UUID",
+          "IPv4",
+          "IPv6");
+
+  /** DuckDB writes the rows of a query. */
+  private void writeFile(String query) throws SQLException {
+    try (Connection duck = DriverManager.getConnection("jdbc:duckdb:");
+        Statement statement = duck.createStatement()) {
+      statement.execute(filled("COPY (" + query + ") TO 'DIR/a.parquet'"));
+    }
+  }
+
+  private static String from(String structure) {
+    return " FROM file('DIR/a.parquet', Parquet, $$" + structure + "$$)";
+  }
+
+  /** Makes an empty table t. The result loads the file into it, through another reader. */
+  private String load(String structure) throws IOException {
+    run("CREATE OR REPLACE TEMPORARY TABLE t (" + structure + ") ENGINE = Memory");
+    return "INSERT INTO t FROM INFILE 'DIR/a.parquet' FORMAT Parquet";
+  }
+
+  private void gives(String expected, String structure) throws IOException {
+    run(load(structure));
+    assertThat(rows("SELECT * FROM t")).as("loaded as %s", structure).isEqualTo(expected);
+    assertThat(rows("SELECT *" + from(structure))).as("read as %s", structure).isEqualTo(expected);
+    session.dropTemporaryTables();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "true",
+        "7::TINYINT",
+        "7::INTEGER",
+        "7::UINTEGER",
+        "7::BIGINT",
+        "7::DOUBLE",
+        "7::DECIMAL(9, 2)",
+        "'7'",
+        "'1.2.3.4'",
+        "'01234567-89ab-cdef-0011-223344556677'",
+        "'01234567-89ab-cdef-0011-223344556677'::UUID",
+        "DATE '2024-01-02'",
+        "TIME '10:20:30'",
+        "TIMESTAMP '2024-01-02 10:20:30'",
+        "TIMESTAMPTZ '2024-01-02 10:20:30+00'"
+      })
+  void everyPairOfTypesGivesTheDeclaredDefaultAtAnyDepth(String value)
+      throws IOException, SQLException {
+    run("SET session_timezone = 'America/New_York'");
+    write("null.tsv", "\\N\n");
+    int converted = 0;
+    for (String present : List.of("false", "i = 1")) {
+      writeFile(
+          ("SELECT x, [x, x] AS a, MAP {'k': x} AS m, {'n': i, 'f': x} AS t, [{'f': [x]}] AS deep"
+                  + " FROM (SELECT i, CASE WHEN %s THEN %s END AS x FROM range(3) r(i))")
+              .formatted(present, value));
+      for (String type : DECLARED) {
+        String structure =
+            "x ?, a Array(?), m Map(String, ?), t Tuple(f ?), deep Array(Tuple(f Array(?)))"
+                .replace("?", type);
+        String bare = type.replace("LowCardinality(String)", "String");
+        String expected;
+        try {
+          expected =
+              rows(
+                  "SELECT ifNull(x, d) AS v, [v, v], map('k', v), tuple(v), [tuple([v])]"
+                      + from("x Nullable(" + bare + ")")
+                      + " f, file('DIR/null.tsv', TSV, $$d "
+                      + bare
+                      + "$$) n");
+        } catch (EngineException e) {
+          refuses(e.code(), "SELECT *" + from(structure));
+          continue;
+        }
+        converted++;
+        gives(expected, structure);
+      }
+    }
+    assertThat(converted)
+        .as("String and its own kind convert, with and without a value")
+        .isGreaterThanOrEqualTo(6);
+  }
+
+  @Test
+  void aNullTextBecomesAnEmptyContainer() throws IOException, SQLException {
+    writeFile("SELECT s AS a, [s] AS b FROM (VALUES ('[1]'), (NULL)) v(s)");
+    gives("[1] [[1]]|[] [[]]", "a Array(Int8), b Array(Array(Int8))");
+  }
+
+  @Test
+  void aDefaultExpressionServesItsColumnAndNoElement() throws IOException, SQLException {
+    writeFile("SELECT n, [n] AS a FROM (VALUES (7), (NULL)) v(n)");
+    gives("7 ['7']|none ['']", "n String DEFAULT 'none', a Array(String) DEFAULT ['none']");
+  }
+
+  @Test
+  void aFilterSeesTheDefaultAndTheSettingRefusesIt() throws IOException, SQLException {
+    writeFile("SELECT n, [n] AS a FROM (VALUES (7), (NULL)) v(n)");
+    assertThat(rows("SELECT count()" + from("n Int64") + " WHERE n = 0")).isEqualTo("1");
+    assertThat(rows("SELECT count()" + from("n String") + " WHERE n = ''")).isEqualTo("1");
+    run("SET input_format_null_as_default = 0");
+    for (String structure : List.of("n Int32", "n String", "a Array(Int32)", "a Array(String)")) {
+      refuses(ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN, "SELECT *" + from(structure));
+      refuses(ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN, load(structure));
+    }
+  }
+
+  @Test
+  void aColumnOfTheLogicalTypeUnknownTakesTheTypeOfOthers() throws IOException, SQLException {
+    writeFile("SELECT NULL AS s, [NULL] AS a");
+    run("INSERT INTO FUNCTION file('DIR/b.parquet') SELECT 'x' AS s, ['y'] AS a");
+    assertThat(rows("SELECT toTypeName(s), * FROM file('DIR/*.parquet')"))
+        .isEqualTo("Nullable(String) \\N [NULL]|Nullable(String) x ['y']");
+    assertThat(rows("SELECT *" + from("s Int8, a Array(Enum8('b' = 2))"))).isEqualTo("0 ['b']");
+  }
+}
