@@ -75,6 +75,7 @@ import org.apache.arrow.memory.BufferAllocator;
  * in the engine's own threads; closing twice is harmless.
  */
 public final class Engine implements AutoCloseable {
+  private static final int READ_ONLY_ATTEMPTS = 5;
 
   private final EngineConfig config;
   private final long openedNanos;
@@ -106,10 +107,17 @@ public final class Engine implements AutoCloseable {
   public static Engine open(EngineConfig config) {
     ClassPreloading.start();
     try {
-      Engine engine = new Engine(config);
-      engine.housekeeping.start();
-      engine.registry.start();
-      return engine;
+      for (int attempt = 1; ; attempt++) {
+        Engine engine = new Engine(config);
+        engine.housekeeping.start();
+        engine.registry.start();
+        if (!config.readOnly()
+            || attempt == READ_ONLY_ATTEMPTS
+            || !engine.registry.wasOvertaken()) {
+          return engine;
+        }
+        engine.close();
+      }
     } catch (IOException e) {
       throw new EngineException(
           ErrorCode.CANNOT_OPEN_FILE,

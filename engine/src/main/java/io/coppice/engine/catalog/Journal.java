@@ -234,15 +234,22 @@ final class Journal {
     progress = Progress.FINISHED;
   }
 
+  /** The changes that are committed and may not be carried out; empty without a journal. */
+  static Optional<List<Change>> stored(Disk disk) throws IOException {
+    try {
+      return Optional.of(read(disk.readAll(FILE, LIMIT_BYTES), disk.describe(FILE)));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    }
+  }
+
   /** Finishes what a crash interrupted; says whether there was something. */
   boolean recover() throws IOException {
-    byte[] bytes;
-    try {
-      bytes = disk.readAll(FILE, LIMIT_BYTES);
-    } catch (NoSuchFileException e) {
+    Optional<List<Change>> stored = stored(disk);
+    if (stored.isEmpty()) {
       return false;
     }
-    List<Change> changes = read(bytes, disk.describe(FILE));
+    List<Change> changes = stored.get();
     for (Change change : changes) {
       if (change.content().isPresent()) {
         stage(change.path(), bytes(change), new ArrayList<>());

@@ -5,15 +5,15 @@ import java.util.UUID;
 
 /** Where things lie in a data directory, as ClickHouse's database engine Atomic has them. */
 public final class Layout {
-  static final String METADATA = "metadata";
+  public static final String METADATA = "metadata";
   static final String DROPPED = "metadata_dropped";
-  static final String STORE = "store";
+  public static final String STORE = "store";
   static final String DATA = "data";
 
   /** Holds the definitions of SQL functions. */
   public static final String FUNCTIONS = "user_defined";
 
-  static final String SQL = ".sql";
+  public static final String SQL = ".sql";
 
   /** Beside a table's file: it stays detached after a restart. */
   static final String DETACHED_FLAG = SQL + ".detached";

@@ -109,9 +109,14 @@ public final class TableRegistry implements Tables {
             new MergeTreeFactory(),
             new DistributedFactory(),
             new PartlessFactory(this::factory));
+    CommitRecords records =
+        new CommitRecords(resources.disks(), config.durability() == Durability.DURABLE);
+    if (config.readOnly()) {
+      resources.disks().list(SettledListing.of(resources.disks(), records, config.time()));
+    }
     catalog =
         Catalog.load(
-            disk,
+            resources.disks().listing().over(disk, ""),
             resources.disks().otherRoots(),
             config.path().map(Links::below).orElse(Links.NONE),
             config.uuids(),
@@ -121,8 +126,6 @@ public final class TableRegistry implements Tables {
     views = new ViewDefinitions(engine, this);
     objects = new EngineObjects(this, resources);
     catalog.bindDefinitions(objects::bound);
-    CommitRecords records =
-        new CommitRecords(resources.disks(), config.durability() == Durability.DURABLE);
     if (!config.readOnly()) {
       records.recover();
     }
@@ -163,6 +166,16 @@ public final class TableRegistry implements Tables {
     abandoned.remove();
     sharedDrops.start();
     leaving.start();
+  }
+
+  /** Whether a read-only engine lacks a table, because another process has deleted files of it. */
+  public boolean wasOvertaken() throws IOException {
+    return lock.reading(
+        () ->
+            open.broken().keySet().stream()
+                .flatMap(name -> catalog.table(name).stream())
+                .anyMatch(
+                    table -> SettledListing.hasLost(context.resources().disks(), table.uuid())));
   }
 
   public SnapshotSource snapshots() {

@@ -44,6 +44,8 @@ public final class Disks implements Closeable {
   private volatile Map<String, StoragePolicy> policies = new TreeMap<>();
   private volatile StorageConfig config;
 
+  private volatile Listing listing = Listing.NONE;
+
   private final Map<String, Disk> otherRoots = new ConcurrentSkipListMap<>();
   private final Space space = new Space(this::disk);
   private final ObjectDisks objectDisks;
@@ -198,6 +200,15 @@ public final class Disks implements Closeable {
 
   private static Object root(Disk disk) {
     return disk instanceof LocalDisk local ? local.root() : disk;
+  }
+
+  /** Says what the tables of a read-only engine are to find in their directories. */
+  public void list(Listing settled) {
+    listing = settled;
+  }
+
+  public Listing listing() {
+    return listing;
   }
 
   /** The configuration in force. */

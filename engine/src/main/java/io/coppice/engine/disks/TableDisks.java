@@ -333,6 +333,11 @@ public final class TableDisks {
     return joined;
   }
 
+  /** The {@link #directory} from which the table is opened. */
+  public Disk listed() {
+    return disks.listing().over(joined, store);
+  }
+
   /** The table's directory in the data directory, which has the files that are no parts. */
   public Disk home() {
     return home.directory();

@@ -15,8 +15,10 @@ import io.coppice.replicated.producer.PositionList;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -52,6 +54,9 @@ import java.util.stream.Stream;
  *
  * <p>In version 3 each line ends with the name that the deduplication log has for its part.
  *
+ * <p>In version 1 each line is followed by one with the prefix {@code tmp_named_} and the name that
+ * its part gets. Earlier releases find no such directory, and give the part a new number.
+ *
  * <p>A file without its last line counts for nothing. Thread-safe.
  */
 public final class CommitRecords {
@@ -59,6 +64,7 @@ public final class CommitRecords {
   private static final String HEAD = "format version: 1\n";
   private static final String HEAD_WITH_POSITION = "format version: 2\n";
   private static final String HEAD_WITH_NAMES = "format version: 3\n";
+  private static final String NAMED = "tmp_named_";
   private static final String END = "end\n";
   private static final int LIMIT_BYTES = 1 << 28;
   private static final Pattern MUTATION = Pattern.compile("mutation_([0-9]{1,18})\\.txt");
@@ -100,11 +106,14 @@ public final class CommitRecords {
       if (durable) {
         table.directory().syncDirectory("");
       }
-      Iterator<PartName> numbers =
-          numbered ? insert.number().iterator() : Collections.emptyIterator();
+      Iterator<PartName> names = insert.number().iterator();
+      String start = table.uuid() + "\t" + table.mutations().last() + "\t";
       for (NewPart part : insert.parts()) {
-        text.append(table.uuid() + "\t" + table.mutations().last() + "\t" + part.prefix());
-        text.append("\t" + part.written() + (numbered ? "\t" + numbers.next() : "") + "\n");
+        text.append(start + part.prefix() + "\t" + part.written());
+        if (position.isEmpty()) {
+          text.append((numbered ? "\t" : "\n" + start + NAMED + "\t") + names.next());
+        }
+        text.append("\n");
       }
     }
     UUID table = first.table().uuid();
@@ -177,35 +186,136 @@ public final class CommitRecords {
     }
   }
 
+  /**
+   * A part that a record lists.
+   *
+   * @param name that it is to get; without one it gets a new number
+   */
+  private record Listed(
+      UUID table, long lastMutation, String staged, PartName written, Optional<PartName> name) {
+    Listed named(PartName given) {
+      return new Listed(table, lastMutation, staged, written, Optional.of(given));
+    }
+  }
+
+  private record Mark(String key, Position position) {}
+
+  private record Content(List<Listed> parts, Optional<Mark> mark) {}
+
+  private List<String> paths() throws IOException {
+    return disk.exists(DIRECTORY)
+        ? disk.list(DIRECTORY).stream().map(file -> DIRECTORY + "/" + file.name()).toList()
+        : List.of();
+  }
+
+  private Content read(String path) throws IOException {
+    String text = new String(disk.readAll(path, LIMIT_BYTES), StandardCharsets.UTF_8);
+    List<Listed> parts = new ArrayList<>();
+    if (!text.endsWith("\n" + END) || text.indexOf('\0') >= 0) {
+      return new Content(parts, Optional.empty());
+    }
+    if (Stream.of(HEAD, HEAD_WITH_POSITION, HEAD_WITH_NAMES).noneMatch(text::startsWith)) {
+      throw damaged(path);
+    }
+    List<String[]> lines =
+        text.substring(HEAD.length(), text.length() - END.length())
+            .lines()
+            .map(line -> line.split("\t", -1))
+            .toList();
+    if (text.startsWith(HEAD_WITH_POSITION)) {
+      return marked(lines, path);
+    }
+    for (String[] line : lines) {
+      if (text.startsWith(HEAD_WITH_NAMES)) {
+        parts.add(
+            listed(Arrays.copyOf(line, line.length - 1), path)
+                .named(partName(line[line.length - 1]).orElseThrow(() -> damaged(path))));
+        continue;
+      }
+      Listed part = listed(line, path);
+      boolean isName = line[2].equals(NAMED) && !parts.isEmpty();
+      parts.add(isName ? parts.remove(parts.size() - 1).named(part.written()) : part);
+    }
+    return new Content(parts, Optional.empty());
+  }
+
+  private Content marked(List<String[]> lines, String path) {
+    if (lines.size() < 2) {
+      throw damaged(path);
+    }
+    String[] last = lines.get(lines.size() - 1);
+    if (last.length != 5 || !last[0].equals(lines.get(0)[0])) {
+      throw damaged(path);
+    }
+    Position position = Position.parse(last[3]).orElseThrow(() -> damaged(path));
+    String[] names = last[4].split(" ", -1);
+    if (names.length != lines.size() - 1) {
+      throw damaged(path);
+    }
+    List<Listed> parts = new ArrayList<>();
+    for (int i = 0; i < names.length; i++) {
+      parts.add(
+          listed(lines.get(i), path).named(partName(names[i]).orElseThrow(() -> damaged(path))));
+    }
+    return new Content(parts, Optional.of(new Mark(last[2], position)));
+  }
+
+  private Listed listed(String[] fields, String path) {
+    if (fields.length != 4
+        || !fields[0].matches("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
+        || !fields[1].matches("-?[0-9]{1,18}")
+        || !fields[2].matches("tmp_\\w+")) {
+      throw damaged(path);
+    }
+    return new Listed(
+        UUID.fromString(fields[0]),
+        Long.parseLong(fields[1]),
+        fields[2] + fields[3],
+        partName(fields[3]).orElseThrow(() -> damaged(path)),
+        Optional.empty());
+  }
+
+  /**
+   * The paths of the parts whose commits have renamed only some, for a reader that cannot finish
+   * them. It is empty if an earlier release has left such a commit, since those store no names.
+   */
+  public Optional<Set<String>> halfCommitted() throws IOException {
+    Set<String> half = new HashSet<>();
+    for (String path : paths()) {
+      List<Listed> parts;
+      try {
+        parts = read(path).parts();
+      } catch (NoSuchFileException ended) {
+        continue;
+      }
+      int waiting = 0;
+      for (Listed part : parts) {
+        waiting += disks.everywhere(part.table()).exists(part.staged()) ? 1 : 0;
+      }
+      if (waiting > 0 && waiting < parts.size()) {
+        for (Listed part : parts) {
+          if (part.name().isEmpty()) {
+            return Optional.empty();
+          }
+          half.add(Layout.store(part.table()) + "/" + part.name().get());
+        }
+      }
+    }
+    return Optional.of(half);
+  }
+
   /** Finishes the commits that a crash has interrupted, before any table is opened. */
   public void recover() throws IOException {
     if (!disk.exists(DIRECTORY)) {
       return;
     }
-    for (Disk.Entry file : disk.list(DIRECTORY)) {
-      String path = DIRECTORY + "/" + file.name();
-      String text = new String(disk.readAll(path, LIMIT_BYTES), StandardCharsets.UTF_8);
-      if (text.endsWith("\n" + END) && text.indexOf('\0') < 0) {
-        if (Stream.of(HEAD, HEAD_WITH_POSITION, HEAD_WITH_NAMES).noneMatch(text::startsWith)) {
-          throw damaged(path);
-        }
-        List<String[]> lines =
-            text.substring(HEAD.length(), text.length() - END.length())
-                .lines()
-                .map(line -> line.split("\t", -1))
-                .toList();
-        if (text.startsWith(HEAD_WITH_POSITION)) {
-          recoverMarked(lines, path);
-        } else if (text.startsWith(HEAD_WITH_NAMES)) {
-          for (String[] line : lines) {
-            PartName name = partName(line[line.length - 1]).orElseThrow(() -> damaged(path));
-            recover(Arrays.copyOf(line, line.length - 1), path, Optional.of(name));
-          }
-        } else {
-          for (String[] line : lines) {
-            recover(line, path, Optional.empty());
-          }
-        }
+    for (String path : paths()) {
+      Content content = read(path);
+      for (Listed part : content.parts()) {
+        recover(part);
+      }
+      if (content.mark().isPresent()) {
+        recover(content.mark().get(), content.parts());
       }
       disk.delete(path);
     }
@@ -223,23 +333,9 @@ public final class CommitRecords {
     return PartName.tryParse(text).or(() -> PartName.tryParseWithDays(text));
   }
 
-  private void recoverMarked(List<String[]> lines, String path) throws IOException {
-    String[] last = lines.get(lines.size() - 1);
-    if (last.length != 5 || lines.size() < 2 || !last[0].equals(lines.get(0)[0])) {
-      throw damaged(path);
-    }
-    Position position = Position.parse(last[3]).orElseThrow(() -> damaged(path));
-    List<PartName> names =
-        Stream.of(last[4].split(" "))
-            .map(name -> partName(name).orElseThrow(() -> damaged(path)))
-            .toList();
-    if (names.size() != lines.size() - 1) {
-      throw damaged(path);
-    }
-    for (int i = 0; i < names.size(); i++) {
-      recover(lines.get(i), path, Optional.of(names.get(i)));
-    }
-    UUID uuid = UUID.fromString(last[0]);
+  private void recover(Mark mark, List<Listed> parts) throws IOException {
+    List<PartName> names = parts.stream().map(part -> part.name().orElseThrow()).toList();
+    UUID uuid = parts.get(0).table();
     if (!disk.exists(Layout.store(uuid))) {
       return;
     }
@@ -250,29 +346,18 @@ public final class CommitRecords {
     if (names.stream().allMatch(name -> there.stream().anyMatch(part -> part.covers(name)))) {
       Disk home = disk.within(Layout.store(uuid));
       SortedMap<String, Position> positions = PositionList.read(home, LocalPositions.FILE);
-      positions.merge(last[2], position, Position::raisedTo);
+      positions.merge(mark.key(), mark.position(), Position::raisedTo);
       PositionList.write(home, LocalPositions.FILE, positions);
     }
   }
 
-  /**
-   * @param numbered the name that the part was to get; without one it gets a new number
-   */
-  private void recover(String[] fields, String path, Optional<PartName> numbered)
-      throws IOException {
-    if (fields.length != 4
-        || !fields[0].matches("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
-        || !fields[1].matches("-?[0-9]{1,18}")
-        || !fields[2].matches("tmp_\\w+")) {
-      throw damaged(path);
-    }
-    PartName part = partName(fields[3]).orElseThrow(() -> damaged(path));
-    String directory = Layout.store(UUID.fromString(fields[0]));
-    if (!disk.exists(directory)) {
+  private void recover(Listed listed) throws IOException {
+    if (!disk.exists(Layout.store(listed.table()))) {
       return;
     }
-    Disk table = disks.everywhere(UUID.fromString(fields[0]));
-    String staged = fields[2] + fields[3];
+    Disk table = disks.everywhere(listed.table());
+    PartName part = listed.written();
+    String staged = listed.staged();
     if (table.exists(staged)) {
       long lastBlock = 0;
       long lastMutation = 0;
@@ -290,10 +375,11 @@ public final class CommitRecords {
       }
       long block = Math.max(lastBlock, lastMutation) + 1;
       String name =
-          numbered
+          listed
+              .name()
               .orElse(new PartName(part.partition(), block, block, part.level(), 0, part.days()))
               .text();
-      if (lastMutation > Long.parseLong(fields[1])) {
+      if (lastMutation > listed.lastMutation()) {
         detach(table, staged, name);
       } else {
         table.rename(staged, name);

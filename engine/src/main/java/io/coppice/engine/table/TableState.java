@@ -189,7 +189,7 @@ public final class TableState {
     this.profile = definition.settings().profile();
     this.parts =
         PartSet.load(
-            directory,
+            disks.listed(),
             PartSetSettings.of(definition)
                 .with(entry.create().settings())
                 .fsyncPartDirectory(durability == Durability.DURABLE)
@@ -200,7 +200,7 @@ public final class TableState {
             (loaded, total) -> config.loading().loaded(entry.name(), loaded, total));
     this.linkedFiles = new LinkedFiles(parts, disks, config.time());
     this.mutations =
-        Mutations.read(directory, (command, part) -> concerns(command, part, definition()));
+        Mutations.read(disks.listed(), (command, part) -> concerns(command, part, definition()));
     this.ownRestores = new RestoreFile(directory);
     lastBlock.set(mutations.last());
     for (Part part : parts.parts()) {

@@ -1,0 +1,214 @@
+package io.coppice.engine.ddl;
+
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.DiskPath;
+import io.coppice.base.time.TimeSource;
+import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.catalog.UnfinishedChange;
+import io.coppice.engine.disks.Disks;
+import io.coppice.engine.disks.Listing;
+import io.coppice.engine.insert.CommitRecords;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.NoSuchFileException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.regex.Pattern;
+
+/**
+ * Finds a {@link Listing} with whole commits, beside a process that writes or after its crash.
+ *
+ * <p>It lists each directory before and after it reads the journal and the records of commits. If
+ * both lists agree, those files tell of every commit that is half done. Directories that have
+ * changed are listed again alone, because the shorter that takes the likelier it succeeds.
+ */
+final class SettledListing {
+  private static final int MIN_ATTEMPTS = 10;
+  private static final int MAX_ATTEMPTS = 1000;
+  private static final Duration PATIENCE = Duration.ofSeconds(2);
+  private static final int LIMIT_BYTES = 256 << 20;
+  private static final Pattern OF_UUID =
+      Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+  private static final System.Logger LOG = System.getLogger(SettledListing.class.getName());
+
+  private final Disks disks;
+  private final Disk disk;
+  private final Map<String, Optional<Directory>> seen = new HashMap<>();
+
+  /**
+   * @param definitions the texts of its files of SQL, by their paths
+   */
+  private record Directory(SortedMap<String, Disk.Entry> entries, Map<String, String> definitions) {
+    /** What a commit can change. */
+    List<?> committed() {
+      return List.of(
+          entries.keySet().stream().filter(name -> !isTemporary(name)).toList(), definitions);
+    }
+  }
+
+  private SettledListing(Disks disks) {
+    this.disks = disks;
+    this.disk = disks.home().root();
+  }
+
+  static Listing of(Disks disks, CommitRecords records, TimeSource time) throws IOException {
+    return new SettledListing(disks).settle(records, time);
+  }
+
+  /** Whether a directory has lost something since it was listed. */
+  static boolean hasLost(Disks disks, UUID table) {
+    String path = Layout.store(table);
+    Set<String> now =
+        new SettledListing(disks).read(path).map(one -> one.entries().keySet()).orElse(Set.of());
+    return disks.listing().directories().getOrDefault(path, List.of()).stream()
+        .anyMatch(entry -> !isTemporary(entry.name()) && !now.contains(entry.name()));
+  }
+
+  private static boolean isTemporary(String name) {
+    return !name.endsWith(Layout.SQL)
+        && (name.startsWith("tmp")
+            || name.startsWith("delete_tmp_")
+            || name.endsWith(AtomicFile.TEMPORARY_SUFFIX));
+  }
+
+  private Listing settle(CommitRecords records, TimeSource time) throws IOException {
+    readAgain(paths());
+    long begun = time.monotonicNanos();
+    Set<String> busy = new TreeSet<>();
+    for (int attempt = 1; ; attempt++) {
+      UnfinishedChange change = UnfinishedChange.of(disk, disks.otherRoots());
+      Optional<Set<String>> inserts = records.halfCommitted();
+      Set<String> changed = readAgain(busy);
+      if (changed.isEmpty()) {
+        Set<String> others = paths();
+        others.addAll(seen.keySet());
+        others.removeAll(busy);
+        changed = readAgain(others);
+        busy.addAll(changed);
+      }
+      if (changed.isEmpty() && inserts.isPresent()) {
+        return listing(change, inserts.get());
+      }
+      if (attempt == MAX_ATTEMPTS
+          || (attempt >= MIN_ATTEMPTS && time.monotonicNanos() - begun > PATIENCE.toNanos())) {
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "{0} is opened read-only, and may show only a part of a commit: {1}",
+            disk.describe(""),
+            changed.isEmpty()
+                ? "an earlier release has not finished an insert; open it once for writing"
+                : "another process changes it faster than it can be listed");
+        return listing(change, inserts.orElse(Set.of()));
+      }
+    }
+  }
+
+  /** The directories of the catalog, of databases and of tables. */
+  private Set<String> paths() throws IOException {
+    Set<String> paths = new TreeSet<>(Set.of(Layout.METADATA));
+    for (String group : directories(Layout.STORE)) {
+      for (String name : directories(Layout.STORE + "/" + group)) {
+        if (OF_UUID.matcher(name).matches() && name.startsWith(group)) {
+          paths.add(Layout.store(UUID.fromString(name)));
+        }
+      }
+    }
+    return paths;
+  }
+
+  private List<String> directories(String path) throws IOException {
+    try {
+      return disk.list(path).stream().filter(Disk.Entry::directory).map(Disk.Entry::name).toList();
+    } catch (NoSuchFileException e) {
+      return List.of();
+    }
+  }
+
+  /** Reads some directories, and returns those that differ from the last time. */
+  private Set<String> readAgain(Collection<String> paths) {
+    Set<String> changed = new HashSet<>();
+    for (String path : paths) {
+      Optional<Directory> now = read(path);
+      Optional<Directory> before = seen.getOrDefault(path, Optional.empty());
+      seen.put(path, now);
+      if (!now.map(Directory::committed).equals(before.map(Directory::committed))) {
+        changed.add(path);
+      }
+    }
+    return changed;
+  }
+
+  /** Empty if it cannot be listed. Opening its table then gives the error. */
+  private Optional<Directory> read(String path) {
+    Directory found = new Directory(new TreeMap<>(), new HashMap<>());
+    try {
+      Disk directory =
+          path.equals(Layout.METADATA)
+              ? disk.within(path)
+              : disks.everywhere(UUID.fromString(name(path)));
+      for (Disk.Entry entry : directory.list("")) {
+        try {
+          if (!entry.directory() && entry.name().endsWith(Layout.SQL)) {
+            byte[] text = directory.readAll(entry.name(), LIMIT_BYTES);
+            found
+                .definitions()
+                .put(path + "/" + entry.name(), new String(text, StandardCharsets.UTF_8));
+          }
+          found.entries().put(entry.name(), entry);
+        } catch (NoSuchFileException e) {
+          LOG.log(System.Logger.Level.DEBUG, "a definition went while it was listed", e);
+        }
+      }
+      return Optional.of(found);
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static String name(String path) {
+    return path.substring(path.lastIndexOf('/') + 1);
+  }
+
+  private Listing listing(UnfinishedChange change, Set<String> inserts) {
+    Map<String, String> texts = new HashMap<>();
+    seen.values().forEach(one -> one.ifPresent(found -> texts.putAll(found.definitions())));
+    change.halfRenamed().forEach(path -> beside(path).remove(name(path)));
+    inserts.forEach(path -> beside(path).remove(name(path)));
+    change
+        .files()
+        .forEach(
+            (path, text) -> {
+              texts.compute(path, (any, old) -> text.orElse(null));
+              beside(path)
+                  .compute(
+                      name(path),
+                      (name, old) ->
+                          text.map(all -> all.getBytes(StandardCharsets.UTF_8).length)
+                              .map(size -> new Disk.Entry(name, false, size))
+                              .orElse(null));
+            });
+    Map<String, List<Disk.Entry>> directories = new HashMap<>();
+    seen.forEach(
+        (path, one) ->
+            one.ifPresent(found -> directories.put(path, List.copyOf(found.entries().values()))));
+    return new Listing(directories, texts);
+  }
+
+  /** The entries of the directory that has a path; a map of its own if that is not listed. */
+  private SortedMap<String, Disk.Entry> beside(String path) {
+    return seen.getOrDefault(DiskPath.parent(path), Optional.empty())
+        .map(Directory::entries)
+        .orElseGet(TreeMap::new);
+  }
+}
