@@ -141,18 +141,21 @@ final class LeafTypes {
    * @param nullAsDefault whether NULL becomes the default of a type without NULL
    */
   static DataType given(Node node, DataType wanted, boolean nullAsDefault) {
-    return given(node, node.type(), wanted, nullAsDefault);
+    return given(node, node.type(), wanted, nullAsDefault, false);
   }
 
-  private static DataType given(Node node, DataType file, DataType wanted, boolean nullAsDefault) {
+  /**
+   * @param inOptionalGroup whether even a required value lacks where a group around it is NULL
+   */
+  private static DataType given(
+      Node node, DataType file, DataType wanted, boolean nullAsDefault, boolean inOptionalGroup) {
     DataType want = wanted.withoutLowCardinality();
-    if (file instanceof NullableType nullable) {
-      DataType inner = given(node, nullable.inner(), want.withoutNullable(), nullAsDefault);
-      // The default of one type need not convert to that of another, so a conversion gets the
-      // NULLs.
-      return nullAsDefault && !want.holdsNull() && inner.equals(want)
-          ? inner
-          : new NullableType(inner);
+    if (file.nullable() || (inOptionalGroup && node.leaf().isPresent())) {
+      DataType inner =
+          given(node, file.withoutNullable(), want.withoutNullable(), nullAsDefault, false);
+      // One type's default need not convert to that of another, so a conversion gets the NULLs.
+      boolean keeps = want.holdsNull() || (nullAsDefault ? !inner.equals(want) : file.nullable());
+      return keeps ? new NullableType(inner) : inner;
     }
     DataType bare = want.bare();
     if (file.kind() == bare.kind() && (file.isArray() || file.isMap())) {
@@ -163,7 +166,8 @@ final class LeafTypes {
                 node.children().get(i),
                 file.children().get(i),
                 bare.children().get(i),
-                nullAsDefault));
+                nullAsDefault,
+                false));
       }
       return file.withChildren(children);
     }
@@ -180,7 +184,13 @@ final class LeafTypes {
           elements.set(
               i,
               new Element(
-                  own.name(), given(node.children().get(i), own.type(), other, nullAsDefault)));
+                  own.name(),
+                  given(
+                      node.children().get(i),
+                      own.type(),
+                      other,
+                      nullAsDefault,
+                      inOptionalGroup || node.optional())));
         }
       }
       return new TupleType(elements);

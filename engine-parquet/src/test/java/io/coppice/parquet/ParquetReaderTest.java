@@ -6,7 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.compress.PageCompression;
+import io.coppice.parts.expression.ExactConversion;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.rowformat.columnar.ByteRanges;
@@ -14,6 +18,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.ZoneOffset;
@@ -23,9 +28,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
+import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.TimeStampVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.parquet.format.ColumnChunk;
@@ -200,6 +207,74 @@ class ParquetReaderTest {
       try (VectorSchemaRoot batch = reader.next().orElseThrow()) {
         assertThat(batch.getVector(0).getField().getMetadata()).containsValue("Time64(3)");
         assertThat(batch.getVector(0).getObject(1)).isEqualTo(300L);
+      }
+    }
+  }
+
+  @Test
+  void aRequiredFieldOfANullGroupGetsTheDeclaredDefault() throws IOException {
+    // The definition levels 1 and 0, and the number 7.
+    byte[] page = {2, 0, 0, 0, 3, 1, 7, 0, 0, 0};
+    Path file =
+        file(
+            CompressionCodec.UNCOMPRESSED,
+            page,
+            footer -> {
+              footer.setSchema(
+                  List.of(
+                      footer.getSchema().get(0),
+                      new SchemaElement("g")
+                          .setNum_children(1)
+                          .setRepetition_type(FieldRepetitionType.OPTIONAL),
+                      footer.getSchema().get(1)));
+              footer
+                  .getRow_groups()
+                  .get(0)
+                  .getColumns()
+                  .get(0)
+                  .getMeta_data()
+                  .setPath_in_schema(List.of("g", "x"));
+            });
+    for (Map.Entry<DataType, String> field :
+        Map.<DataType, String>of(
+                PlainType.INT32,
+                "[7, 0]",
+                PlainType.INT64,
+                "[7, 0]",
+                PlainType.STRING,
+                "[7, ]",
+                new DataType.NullableType(PlainType.INT32),
+                "[7, null]")
+            .entrySet()) {
+      DataType group =
+          new DataType.TupleType(List.of(new DataType.Element(Optional.of("x"), field.getKey())));
+      try (BufferAllocator allocator = new RootAllocator();
+          ParquetReader reader = ParquetReader.open(file, "x")) {
+        reader.read(Map.of("g", group), true, 2, allocator);
+        try (VectorSchemaRoot batch = reader.next().orElseThrow();
+            FieldVector converted =
+                ExactConversion.convert(
+                    batch.getVector(0),
+                    ArrowMapping.typeOf(batch.getVector(0).getField()),
+                    "g",
+                    group,
+                    false,
+                    true,
+                    Surroundings.system(),
+                    allocator)) {
+          FieldVector x = converted.getChildrenFromFields().get(0);
+          assertThat(
+                  IntStream.range(0, 2)
+                      .mapToObj(x::getObject)
+                      .map(
+                          value ->
+                              value instanceof byte[] bytes
+                                  ? new String(bytes, StandardCharsets.UTF_8)
+                                  : String.valueOf(value))
+                      .toList())
+              .as(group.text())
+              .hasToString(field.getValue());
+        }
       }
     }
   }
