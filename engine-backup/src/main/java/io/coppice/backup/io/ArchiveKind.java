@@ -1,16 +1,16 @@
 package io.coppice.backup.io;
 
+import io.coppice.base.codec.Zlib;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.compress.FileCodecs;
+import io.coppice.parts.compress.ZlibStreams;
 import io.coppice.parts.compress.ZstdStreams;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Optional;
 import java.util.stream.Stream;
-import java.util.zip.GZIPInputStream;
-import java.util.zip.GZIPOutputStream;
 
 /** The archive formats, which a location's ending selects. */
 enum ArchiveKind {
@@ -20,8 +20,6 @@ enum ArchiveKind {
   XZ(".tar.xz"),
   BZIP2(".tar.bz2"),
   ZIP(".zip", ".zipx");
-
-  private static final int BUFFER_BYTES = 1 << 16;
 
   private final String endings;
 
@@ -54,7 +52,7 @@ enum ArchiveKind {
   InputStream decompressing(InputStream in) throws IOException {
     return switch (this) {
       case TAR, ZIP -> in;
-      case GZIP -> new GZIPInputStream(in, BUFFER_BYTES);
+      case GZIP -> ZlibStreams.gzip(in);
       case ZSTD -> ZstdStreams.input(in);
       case XZ -> FileCodecs.xz(in);
       case BZIP2 -> FileCodecs.bzip2(in);
@@ -72,12 +70,7 @@ enum ArchiveKind {
     }
     return switch (this) {
       case TAR, ZIP -> out;
-      case GZIP ->
-          new GZIPOutputStream(out, BUFFER_BYTES) {
-            {
-              def.setLevel(chosen);
-            }
-          };
+      case GZIP -> Zlib.gzip(out, chosen, false);
       case ZSTD -> ZstdStreams.output(out, chosen);
       case XZ -> FileCodecs.xz(out, chosen);
       case BZIP2 -> FileCodecs.bzip2(out, chosen);

@@ -1,6 +1,7 @@
 package io.coppice.backup.io;
 
 import io.coppice.backup.store.FileStore;
+import io.coppice.base.codec.Zlib;
 import io.coppice.base.error.EngineException;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -10,11 +11,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
 import java.util.Optional;
 import java.util.UUID;
-import org.apache.commons.compress.archivers.ArchiveOutputStream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipOutputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
-import org.apache.commons.compress.archivers.zip.ZipArchiveEntry;
-import org.apache.commons.compress.archivers.zip.ZipArchiveOutputStream;
 
 /** A backup in one archive, which appears only when it is whole. Confined to one thread. */
 final class ArchiveOutput extends BackupOutput {
@@ -35,8 +35,7 @@ final class ArchiveOutput extends BackupOutput {
   /** Present from the first file on. */
   private Optional<Streams> streams = Optional.empty();
 
-  private record Streams(
-      FileStore.Output file, CountingStream written, ArchiveOutputStream<?> archive) {}
+  private record Streams(FileStore.Output file, CountingStream written, OutputStream archive) {}
 
   ArchiveOutput(FileStore store, String name, ArchiveKind kind, int level, UUID uuid) {
     super(store, name + LOCK, uuid);
@@ -55,7 +54,7 @@ final class ArchiveOutput extends BackupOutput {
     expectedBytes = sizeBytes;
   }
 
-  private ArchiveOutputStream<?> archive() throws IOException {
+  private OutputStream archive() throws IOException {
     if (streams.isEmpty()) {
       kind.compressing(OutputStream.nullOutputStream(), level).close(); // refuses a bad level
       FileStore.Output file = store.createAtomically(name, expectedBytes);
@@ -68,15 +67,13 @@ final class ArchiveOutput extends BackupOutput {
               });
       OutputStream out = kind.compressing(new BufferedOutputStream(written, BUFFER_BYTES), level);
       streams =
-          Optional.of(new Streams(file, written, kind == ArchiveKind.ZIP ? zip(out) : tar(out)));
+          Optional.of(
+              new Streams(
+                  file,
+                  written,
+                  kind == ArchiveKind.ZIP ? Zlib.zip(out, level < 0 ? 1 : level) : tar(out)));
     }
     return streams.get().archive();
-  }
-
-  private ZipArchiveOutputStream zip(OutputStream out) {
-    ZipArchiveOutputStream zip = new ZipArchiveOutputStream(out);
-    zip.setLevel(level < 0 ? 1 : level);
-    return zip;
   }
 
   /** The library writes blocks of 512 bytes, which the compressor should not get one by one. */
@@ -90,16 +87,14 @@ final class ArchiveOutput extends BackupOutput {
 
   @Override
   public FileStore.Output create(String member, long sizeBytes) throws IOException {
-    ArchiveOutputStream<?> archive = archive();
+    OutputStream archive = archive();
     if (archive instanceof TarArchiveOutputStream tar) {
       TarArchiveEntry entry = new TarArchiveEntry(member);
       entry.setSize(sizeBytes);
       entry.setModTime(0);
       tar.putArchiveEntry(entry);
-    } else if (archive instanceof ZipArchiveOutputStream zip) {
-      ZipArchiveEntry entry = new ZipArchiveEntry(member);
-      entry.setSize(sizeBytes);
-      zip.putArchiveEntry(entry);
+    } else if (archive instanceof ZipOutputStream zip) {
+      zip.putNextEntry(new ZipEntry(member));
     }
     return new FileStore.Output() {
       @Override
@@ -113,7 +108,11 @@ final class ArchiveOutput extends BackupOutput {
 
       @Override
       public void finish() throws IOException {
-        archive.closeArchiveEntry();
+        if (archive instanceof TarArchiveOutputStream tar) {
+          tar.closeArchiveEntry();
+        } else if (archive instanceof ZipOutputStream zip) {
+          zip.closeEntry();
+        }
       }
 
       @Override

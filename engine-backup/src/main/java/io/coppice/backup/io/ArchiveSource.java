@@ -2,6 +2,7 @@ package io.coppice.backup.io;
 
 import io.coppice.backup.store.FileSource;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.codec.Zlib;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.duty.Cancellation;
@@ -117,7 +118,12 @@ final class ArchiveSource implements FileSource {
             describe(entry.getName()),
             method);
       }
-      Opener opener = () -> Channels.newChannel(zip.getInputStream(entry));
+      Opener opener =
+          () ->
+              Channels.newChannel(
+                  method == ZipArchiveEntry.STORED
+                      ? zip.getRawInputStream(entry)
+                      : Zlib.inflate(zip.getRawInputStream(entry), true));
       add(entry.getName(), entry.getSize(), opener, allowance);
     }
   }

@@ -1,12 +1,15 @@
 package io.coppice.parts.compress;
 
 import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdException;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.codec.DirectCopies;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import net.jpountz.lz4.LZ4FrameOutputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import org.apache.arrow.memory.ArrowBuf;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.compression.AbstractCompressionCodec;
@@ -89,7 +92,7 @@ public final class ArrowCompression implements CompressionCodec.Factory {
       byte[] bytes = Heap.bytes((int) plain.writerIndex());
       plain.getBytes(0, bytes);
       ByteArrayOutputStream frames = new ByteArrayOutputStream();
-      try (LZ4FrameOutputStream out = new LZ4FrameOutputStream(frames)) {
+      try (OutputStream out = NativePages.lz4Frames(frames)) {
         out.write(bytes);
       } catch (IOException e) {
         throw new java.io.UncheckedIOException(e);
@@ -118,18 +121,20 @@ public final class ArrowCompression implements CompressionCodec.Factory {
   }
 
   private static final class ZstdFrames extends AbstractCompressionCodec {
+    private static final int MAX_HEADER_BYTES = 18;
+
     @Override
     protected ArrowBuf doCompress(BufferAllocator allocator, ArrowBuf plain) {
       byte[] bytes = Heap.bytes((int) plain.writerIndex());
       plain.getBytes(0, bytes);
-      return withSize(allocator, bytes.length, Zstd.compress(bytes));
+      return withSize(allocator, bytes.length, NativePages.compressZstd(bytes));
     }
 
     @Override
     protected ArrowBuf doDecompress(BufferAllocator allocator, ArrowBuf compressed) {
       int size = plainSize(compressed);
       byte[] body = body(compressed);
-      long said = Zstd.getFrameContentSize(body);
+      long said = contentSize(body);
       if (said >= 0 && said != size) {
         throw EngineException.of(
             ErrorCode.CANNOT_DECOMPRESS,
@@ -139,17 +144,30 @@ public final class ArrowCompression implements CompressionCodec.Factory {
       }
       byte[] bytes = Heap.bytes(size);
       try {
-        long found = Zstd.decompress(bytes, body);
+        long found = NativePages.decompressZstd(body, 0, body.length, bytes, size);
         if (found != size) {
           throw new IllegalArgumentException(found + " bytes, expected " + size);
         }
-      } catch (RuntimeException e) {
+      } catch (ZstdException | IllegalArgumentException e) {
         throw broken(e);
       }
       ArrowBuf plain = allocator.buffer(size);
       plain.setBytes(0, bytes);
       plain.writerIndex(size);
       return plain;
+    }
+
+    /** The size that the first frame states, or a negative number. */
+    private static long contentSize(byte[] frames) {
+      long[] size = {-1};
+      int count = Math.min(frames.length, MAX_HEADER_BYTES);
+      if (count > 0) {
+        DirectCopies.run(
+            ByteBuffer.wrap(frames, 0, count),
+            ByteBuffer.allocate(0),
+            (header, none) -> size[0] = Zstd.getDirectByteBufferFrameContentSize(header, 0, count));
+      }
+      return size[0];
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.coppice.parts.compress;
 
+import io.coppice.base.bytes.Heap;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
@@ -8,10 +9,10 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.zip.ZipException;
-import net.jpountz.lz4.LZ4FrameOutputStream;
 import org.apache.commons.compress.compressors.bzip2.BZip2CompressorInputStream;
 import org.apache.commons.compress.compressors.bzip2.BZip2CompressorOutputStream;
 import org.apache.commons.compress.compressors.lz4.FramedLZ4CompressorInputStream;
+import org.tukaani.xz.ArrayCache;
 import org.tukaani.xz.LZMA2Options;
 import org.tukaani.xz.XZInputStream;
 import org.tukaani.xz.XZOutputStream;
@@ -24,24 +25,46 @@ public final class FileCodecs {
   /** Enough for the 64 MiB dictionary of {@code xz -9}. */
   private static final int XZ_MEMORY_KIB = 96 << 10;
 
+  /** What the library allocates for blocks of 900 kB. */
+  private static final int BZIP2_READER_BYTES = 5 << 20;
+
+  private static final int BZIP2_WRITER_BYTES = 9 << 20;
+
+  /** The dictionaries and tables of xz take tens of megabytes. */
+  private static final ArrayCache ANNOUNCED =
+      new ArrayCache() {
+        @Override
+        public byte[] getByteArray(int size, boolean zeros) {
+          return Heap.bytes(size);
+        }
+
+        @Override
+        public int[] getIntArray(int size, boolean zeros) {
+          return Heap.ints(size);
+        }
+      };
+
   private FileCodecs() {}
 
   public static InputStream xz(InputStream in) throws IOException {
-    return checked("xz", in, from -> new XZInputStream(from, XZ_MEMORY_KIB));
+    return checked("xz", in, from -> new XZInputStream(from, XZ_MEMORY_KIB, ANNOUNCED));
   }
 
   /** Compresses at a level; 0 is the usual one. */
   public static OutputStream xz(OutputStream out, int level) throws IOException {
-    return new XZOutputStream(out, new LZMA2Options(level == 0 ? 3 : Math.min(level, 9)));
+    return new XZOutputStream(
+        out, new LZMA2Options(level == 0 ? 3 : Math.min(level, 9)), ANNOUNCED);
   }
 
   public static InputStream bzip2(InputStream in) throws IOException {
+    Heap.taking(BZIP2_READER_BYTES);
     return checked(
         "bzip2", in, from -> new BZip2CompressorInputStream(new BufferedInputStream(from), true));
   }
 
   /** Compresses at a level; 0 is the usual one. */
   public static OutputStream bzip2(OutputStream out, int level) throws IOException {
+    Heap.taking(BZIP2_WRITER_BYTES);
     return new BZip2CompressorOutputStream(
         new BufferedOutputStream(out), level == 0 ? 9 : Math.min(level, 9));
   }
@@ -53,7 +76,7 @@ public final class FileCodecs {
   }
 
   public static OutputStream lz4(OutputStream out) throws IOException {
-    return new LZ4FrameOutputStream(out);
+    return NativePages.lz4Frames(out);
   }
 
   @FunctionalInterface

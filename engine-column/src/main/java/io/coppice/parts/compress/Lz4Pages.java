@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import net.jpountz.lz4.LZ4Exception;
-import net.jpountz.lz4.LZ4Factory;
 
 /**
  * Pages of Parquet's deprecated codec LZ4, which writers understood in three ways: Hadoop's
@@ -52,9 +51,8 @@ final class Lz4Pages {
         }
         try {
           written +=
-              LZ4Factory.fastestInstance()
-                  .safeDecompressor()
-                  .decompress(compressed, in.position(), block, out, written, end - written);
+              NativePages.decompressLz4(
+                  compressed, in.position(), block, out, written, end - written);
         } catch (LZ4Exception e) {
           return Optional.empty();
         }

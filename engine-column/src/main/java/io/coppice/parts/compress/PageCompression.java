@@ -3,14 +3,14 @@ package io.coppice.parts.compress;
 import io.airlift.compress.snappy.SnappyCompressor;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
+import io.coppice.base.codec.Zlib;
 import io.coppice.base.error.EngineException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.Arrays;
-import java.util.zip.GZIPOutputStream;
-import net.jpountz.lz4.LZ4Factory;
 import org.brotli.dec.BrotliInputStream;
 
 /** The compression of whole pages of columnar files. Stateless; any thread may use it. */
@@ -47,11 +47,11 @@ public enum PageCompression {
         int size = snappy.compress(plain, 0, plain.length, to, 0, to.length);
         yield Heap.copyOf(to, size);
       }
-      case ZSTD -> ZstdPages.compress(plain);
-      case LZ4_RAW -> LZ4Factory.fastestInstance().fastCompressor().compress(plain);
+      case ZSTD -> NativePages.compressZstd(plain);
+      case LZ4_RAW -> NativePages.compressLz4(plain);
       case GZIP -> {
         ByteArrayOutputStream to = new ByteArrayOutputStream();
-        try (GZIPOutputStream gzip = new GZIPOutputStream(to)) {
+        try (OutputStream gzip = Zlib.gzip(to, Zlib.USUAL_LEVEL, false)) {
           gzip.write(plain);
         }
         yield to.toByteArray();
@@ -91,12 +91,9 @@ public enum PageCompression {
               System.arraycopy(from, at, to, 0, Math.min(count, size));
               yield count;
             }
-            case SNAPPY -> SnappyPages.decompress(from, at, count, to, size);
-            case ZSTD -> ZstdPages.decompress(from, at, count, to, size);
-            case LZ4_RAW ->
-                LZ4Factory.fastestInstance()
-                    .safeDecompressor()
-                    .decompress(from, at, count, to, 0, size);
+            case SNAPPY -> NativePages.decompressSnappy(from, at, count, to, size);
+            case ZSTD -> NativePages.decompressZstd(from, at, count, to, size);
+            case LZ4_RAW -> NativePages.decompressLz4(from, at, count, to, 0, size);
             case LZ4_HADOOP -> {
               byte[] plain = Lz4Pages.decompress(Arrays.copyOfRange(from, at, at + count), size);
               System.arraycopy(plain, 0, to, 0, Math.min(plain.length, size));
@@ -114,11 +111,9 @@ public enum PageCompression {
               }
             }
           };
+    } catch (EngineException lackOfMemory) {
+      throw lackOfMemory;
     } catch (RuntimeException e) {
-      if (e instanceof EngineException refusal) {
-        Heap.rethrowIfFull(refusal);
-      }
-
       throw new IOException("a page of " + this + " is damaged: " + e.getMessage(), e);
     }
     if (made != size) {

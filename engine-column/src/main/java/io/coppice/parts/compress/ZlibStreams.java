@@ -1,5 +1,6 @@
 package io.coppice.parts.compress;
 
+import io.coppice.base.codec.Zlib;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -41,7 +42,7 @@ public final class ZlibStreams extends InputStream {
   private ZlibStreams(InputStream in, boolean gzip) {
     this.in = in;
     this.gzip = gzip;
-    this.inflater = new Inflater(gzip);
+    this.inflater = Zlib.inflater(gzip);
   }
 
   /** The contents of all gzip members of a stream; closing closes both. */

@@ -1,7 +1,11 @@
 package io.coppice.parts.compress;
 
-import com.github.luben.zstd.ZstdInputStream;
-import com.github.luben.zstd.ZstdOutputStream;
+import com.github.luben.zstd.EndDirective;
+import com.github.luben.zstd.ZstdCompressCtx;
+import com.github.luben.zstd.ZstdDecompressCtx;
+import com.github.luben.zstd.ZstdException;
+import io.coppice.base.codec.DecodedInput;
+import io.coppice.base.codec.EncodedOutput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -18,11 +22,37 @@ public final class ZstdStreams {
    * java.util.zip.ZipException}.
    */
   public static InputStream input(InputStream in) throws IOException {
-    return FileCodecs.checked("zstd", in, from -> new ZstdInputStream(from).setContinuous(false));
+    return FileCodecs.checked("zstd", in, ZstdStreams::decoding);
+  }
+
+  private static InputStream decoding(InputStream in) {
+    ZstdDecompressCtx context = new ZstdDecompressCtx();
+    return new DecodedInput(
+        in,
+        (source, target) -> {
+          try {
+            return context.decompressDirectByteBufferStream(target, source);
+          } catch (ZstdException e) {
+            throw new IOException(e.getMessage(), e);
+          }
+        },
+        context::close);
   }
 
   /** A stream whose bytes go compressed to another; closing closes both. */
   public static OutputStream output(OutputStream out, int level) throws IOException {
-    return new ZstdOutputStream(out, level == 0 ? USUAL_LEVEL : level);
+    ZstdCompressCtx context = new ZstdCompressCtx().setLevel(level == 0 ? USUAL_LEVEL : level);
+    return new EncodedOutput(
+        out,
+        (source, target, next) ->
+            context.compressDirectByteBufferStream(
+                target,
+                source,
+                switch (next) {
+                  case MORE -> EndDirective.CONTINUE;
+                  case FLUSH -> EndDirective.FLUSH;
+                  case END -> EndDirective.END;
+                }),
+        context::close);
   }
 }

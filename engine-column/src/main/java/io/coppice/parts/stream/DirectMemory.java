@@ -1,52 +1,32 @@
 package io.coppice.parts.stream;
 
-import io.coppice.base.bytes.Memory;
 import io.coppice.base.check.Internal;
+import io.coppice.base.codec.DirectBuffers;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.nio.ByteBuffer;
-import java.util.Map;
-import java.util.Queue;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Memory outside the heap, whose lack is an error of ours and not the end of the JVM. Thread-safe.
  */
 public final class DirectMemory {
-  /**
-   * By size, 10 MiB in all: a new buffer costs more than filling it, and only a collection frees
-   * it.
-   */
-  private static final Map<Integer, Queue<ByteBuffer>> SPARE =
-      Stream.of(1 << 12, 1 << 14, 1 << 16, 1 << 18, 1 << 20)
-          .collect(
-              Collectors.toUnmodifiableMap(
-                  size -> size, size -> new ArrayBlockingQueue<>(Math.min(24, (4 << 20) / size))));
-
   private DirectMemory() {}
 
   /** As {@link #allocate}, but it may have been used, and hold anything. */
   @Internal
   public static ByteBuffer take(int sizeBytes, String what) {
-    ByteBuffer spare = SPARE.containsKey(sizeBytes) ? SPARE.get(sizeBytes).poll() : null;
-    return spare == null ? allocate(sizeBytes, what) : spare.clear();
+    return DirectBuffers.take(sizeBytes, what);
   }
 
   /** Takes a buffer that nobody uses any more. */
   static void giveBack(ByteBuffer buffer) {
-    if (SPARE.containsKey(buffer.capacity())) {
-      SPARE.get(buffer.capacity()).offer(buffer);
-    }
+    DirectBuffers.giveBack(buffer);
   }
 
   /** As {@link #giveBack}, but a buffer that is not kept is freed at once, with all its views. */
   @Internal
   public static void free(ByteBuffer buffer) {
-    if (!SPARE.containsKey(buffer.capacity()) || !SPARE.get(buffer.capacity()).offer(buffer)) {
-      Memory.free(buffer);
-    }
+    DirectBuffers.free(buffer);
   }
 
   /**
@@ -56,16 +36,7 @@ public final class DirectMemory {
    * @throws EngineException CANNOT_ALLOCATE_MEMORY when the JVM has no more of it
    */
   public static ByteBuffer allocate(int sizeBytes, String what) {
-    try {
-      return ByteBuffer.allocateDirect(sizeBytes);
-    } catch (OutOfMemoryError e) {
-      throw new EngineException(
-          ErrorCode.CANNOT_ALLOCATE_MEMORY,
-          String.format(
-              "%s: no %d bytes of direct memory are left; allow more with -XX:MaxDirectMemorySize",
-              what, sizeBytes),
-          e);
-    }
+    return DirectBuffers.allocate(sizeBytes, what);
   }
 
   /**

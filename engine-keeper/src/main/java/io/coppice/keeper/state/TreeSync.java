@@ -1,5 +1,6 @@
 package io.coppice.keeper.state;
 
+import io.coppice.base.codec.Zlib;
 import io.coppice.keeper.wire.MalformedPacketException;
 import io.coppice.keeper.wire.PacketReader;
 import io.coppice.keeper.wire.PacketWriter;
@@ -14,8 +15,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import java.util.zip.DeflaterOutputStream;
-import java.util.zip.InflaterInputStream;
 
 /**
  * Copies a tree to a member that has a similar one. The two compare the digests of ever smaller
@@ -192,7 +191,7 @@ public final class TreeSync {
 
   private static byte[] deflated(PacketWriter answer) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (OutputStream out = new DeflaterOutputStream(bytes)) {
+    try (OutputStream out = Zlib.deflate(bytes, Zlib.USUAL_LEVEL, false)) {
       out.write(answer.array(), 0, answer.sizeBytes());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -201,7 +200,7 @@ public final class TreeSync {
   }
 
   private static PacketReader inflated(byte[] answer) {
-    try (InputStream in = new InflaterInputStream(new ByteArrayInputStream(answer))) {
+    try (InputStream in = Zlib.inflate(new ByteArrayInputStream(answer), false)) {
       return new PacketReader(in.readNBytes(MAX_ANSWER_BYTES));
     } catch (IOException e) {
       throw new MalformedPacketException("an answer cannot be inflated: " + e.getMessage());

@@ -1,7 +1,11 @@
 package io.coppice.keeper.store;
 
-import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
-import com.github.luben.zstd.ZstdOutputStreamNoFinalizer;
+import com.github.luben.zstd.EndDirective;
+import com.github.luben.zstd.ZstdCompressCtx;
+import com.github.luben.zstd.ZstdDecompressCtx;
+import com.github.luben.zstd.ZstdException;
+import io.coppice.base.codec.DecodedInput;
+import io.coppice.base.codec.EncodedOutput;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.disk.WritableFile;
@@ -106,7 +110,7 @@ public final class SnapshotFile {
 
   private static OutputStream compressing(OutputStream out, boolean zstd) throws IOException {
     return zstd
-        ? new ZstdOutputStreamNoFinalizer(out, 1)
+        ? zstd(out)
         : new LZ4FrameOutputStream(
             out,
             LZ4FrameOutputStream.BLOCKSIZE.SIZE_64KB,
@@ -114,6 +118,36 @@ public final class SnapshotFile {
             LZ4Factory.safeInstance().fastCompressor(),
             XXHashFactory.safeInstance().hash32(),
             LZ4FrameOutputStream.FLG.Bits.BLOCK_INDEPENDENCE);
+  }
+
+  private static OutputStream zstd(OutputStream out) {
+    ZstdCompressCtx context = new ZstdCompressCtx().setLevel(1);
+    return new EncodedOutput(
+        out,
+        (source, target, next) ->
+            context.compressDirectByteBufferStream(
+                target,
+                source,
+                switch (next) {
+                  case MORE -> EndDirective.CONTINUE;
+                  case FLUSH -> EndDirective.FLUSH;
+                  case END -> EndDirective.END;
+                }),
+        context::close);
+  }
+
+  private static InputStream zstd(InputStream in) {
+    ZstdDecompressCtx context = new ZstdDecompressCtx();
+    return new DecodedInput(
+        in,
+        (source, target) -> {
+          try {
+            return context.decompressDirectByteBufferStream(target, source);
+          } catch (ZstdException e) {
+            throw new IOException(e.getMessage(), e);
+          }
+        },
+        context::close);
   }
 
   private static void writeBlock(DataOutputStream out, PacketWriter block) {
@@ -216,7 +250,7 @@ public final class SnapshotFile {
     int magic = in.readInt();
     in.reset();
     return switch (magic) {
-      case ZSTD_MAGIC -> new ZstdInputStreamNoFinalizer(in);
+      case ZSTD_MAGIC -> zstd(in);
       case LZ4_MAGIC ->
           new LZ4FrameInputStream(
               in,

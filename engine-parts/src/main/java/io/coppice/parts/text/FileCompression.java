@@ -1,6 +1,7 @@
 package io.coppice.parts.text;
 
 import io.coppice.base.check.Internal;
+import io.coppice.base.codec.Zlib;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.compress.FileCodecs;
@@ -10,9 +11,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Arrays;
 import java.util.Locale;
-import java.util.zip.Deflater;
-import java.util.zip.DeflaterOutputStream;
-import java.util.zip.GZIPOutputStream;
 
 /** How a whole file of rows is compressed, by ClickHouse's names and endings of file names. */
 public enum FileCompression {
@@ -23,8 +21,6 @@ public enum FileCompression {
   XZ("xz", ".xz"),
   BZIP2("bz2", ".bz2"),
   LZ4("lz4", ".lz4");
-
-  private static final int BUFFER_BYTES = 1 << 16;
 
   private final String text;
   private final String ending;
@@ -131,22 +127,12 @@ public enum FileCompression {
   public OutputStream open(OutputStream out, int level) throws IOException {
     return switch (this) {
       case NONE -> out;
-      case GZIP -> new Gzip(out, level);
-      case DEFLATE ->
-          new DeflaterOutputStream(
-              out, new Deflater(level == 0 ? Deflater.DEFAULT_COMPRESSION : level), BUFFER_BYTES);
+      case GZIP -> Zlib.gzip(out, level == 0 ? Zlib.USUAL_LEVEL : level, false);
+      case DEFLATE -> Zlib.deflate(out, level == 0 ? Zlib.USUAL_LEVEL : level, false);
       case ZSTD -> io.coppice.parts.compress.ZstdStreams.output(out, level);
       case XZ -> FileCodecs.xz(out, level);
       case BZIP2 -> FileCodecs.bzip2(out, level);
       case LZ4 -> FileCodecs.lz4(out);
     };
-  }
-
-  /** Gzip at a level. */
-  private static final class Gzip extends GZIPOutputStream {
-    Gzip(OutputStream out, int level) throws IOException {
-      super(out, BUFFER_BYTES);
-      def.setLevel(level == 0 ? Deflater.DEFAULT_COMPRESSION : level);
-    }
   }
 }

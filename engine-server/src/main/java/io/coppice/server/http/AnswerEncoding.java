@@ -1,5 +1,6 @@
 package io.coppice.server.http;
 
+import io.coppice.base.codec.Zlib;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.parts.text.FileCompression;
 import java.io.ByteArrayOutputStream;
@@ -10,8 +11,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import java.util.zip.DeflaterOutputStream;
-import java.util.zip.GZIPOutputStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.eclipse.jetty.server.Response;
 
@@ -23,8 +22,6 @@ import org.eclipse.jetty.server.Response;
  */
 record AnswerEncoding(FileCompression content, Optional<BufferAllocator> frames) {
   static final AnswerEncoding NONE = new AnswerEncoding(FileCompression.NONE, Optional.empty());
-
-  private static final int BUFFER_BYTES = 1 << 16;
 
   static AnswerEncoding of(RequestParameters asked, BufferAllocator allocator) {
     List<String> accepted =
@@ -48,8 +45,8 @@ record AnswerEncoding(FileCompression content, Optional<BufferAllocator> frames)
     }
     OutputStream encoded =
         switch (content) {
-          case GZIP -> new GZIPOutputStream(body, BUFFER_BYTES, true);
-          case DEFLATE -> new DeflaterOutputStream(body, true);
+          case GZIP -> Zlib.gzip(body, Zlib.USUAL_LEVEL, true);
+          case DEFLATE -> Zlib.deflate(body, Zlib.USUAL_LEVEL, true);
           default -> content.open(body, 0);
         };
     return frames.isPresent() ? Bodies.framed(encoded, frames.get()) : encoded;
