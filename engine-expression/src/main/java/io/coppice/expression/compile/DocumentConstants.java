@@ -1,5 +1,6 @@
 package io.coppice.expression.compile;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.convert.PrintedValues;
@@ -87,6 +88,7 @@ public final class DocumentConstants {
           .filter(read -> Arrays.equals(bytes(read), bytes(exact.value())))
           .map(read -> cast);
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return Optional.empty(); // JSON has no text for some values, such as infinity
     }
   }

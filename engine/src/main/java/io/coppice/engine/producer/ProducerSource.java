@@ -1,5 +1,6 @@
 package io.coppice.engine.producer;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertRoute;
 import io.coppice.engine.mergetree.MergeTreeStorage;
@@ -89,6 +90,7 @@ record ProducerSource(InsertRoute route, ProducerTree tree) {
         try {
           others.add(new ProducerSource(route, ProducerTree.of(route.to(source))));
         } catch (EngineException takesNoInserts) {
+          Heap.rethrowIfFull(takesNoInserts);
           // A source with a broken view uses none of its keys.
         }
       }

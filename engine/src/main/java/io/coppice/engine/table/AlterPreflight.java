@@ -1,5 +1,6 @@
 package io.coppice.engine.table;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -315,6 +316,7 @@ public final class AlterPreflight {
             .evaluate(batch, ArrowMapping.field(column, text), table.allocator())
             .close();
       } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
         throw new EngineException(
             ErrorCode.UNKNOWN_ELEMENT_OF_ENUM,
             "a stored value has no name in the new type: " + e.getMessage(),

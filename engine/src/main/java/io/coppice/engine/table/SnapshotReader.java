@@ -1,5 +1,6 @@
 package io.coppice.engine.table;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -82,6 +83,9 @@ public final class SnapshotReader {
       return count;
     } catch (IOException | EngineException e) {
       Cancellation.current().check();
+      if (e instanceof EngineException known) {
+        Heap.rethrowIfFull(known);
+      }
       return rowCount();
     }
   }
