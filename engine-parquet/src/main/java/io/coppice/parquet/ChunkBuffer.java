@@ -1,9 +1,11 @@
 package io.coppice.parquet;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.parts.compress.PageCompression;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -57,9 +59,28 @@ final class ChunkBuffer implements PageWriter {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     Util.writePageHeader(header, out);
     plainBytes += out.size() + header.getUncompressed_page_size();
-    out.write(compressed);
-    pageBytes += out.size();
-    return out.toByteArray();
+    byte[] page = Heap.copyOf(out.toByteArray(), out.size() + compressed.length);
+    System.arraycopy(compressed, 0, page, out.size(), compressed.length);
+    pageBytes += page.length;
+    return page;
+  }
+
+  /** The library's own ways to an array copy the bytes several times. */
+  private static byte[] plain(BytesInput bytes) throws IOException {
+    ByteBuffer all = ByteBuffer.wrap(Heap.bytes(Math.toIntExact(bytes.size())));
+    bytes.writeAllTo(
+        new OutputStream() {
+          @Override
+          public void write(int one) {
+            all.put((byte) one);
+          }
+
+          @Override
+          public void write(byte[] some, int from, int count) {
+            all.put(some, from, count);
+          }
+        });
+    return all.array();
   }
 
   @Override
@@ -71,7 +92,7 @@ final class ChunkBuffer implements PageWriter {
       Encoding definition,
       Encoding encoding)
       throws IOException {
-    byte[] plain = bytes.toInputStream().readAllBytes();
+    byte[] plain = plain(bytes);
     byte[] compressed = compression.compress(plain);
     PageHeader header = new PageHeader(PageType.DATA_PAGE, plain.length, compressed.length);
     header.setData_page_header(
@@ -142,7 +163,7 @@ final class ChunkBuffer implements PageWriter {
 
   @Override
   public void writeDictionaryPage(DictionaryPage page) throws IOException {
-    byte[] plain = page.getBytes().toInputStream().readAllBytes();
+    byte[] plain = plain(page.getBytes());
     byte[] compressed = compression.compress(plain);
     PageHeader header = new PageHeader(PageType.DICTIONARY_PAGE, plain.length, compressed.length);
     header.setDictionary_page_header(

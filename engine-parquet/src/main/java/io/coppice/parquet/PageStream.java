@@ -22,7 +22,11 @@ final class PageStream {
   private final PageCompression compression;
   private final String column;
   private final long values;
+  private final ReservedPages reserved;
   private InputStream in;
+
+  /** What is reserved for a page of values, of which one is held at a time. */
+  private long largestBytes;
 
   /** How many values have been read at the end of the present span. */
   private long spanEnd;
@@ -44,17 +48,20 @@ final class PageStream {
     }
   }
 
-  PageStream(ParquetFile file, ColumnMetaData chunk, String column) throws IOException {
-    this(file, chunk, column, List.of());
-  }
-
   /**
    * @param spans the pages to read; none stands for all
    */
-  PageStream(ParquetFile file, ColumnMetaData chunk, String column, List<PageIndex.Span> spans)
+  PageStream(
+      ParquetFile file,
+      ColumnMetaData chunk,
+      String column,
+      List<PageIndex.Span> spans,
+      ReservedPages reserved)
       throws IOException {
     this.file = file;
     this.spans = spans.iterator();
+    this.reserved = reserved;
+    reserved.add(file.bufferBytes(chunk));
     this.in = spans.isEmpty() ? file.open(chunk) : InputStream.nullInputStream();
     this.compression =
         switch (chunk.getCodec()) {
@@ -175,10 +182,10 @@ final class PageStream {
       throws IOException {
     PageHeader header = ahead;
     ahead = null;
-    byte[] stored = stored(header, arrays);
     int end = header.getCompressed_page_size();
     int size = header.getUncompressed_page_size() - levelBytes;
     if (!compressed || (compression == PageCompression.NONE && size == end - levelBytes)) {
+      byte[] stored = stored(header, 0, arrays);
       return new Page(header, count, stored, stored, levelBytes, end);
     }
     if (size < 0) {
@@ -188,6 +195,7 @@ final class PageStream {
       throw Damage.unsupported("a page of %d bytes, more than %d,", size, MAX_PAGE_BYTES);
     }
     compression.requireRoom(end - levelBytes, size);
+    byte[] stored = stored(header, size, arrays);
     byte[] plain = arrays.apply(size + Long.BYTES);
     if (size > 0) {
       compression.decompress(stored, levelBytes, end - levelBytes, plain, size);
@@ -195,10 +203,19 @@ final class PageStream {
     return new Page(header, count, stored, plain, 0, size);
   }
 
-  private byte[] stored(PageHeader header, IntFunction<byte[]> arrays) throws IOException {
+  /** Reserves a page with so many bytes for its decompressed form, and reads it. */
+  private byte[] stored(PageHeader header, int plainBytes, IntFunction<byte[]> arrays)
+      throws IOException {
     int size = header.getCompressed_page_size();
     if (size > 2 * MAX_PAGE_BYTES) {
       throw Damage.unsupported("a page of %d bytes, more than %d,", size, MAX_PAGE_BYTES);
+    }
+    long both = (long) size + plainBytes;
+    if (header.getType() == PageType.DICTIONARY_PAGE) {
+      reserved.add(both + (plainBytes > 0 ? plainBytes : size)); // its values are decoded too
+    } else if (both > largestBytes) {
+      reserved.add(both - largestBytes);
+      largestBytes = both;
     }
     byte[] bytes = arrays.apply(size + Long.BYTES);
     int found = in.readNBytes(bytes, 0, size);

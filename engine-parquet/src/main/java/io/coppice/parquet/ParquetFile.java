@@ -97,7 +97,7 @@ final class ParquetFile implements AutoCloseable {
   }
 
   /** This file with neighbouring chunks fetched by one request. The result is not closed. */
-  ParquetFile fetching(List<ColumnMetaData> chunks) throws IOException {
+  ParquetFile fetching(List<ColumnMetaData> chunks, ReservedPages reserved) throws IOException {
     if (!isRemote()) {
       return this;
     }
@@ -115,6 +115,7 @@ final class ParquetFile implements AutoCloseable {
         to = Math.max(to, end(sorted.get(next)));
       }
       if (next > first + 1) {
+        reserved.add(to - from);
         fetched = fetched.having(from, bytes(from, (int) (to - from)).array());
       }
     }
@@ -127,7 +128,16 @@ final class ParquetFile implements AutoCloseable {
   }
 
   InputStream open(long from, long to) {
-    return new Range(from, to, isRemote() ? MAX_REQUEST_BYTES : LOCAL_BUFFER_BYTES);
+    return new Range(from, to, maxBufferBytes());
+  }
+
+  private int maxBufferBytes() {
+    return isRemote() ? MAX_REQUEST_BYTES : LOCAL_BUFFER_BYTES;
+  }
+
+  /** The most that a stream of a chunk's pages buffers. */
+  long bufferBytes(ColumnMetaData chunk) {
+    return Math.max(0, Math.min(chunk.getTotal_compressed_size(), maxBufferBytes()));
   }
 
   /** Whether so many bytes at an offset lie within the file. */

@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -47,6 +48,9 @@ final class ParquetWriter implements BatchWriter {
 
   /** The same where the heap is short. */
   private static final long MIN_GROUP_BYTES = 1 << 20;
+
+  /** The size of a page where the heap is short. */
+  private static final int SHORT_PAGE_BYTES = 128 << 10;
 
   private static final int CHECKED_ROWS = 128;
   private static final int MAX_FILTER_BYTES = 1 << 20;
@@ -92,10 +96,15 @@ final class ParquetWriter implements BatchWriter {
                 * Integer.highestOneBit(
                     (int) Math.max(32, Math.min(groupRows, MAX_FILTER_BYTES / 2)))
             : 0;
+    long wanted = Math.min(MAX_GROUP_BYTES, settings.number(FormatSetting.PARQUET_PAGE_BYTES));
+    // A page is copied several times, and G1 gives each large array regions of its own.
     int pageBytes =
         (int)
             Math.max(
-                64, Math.min(MAX_GROUP_BYTES, settings.number(FormatSetting.PARQUET_PAGE_BYTES)));
+                64,
+                Heap.isShort() && !settings.stated(FormatSetting.PARQUET_PAGE_BYTES)
+                    ? Math.min(wanted, SHORT_PAGE_BYTES)
+                    : wanted);
     this.properties =
         ParquetProperties.builder()
             .withWriterVersion(WriterVersion.PARQUET_1_0)
@@ -174,13 +183,16 @@ final class ParquetWriter implements BatchWriter {
 
   @Override
   public void write(VectorSchemaRoot batch) throws IOException {
+    long batchBytes = batch.getFieldVectors().stream().mapToLong(FieldVector::getBufferSize).sum();
+    long fitting = Heap.bufferBytes(MAX_GROUP_BYTES) * batch.getRowCount() / (batchBytes + 1);
+    long checkedRows = Math.max(1, Math.min(CHECKED_ROWS, fitting));
     for (int row = 0; row < batch.getRowCount(); row++) {
       for (int i = 0; i < shredders.size(); i++) {
         shredders.get(i).write(batch.getVector(i), row, 0, 0);
       }
       store.endRecord();
       rows++;
-      if (rows >= groupRows || rows % CHECKED_ROWS == 0 && large()) {
+      if (rows >= groupRows || rows % checkedRows == 0 && large()) {
         end();
         begin();
       }

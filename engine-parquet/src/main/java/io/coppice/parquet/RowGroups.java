@@ -227,8 +227,11 @@ final class RowGroups implements ColumnarFile {
             name,
             () -> {
               ColumnMetaData chunk = chunk(group, node);
-              return FlatColumn.reads(node, node.type(), chunk)
-                  && new PageStream(file, chunk, column).nextSizeBytes() <= MAX_SKIPPED_PAGE_BYTES;
+              try (ReservedPages reserved = new ReservedPages()) {
+                return FlatColumn.reads(node, node.type(), chunk)
+                    && new PageStream(file, chunk, column, List.of(), reserved).nextSizeBytes()
+                        <= MAX_SKIPPED_PAGE_BYTES;
+              }
             });
   }
 
@@ -251,7 +254,13 @@ final class RowGroups implements ColumnarFile {
   public GroupReader read(
       int group, Map<String, DataType> wanted, boolean nullAsDefault, List<RowRange> ranges)
       throws IOException {
-    return Damage.named(name, () -> new Reader(group, wanted, nullAsDefault, ranges));
+    ReservedPages reserved = new ReservedPages();
+    try {
+      return Damage.named(name, () -> new Reader(group, wanted, nullAsDefault, ranges, reserved));
+    } catch (IOException | RuntimeException | Error e) {
+      reserved.close();
+      throw e;
+    }
   }
 
   private Optional<PageIndex> pageIndex(int group, Node node) throws IOException {
@@ -289,12 +298,19 @@ final class RowGroups implements ColumnarFile {
     /** The pages that each decoder has; none stands for all. */
     private final List<List<PageIndex.Span>> spans = new ArrayList<>();
 
+    private final ReservedPages reserved;
     private final long groupRows;
     private List<BatchColumn> columns = List.of();
     private long rowsLeft;
 
-    Reader(int group, Map<String, DataType> wanted, boolean nullAsDefault, List<RowRange> ranges)
+    Reader(
+        int group,
+        Map<String, DataType> wanted,
+        boolean nullAsDefault,
+        List<RowRange> ranges,
+        ReservedPages reserved)
         throws IOException {
+      this.reserved = reserved;
       groupRows = rowCount(group);
       rowsLeft = groupRows;
       if (rowsLeft == 0) {
@@ -311,11 +327,11 @@ final class RowGroups implements ColumnarFile {
           }
         }
       }
-      ParquetFile fetched = file.fetching(chunks);
+      ParquetFile fetched = file.fetching(chunks, reserved);
       for (Map.Entry<String, DataType> column : wanted.entrySet()) {
         List<PageIndex.Span> own = spans.get(decoders.size());
         VectorColumn.Pages pages =
-            leaf -> new PageStream(fetched, chunk(group, leaf), leaf.name(), own);
+            leaf -> new PageStream(fetched, chunk(group, leaf), leaf.name(), own, reserved);
         Node node = nodes.get(column.getKey());
         DataType type = LeafTypes.given(node, column.getValue(), nullAsDefault);
         decoders.add(
@@ -385,6 +401,7 @@ final class RowGroups implements ColumnarFile {
 
     @Override
     public void close() {
+      reserved.close();
       decoders.forEach(ColumnDecoder::close);
     }
   }

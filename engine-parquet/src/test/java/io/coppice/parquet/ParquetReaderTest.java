@@ -3,8 +3,10 @@ package io.coppice.parquet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.compress.PageCompression;
@@ -14,6 +16,7 @@ import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.rowformat.columnar.ByteRanges;
+import io.coppice.rowformat.columnar.ColumnarFile;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -109,6 +112,31 @@ class ParquetReaderTest {
     return new PageHeader(PageType.DATA_PAGE, size, compressedSize)
         .setData_page_header(
             new DataPageHeader(values, Encoding.PLAIN, Encoding.RLE, Encoding.RLE));
+  }
+
+  @Test
+  void aPageIsReservedBeforeItIsTakenAndUntilItsReaderIsClosed() throws IOException {
+    int size = 3 << 20;
+    Path file = file(CompressionCodec.UNCOMPRESSED, Arrays.copyOf(VALUES, size));
+    long before = Heap.reservedBytes();
+    try (BufferAllocator allocator = new RootAllocator();
+        BatchMemory memory = new BatchMemory(allocator);
+        RowGroups groups = RowGroups.open(ByteRanges.open(file), "x.parquet")) {
+      try (ColumnarFile.GroupReader reader = groups.read(0, groups.columns(), false)) {
+        assertThat(reader.next(1, memory)).isOne();
+        assertThat(Heap.reservedBytes() - before).isBetween((long) size, size * 9L / 8);
+      }
+      assertThat(Heap.reservedBytes()).isEqualTo(before);
+      // The first request after a reservation is the buffer of the chunk, while the reader opens.
+      Heap.refuseWhen(() -> Heap.reservedBytes() > before);
+      try {
+        assertThatThrownBy(() -> groups.read(0, groups.columns(), false))
+            .hasMessageContaining("raise -Xmx");
+      } finally {
+        Heap.refuseWhen(null);
+      }
+      assertThat(Heap.reservedBytes()).isEqualTo(before);
+    }
   }
 
   private static String read(Path file) throws IOException {

@@ -13,18 +13,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Statements in a {@link CrowdedHost} with 256 MiB, which ends at the first OutOfMemoryError. This
  * JVM has more, and computes the right answers. A run draws some statements of each list; {@code
- * -Dcoppice.count=1000} takes all.
+ * -Dcoppice.count=1000} takes all, and {@code -Dcoppice.statements=REGEX} narrows the lists.
  */
 @Tag("slow")
 @Tag("sweep")
@@ -32,6 +31,9 @@ class CrowdedHostTest {
   /** A statement that waits for a mutation reports its lack of memory as 341. */
   private static final String REFUSED =
       "error 241:.*|error 341:.*(raise -Xmx|more memory is needed).*";
+
+  private static final Pattern CHOSEN =
+      Pattern.compile(System.getProperty("coppice.statements", ""));
 
   @TempDir static Path directory;
 
@@ -105,6 +107,21 @@ class CrowdedHostTest {
             List.of("SELECT count(), sum(c) FROM (SELECT s, count() AS c FROM big GROUP BY s)")));
   }
 
+  /** Each reader used to collect a whole piece of its file, and all were refused. */
+  @Test
+  void eightStatementsWriteAndReadWideParquet() throws Exception {
+    String file = "file('" + directory.resolve("#.parquet") + "')";
+    assertRight(
+        run(
+            8,
+            List.of(
+                "INSERT INTO FUNCTION "
+                    + file
+                    + " SELECT number, repeat(hex(MD5(toString(number))), 128) AS s FROM numbers(12000) SETTINGS engine_file_truncate_on_insert = 1, max_block_size = 256; SELECT sum(cityHash64(*)) FROM (SELECT * FROM "
+                    + file
+                    + ")")));
+  }
+
   @Test
   void batchesParametersAndArraysOfJdbcAreRefused() throws Exception {
     String url = "jdbc:coppice:" + directory.resolve("values");
@@ -124,9 +141,17 @@ class CrowdedHostTest {
         : Stream.of(type);
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, 8})
-  void eachStatementIsRightOrRefusedAndTheHostLives(int connections) throws Exception {
+  @Test
+  void eachStatementIsRightOrRefusedWithOneConnection() throws Exception {
+    walk(1);
+  }
+
+  @Test
+  void eachStatementIsRightOrRefusedWithEightConnections() throws Exception {
+    walk(8);
+  }
+
+  private static void walk(int connections) throws Exception {
     List<String> drawn = new ArrayList<>();
     Random random = new Random(Seeds.seed() + connections);
     for (List<String> kind :
@@ -135,6 +160,7 @@ class CrowdedHostTest {
             LargeStatements.ofAggregates(),
             LargeStatements.ofFormats(directory))) {
       List<String> all = new ArrayList<>(kind);
+      all.removeIf(CHOSEN.asPredicate().negate());
       Collections.shuffle(all, random);
       all.stream().limit(Seeds.count(connections == 1 ? 3 : 1)).forEach(drawn::add);
     }

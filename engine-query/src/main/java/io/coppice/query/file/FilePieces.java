@@ -63,6 +63,7 @@ final class FilePieces {
 
   private static final int COMPRESSED_EXPANSION = 16;
   private static final int STREAM_ROW_BYTES = 50;
+  private static final long USUAL_PAGE_BYTES = 1 << 20;
 
   private final Context context;
   private final TableDefinition table;
@@ -92,6 +93,9 @@ final class FilePieces {
   interface Piece {
     /** About how much memory its rows take. */
     long sizeBytes();
+
+    /** About how much heap its reader holds. */
+    long readerBytes();
 
     /** How many rows it has, at least about. */
     long rowCount();
@@ -247,6 +251,11 @@ final class FilePieces {
     }
 
     @Override
+    public long readerBytes() {
+      return Math.min(sizeBytes(), OpenFile.BUFFER_BYTES);
+    }
+
+    @Override
     public long rowCount() {
       return file.entry.facts().sizeBytes().isPresent()
           ? sizeBytes() / STREAM_EXPANSION / STREAM_ROW_BYTES
@@ -390,6 +399,11 @@ final class FilePieces {
     @Override
     public long sizeBytes() {
       return (long) (rowBytes * rowCount());
+    }
+
+    @Override
+    public long readerBytes() {
+      return Math.min(sizeBytes(), USUAL_PAGE_BYTES * groups.read.size());
     }
 
     @Override

@@ -22,6 +22,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
@@ -32,7 +33,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  *
  * <p>As runs, a piece whose rows fit in memory is decoded by the thread of its run. A larger row
  * group is divided. A piece that cannot be divided is decoded by the calling thread, and copies of
- * its batches are the runs.
+ * its batches are the runs. So is a piece for whose rows or reader the heap has no room.
  */
 final class FileRows implements Rows {
   private static final long MAX_RUN_BYTES = 128 << 20;
@@ -189,12 +190,20 @@ final class FileRows implements Rows {
     }
     FilePieces.Piece piece = file.pieces().element();
     boolean single = files.size() == 1 && file.pieces().size() == 1;
+    if (isTooLargeNow(Math.min(piece.sizeBytes(), maxRunBytes()))) {
+      return Optional.empty();
+    }
     return single && (file.file().stream != null || piece.rowCount() <= Scan.DEFAULT_BATCH_ROWS)
         ? Optional.empty()
         : Optional.of(new PieceRuns(maxBatches));
   }
 
-  /** The cuts depend on the limits of memory, and not on what is free. */
+  /** Where the heap is short, a run is no larger than a batch. */
+  private static boolean isTooLargeNow(long runBytes) {
+    return Heap.isShort() && Heap.batchBytes(runBytes) < runBytes;
+  }
+
+  /** While the heap has room, the cuts depend on the limits of memory, and not on what is free. */
   private long maxRunBytes() {
     long limit = Heap.budgetBytes();
     for (BufferAllocator one = context.allocator(); one != null; one = one.getParentAllocator()) {
@@ -206,6 +215,9 @@ final class FileRows implements Rows {
   private final class PieceRuns implements RunSource {
     private final long maxRows;
     private final long maxBytes = maxRunBytes();
+
+    /** What the readers of the runs that are not closed may hold. */
+    private final AtomicLong readerBytes = new AtomicLong();
 
     /** Whether the next piece is the first of a reader that may want only a few rows. */
     private boolean startsSlowly;
@@ -238,9 +250,14 @@ final class FileRows implements Rows {
             Math.max((piece.sizeBytes() - 1) / maxBytes, (piece.rowCount() - 1) / maxRows) + 1;
         boolean slowly = startsSlowly && piece.rowCount() > Scan.DEFAULT_BATCH_ROWS;
         startsSlowly = false;
-        if (dividedCount > 0 || (count == 1 && !slowly)) {
-          dividedCount = Math.max(0, dividedCount - 1);
-          return new PieceRun(piece, file.file().retained());
+        boolean divided = dividedCount > 0;
+        dividedCount = Math.max(0, dividedCount - 1);
+        if (!hasRoomFor(piece)) {
+          readHere(piece);
+          continue;
+        }
+        if (divided || (count == 1 && !slowly)) {
+          return new PieceRun(piece, file.file().retained(), readerBytes);
         }
         List<FilePieces.Piece> parts =
             slowly || count > MAX_PIECES_OF_GROUP
@@ -251,10 +268,21 @@ final class FileRows implements Rows {
         }
         dividedCount = parts.size();
         if (parts.isEmpty()) {
-          rows = piece.open(true);
-          copies = RunStages.ofCopies(rows, context.allocator());
+          readHere(piece);
         }
       }
+    }
+
+    /** Whether the heap has room for one more reader, and for the rows of a run. */
+    private boolean hasRoomFor(FilePieces.Piece piece) {
+      long runBytes = Math.min(piece.sizeBytes(), maxBytes);
+      return readerBytes.get() + piece.readerBytes() <= Heap.limitBytes() / 2
+          && !isTooLargeNow(runBytes);
+    }
+
+    private void readHere(FilePieces.Piece piece) throws IOException {
+      rows = new SlicedRows(piece.open(true), context.allocator());
+      copies = RunStages.ofCopies(rows, context.allocator());
     }
 
     @Override
@@ -267,8 +295,11 @@ final class FileRows implements Rows {
   private static final class PieceRun implements RunSource.Run {
     private final FilePieces.Piece piece;
     private final AtomicReference<OpenFile> held;
+    private final AtomicLong readerBytes;
 
-    PieceRun(FilePieces.Piece piece, OpenFile file) {
+    PieceRun(FilePieces.Piece piece, OpenFile file, AtomicLong readerBytes) {
+      this.readerBytes = readerBytes;
+      readerBytes.addAndGet(piece.readerBytes());
       this.piece = piece;
       this.held = new AtomicReference<>(file);
     }
@@ -292,8 +323,13 @@ final class FileRows implements Rows {
 
     @Override
     public void close() {
+      OpenFile file = held.getAndSet(null);
+      if (file == null) {
+        return;
+      }
+      readerBytes.addAndGet(-piece.readerBytes());
       try {
-        Closing.all(Stream.ofNullable(held.getAndSet(null)).toList());
+        file.close();
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
