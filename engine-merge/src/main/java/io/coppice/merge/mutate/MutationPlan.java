@@ -464,6 +464,14 @@ record MutationPlan(
     return given.contains(DataType::isMap);
   }
 
+  /** Whether it only marks rows as deleted. */
+  boolean onlyMarks() {
+    return !fewer()
+        && !ttl
+        && materialized.isEmpty()
+        && written.keySet().equals(Set.of(VirtualColumns.ROW_EXISTS));
+  }
+
   /** Whether rows may go. */
   boolean fewer() {
     return deletes || expires;

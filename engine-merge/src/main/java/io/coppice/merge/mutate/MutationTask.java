@@ -20,6 +20,7 @@ import io.coppice.parts.scan.Scan;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
+import io.coppice.parts.write.CompactMask;
 import io.coppice.parts.write.EmptyPart;
 import io.coppice.parts.write.PartChange;
 import io.coppice.parts.write.PartRewriter;
@@ -28,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.Executor;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.util.OversizedAllocationException;
@@ -69,6 +71,8 @@ public final class MutationTask implements AutoCloseable {
   private Optional<ProjectionTask> projecting = Optional.empty();
   private State state = State.NEW;
   private boolean untouched;
+  private boolean copiesFrames;
+  private Optional<Executor> syncing = Optional.empty();
   private volatile boolean cancelled;
   private volatile Cancellation ofStep = new Cancellation();
   private volatile Progress progress;
@@ -287,6 +291,23 @@ public final class MutationTask implements AutoCloseable {
     this.progress = new Progress(0, 0, 0);
   }
 
+  /**
+   * Lets a lightweight DELETE copy the frames of a Compact part, although ClickHouse writes other
+   * bytes. Before the first step.
+   */
+  @Internal
+  public MutationTask copyingFrames() {
+    copiesFrames = true;
+    return this;
+  }
+
+  /** Has the files of a Compact part synced side by side. Before the first step. */
+  @Internal
+  public MutationTask syncingOn(Executor executor) {
+    syncing = Optional.of(executor);
+    return this;
+  }
+
   /** Whether the finished part has only links to the files of its source. */
   @Internal
   public boolean isUntouched() {
@@ -449,10 +470,18 @@ public final class MutationTask implements AutoCloseable {
     disk.createDirectories(directory);
     state = State.ROWS;
     MutationPlan rows = plan.orElseThrow();
+    if (copiesFrames) {
+      CompactMask.Place place = new CompactMask.Place(disk, source.directory(), directory, syncing);
+      maker = ChangedMask.open(source.part(), place, rows, table, surroundings, allocator);
+      if (maker.isPresent()) {
+        return;
+      }
+    }
     maker =
         Optional.of(
             rows.whole(source.part())
-                ? WholePart.open(source, directory, rows, table, disk, surroundings, allocator)
+                ? WholePart.open(
+                    source, directory, rows, table, disk, syncing, surroundings, allocator)
                 : ChangedColumns.open(
                     source, directory, rows, table, disk, surroundings, allocator));
   }

@@ -34,6 +34,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
@@ -92,6 +93,7 @@ final class WholePart implements PartMaker {
       MutationPlan plan,
       TableDefinition table,
       Disk disk,
+      Optional<Executor> syncing,
       Surroundings surroundings,
       BufferAllocator allocator)
       throws IOException {
@@ -116,13 +118,12 @@ final class WholePart implements PartMaker {
             .open(allocator);
     List<AutoCloseable> open = new ArrayList<>(List.of(rows));
     try {
+      Disk files = disk.within(directory);
+      PartAppender.Form form = form(part, definition, !plan.fewer());
       PartAppender to =
-          PartAppender.open(
-              disk.within(directory),
-              definition,
-              form(part, definition, !plan.fewer()),
-              surroundings,
-              allocator);
+          syncing.isPresent()
+              ? PartAppender.open(files, definition, form, surroundings, syncing.get(), allocator)
+              : PartAppender.open(files, definition, form, surroundings, allocator);
       open.add(to);
       WholePart made =
           new WholePart(

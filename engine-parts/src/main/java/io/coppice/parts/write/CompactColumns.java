@@ -194,7 +194,7 @@ final class CompactColumns implements AutoCloseable {
     return hash;
   }
 
-  private static Hash128 combine(Hash128 of, Hash128 seed) {
+  static Hash128 combine(Hash128 of, Hash128 seed) {
     byte[] bytes = of.toBytes();
     Hash128Slot slot = new Hash128Slot();
     CityHash.cityHash128WithSeed(bytes, 0, bytes.length, seed.low(), seed.high(), slot);

@@ -214,11 +214,16 @@ final class NewPartFiles implements Closeable {
 
     /** Ends the file and lists it. */
     void finish() throws IOException {
+      finish(Optional.empty());
+    }
+
+    /** The same for a file of frames that were made elsewhere. */
+    void finish(Optional<ChecksumsFile.Content> content) throws IOException {
       WritableFile whole = file;
       file = null;
       end(whole);
       sizeBytes.add(hash.sizeBytes());
-      list(name, hash.sizeBytes(), hash.value(), Optional.empty());
+      list(name, hash.sizeBytes(), hash.value(), content);
     }
 
     @Override

@@ -24,6 +24,7 @@ class TransactionsPeerTest {
   @ValueSource(
       strings = {
         "min_bytes_for_wide_part = 0",
+        "index_granularity = 2",
         "enable_block_number_column = 1, enable_block_offset_column = 1"
       })
   void clickHouseFindsTheCommittedRows(String settings) throws IOException {
@@ -44,15 +45,18 @@ class TransactionsPeerTest {
           "BEGIN; UPDATE t SET v = 7 WHERE k = 1; DELETE FROM t WHERE k = 6; ALTER TABLE t DROP PARTITION 2; INSERT INTO t (k) VALUES (7), (8)");
       run(new Session(engine), "OPTIMIZE TABLE t PARTITION 1 FINAL");
       run(own, "COMMIT; BEGIN; UPDATE t SET v = 2 WHERE k = 8; COMMIT");
+      run(
+          own,
+          "INSERT INTO t (k) SELECT number * 3 FROM numbers(10, 5); BEGIN; DELETE FROM t WHERE k = 33; COMMIT; BEGIN; DELETE FROM t WHERE k BETWEEN 30 AND 39; COMMIT");
     }
     try (ChdbPeer peer = ChdbPeer.start(directory)) {
-      assertThat(peer.text(ALL).strip()).isEqualTo("[107,301,401,700,802,901]");
+      assertThat(peer.text(ALL).strip()).isEqualTo("[107,301,401,700,802,901,4200]");
       assertThat(peer.text("SELECT name FROM system.detached_parts")).isBlank();
       assertThat(peer.text("CHECK TABLE t SETTINGS check_query_single_value_result = 1").strip())
           .isEqualTo("1");
       peer.run("ALTER TABLE t UPDATE v = v + 1 WHERE 1 SETTINGS mutations_sync = 1");
       peer.run("OPTIMIZE TABLE t FINAL");
-      assertThat(peer.text(ALL).strip()).isEqualTo("[108,302,402,701,803,902]");
+      assertThat(peer.text(ALL).strip()).isEqualTo("[108,302,402,701,803,902,4201]");
     }
   }
 

@@ -18,6 +18,8 @@ import io.coppice.query.fixture.Texts;
 import io.coppice.query.fixture.TieredWorld;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -108,6 +110,45 @@ class TransactionsTest {
     run(own, "UPDATE t SET v = 5 WHERE k != 2; BEGIN; UPDATE t SET v = v + 2 WHERE k = 1; COMMIT");
     assertThat(run(own, "OPTIMIZE TABLE t FINAL; " + ALL)).isEqualTo("[107,200,305]");
     assertThat(run(own, "SELECT uniqExact(_part) FROM t")).isEqualTo("2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "index_granularity = 7",
+        "index_granularity = 7, write_marks_for_substreams_in_compact_parts = 0, compress_marks = 0",
+        "index_granularity = 7, compress_per_column_in_compact_parts = 0",
+        "index_granularity = 7, enable_block_number_column = 1",
+        "index_granularity = 8192"
+      })
+  void deletesLeaveTheOtherColumnsOfACompactPartAsTheyWere(String settings) throws IOException {
+    run(
+        own,
+        "CREATE TABLE c (k Int32, a Array(Nullable(String)), l LowCardinality(String), rare Int64, j JSON, d Date CODEC(Delta, ZSTD), INDEX i rare TYPE minmax, PROJECTION p (SELECT l, count() GROUP BY l)) ORDER BY k TTL d SETTINGS lightweight_mutation_projection_mode = 'rebuild', "
+            + settings);
+    run(
+        own,
+        "INSERT INTO c SELECT number, [toString(number), NULL], toString(number % 3), number = 40, format('{{\"x\": {}}}', number), toDate('2100-01-01') + number FROM numbers(50)");
+    String left = "1";
+    for (String gone : List.of("k % 5 = 0", "k < 8", "l = '1'", "k > 47")) {
+      left += " AND NOT (" + gone + ")";
+      List<String> queries =
+          List.of(
+              "SELECT * FROM c WHERE %s ORDER BY k",
+              "SELECT k FROM c WHERE rare = 0 AND k > 20 AND %s ORDER BY k",
+              "SELECT l, count() FROM c WHERE %s GROUP BY l ORDER BY l");
+      List<String> expected = new ArrayList<>();
+      for (String query : queries) {
+        expected.add(run(own, query.formatted(left)));
+      }
+      String delete = "DELETE FROM c WHERE " + gone;
+      run(own, gone.startsWith("l") ? delete : "BEGIN; " + delete + "; COMMIT");
+      for (int i = 0; i < queries.size(); i++) {
+        assertThat(run(own, queries.get(i).formatted("1"))).isEqualTo(expected.get(i));
+      }
+      assertThat(run(own, "CHECK TABLE c SETTINGS check_query_single_value_result = 1"))
+          .isEqualTo("1");
+    }
   }
 
   @Test

@@ -98,6 +98,10 @@ final class PrivateParts {
                 space.directory(),
                 surroundings(),
                 table.allocator())) {
+      task.copyingFrames();
+      if (table.resources().config().threads() > 1) {
+        task.syncingOn(table.resources().syncs());
+      }
       while (task.advance()) {
         Cancellation.current().check();
       }
