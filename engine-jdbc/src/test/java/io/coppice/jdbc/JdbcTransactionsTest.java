@@ -101,15 +101,40 @@ class JdbcTransactionsTest {
         });
   }
 
-  @Test
-  void aFailedMethodOfJpaChangesNothing() {
+  private SessionFactory hibernate(Class<?> entity, String schemaAction) {
     Configuration mapping =
         new Configuration()
-            .addAnnotatedClass(Sale.class)
+            .addAnnotatedClass(entity)
             .setProperty("hibernate.hbm2ddl.halt_on_error", "true")
-            .setProperty("hibernate.hbm2ddl.auto", "create-drop");
+            .setProperty("hibernate.hbm2ddl.auto", schemaAction);
     mapping.getProperties().put("jakarta.persistence.nonJtaDataSource", pool);
-    try (SessionFactory factory = mapping.buildSessionFactory()) {
+    return mapping.buildSessionFactory();
+  }
+
+  @Entity(name = "Sale")
+  static class NotedSale {
+    @Id @GeneratedValue Long id;
+    int amount;
+    String note;
+  }
+
+  @Test
+  void hibernateCreatesUpdatesAndValidatesThroughAPoolWithoutAutoCommit() {
+    pool.setAutoCommit(false);
+    try (SessionFactory factory = hibernate(Sale.class, "create")) {
+      factory.inTransaction(session -> session.persist(new Sale()));
+    }
+    assertThatThrownBy(() -> hibernate(NotedSale.class, "validate")).hasMessageContaining("note");
+    hibernate(NotedSale.class, "update").close();
+    try (SessionFactory factory = hibernate(NotedSale.class, "validate")) {
+      factory.inTransaction(session -> session.persist(new NotedSale()));
+    }
+    assertThat(amounts()).containsExactly(0, 0);
+  }
+
+  @Test
+  void aFailedMethodOfJpaChangesNothing() {
+    try (SessionFactory factory = hibernate(Sale.class, "create-drop")) {
       jdbc.execute("INSERT INTO Sale (id, amount) VALUES (0, 1)");
       EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
       reloads(

@@ -78,6 +78,7 @@ final class FaultTrial {
   private final String before;
   private final String after;
   private final long operations;
+  private final List<Long> commitSteps = new ArrayList<>();
   private final boolean refused;
 
   /**
@@ -120,6 +121,12 @@ final class FaultTrial {
       long first = machine.disk.operationCount();
       refused = machine.attempt(statement).isPresent();
       operations = machine.disk.operationCount() - first;
+      List<String> names = machine.disk.operations();
+      for (long at = machine.commitBegun; at >= first && at < first + operations; at++) {
+        if (!names.get((int) at).matches("(open|read|look for|size of|list) .*|.*tmp_\\w+/.*")) {
+          commitSteps.add(at - first);
+        }
+      }
       after = machine.state();
     }
   }
@@ -147,6 +154,11 @@ final class FaultTrial {
 
   long operations() {
     return operations;
+  }
+
+  /** The operations of a COMMIT that change or sync something, other than the files of a part. */
+  List<Long> commitSteps() {
+    return commitSteps;
   }
 
   /** Whether the statement fails without any fault. */
@@ -247,6 +259,7 @@ final class FaultTrial {
     SimDisk sim;
     FaultyDisk disk;
     Engine engine;
+    long commitBegun = -1;
 
     private final Optional<SimObjectStore> bucket;
 
@@ -328,6 +341,7 @@ final class FaultTrial {
       try {
         String rows = "";
         for (String one : sql.split(";\n", -1)) {
+          commitBegun = one.equals("COMMIT") ? disk.operationCount() : commitBegun;
           rows = Texts.tsv(session, engine.allocator(), one);
         }
         return rows;

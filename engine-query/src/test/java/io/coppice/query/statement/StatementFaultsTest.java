@@ -68,6 +68,7 @@ class StatementFaultsTest {
           "INSERT INTO t" + PRODUCING + THREE + "; SYSTEM COPY PRODUCERS FROM TABLE t TO TABLE u",
           "BEGIN;\nDELETE FROM t WHERE k % 2 = 0;\nINSERT INTO t (k) VALUES (56);\nTRUNCATE TABLE u;\nCOMMIT",
           "BEGIN;\nINSERT INTO source (k) VALUES (57);\nALTER TABLE u REPLACE PARTITION 1 FROM t;\nCOMMIT",
+          "BEGIN;\nINSERT INTO t (k) VALUES (58);\nCOMMIT",
           "CREATE DATABASE e",
           "DROP DATABASE d",
           "RENAME DATABASE d TO e",
@@ -305,6 +306,28 @@ class StatementFaultsTest {
       // Counted from the end, where the commit is.
       for (long at = trial.operations() - 1 - random.nextLong(stride); at >= 0; at -= stride) {
         trial.run(fault, at, random.nextLong());
+      }
+    }
+  }
+
+  /** The seed chooses a share of the steps; {@code -Dcoppice.stride=1} takes all. */
+  @TestFactory
+  Stream<DynamicTest> soItDoesAtEachStepOfACommit() {
+    return all().stream()
+        .filter(script -> script.endsWith("COMMIT"))
+        .map(script -> DynamicTest.dynamicTest(script, () -> tryCommit(script)));
+  }
+
+  private static void tryCommit(String script) throws IOException {
+    FaultTrial trial = trial(tables, script, false);
+    assertThat(trial.commitSteps()).isNotEmpty();
+    int stride = Integer.getInteger("coppice.stride", Sweep.size(40, 3));
+    long turn = FIRST_SEED;
+    for (Fault fault : Fault.values()) {
+      for (long step : trial.commitSteps()) {
+        if (turn++ % stride == 0) {
+          trial.run(fault, step, turn);
+        }
       }
     }
   }

@@ -2,6 +2,8 @@ package io.coppice.query.statement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.backup.BackupConfig;
+import io.coppice.backup.store.Destinations;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -15,6 +17,7 @@ import io.coppice.query.Session;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -27,10 +30,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Interleaves transactions with single statements, merges, TTLs, ALTERs and power cuts, and
- * compares each read and each outcome with a model of snapshot isolation. Equal reads exclude
- * dirty, non-repeatable and skewed reads and phantoms; the check of a commit excludes dirty writes
- * and lost updates. {@code -Dcoppice.minutes=N} goes on with further seeds.
+ * Interleaves transactions with single statements, merges, TTLs, ALTERs, backups and power cuts,
+ * and compares each read and each outcome with a model of snapshot isolation. The histories must
+ * give each anomaly its chance. {@code -Dcoppice.minutes=N} goes on with further seeds.
  */
 @Tag("sweep")
 class TransactionHistoriesTest {
@@ -39,11 +41,26 @@ class TransactionHistoriesTest {
   /** The rows whose keys are multiples of this have expired, so any merge may drop them. */
   private static final int EXPIRED = 7;
 
-  private static final String REPEATED = "repeated a background merge";
-  private static final List<String> OUTCOMES = List.of("committed", "conflict", REPEATED);
+  /** What the histories must come to. */
+  private enum Outcome {
+    COMMIT,
+    CONFLICT,
+    REPEATED_MERGE,
+    BACKUP_BESIDE_WRITES,
+    NO_DIRTY_READ,
+    NO_ABORTED_READ,
+    NO_NON_REPEATABLE_READ,
+    NO_PHANTOM,
+    NO_READ_SKEW,
+    /** Two open transactions have changed one row, and one of them commits. */
+    NO_DIRTY_WRITE,
+    NO_LOST_UPDATE
+  }
+
+  private static final List<Outcome> OUTCOMES = List.of(Outcome.values());
   private static final int MAX_SEEDS_FOR_OUTCOMES = 200;
 
-  private final Set<String> outcomes = new HashSet<>();
+  private final Set<Outcome> outcomes = new HashSet<>();
 
   @Test
   void everyHistoryIsOneOfSnapshotIsolation() throws IOException {
@@ -83,6 +100,9 @@ class TransactionHistoriesTest {
 
     /** The parts of table a in which it has updated rows. */
     final List<PartName> updated = new ArrayList<>();
+
+    /** The anomalies that a read would show from now on, if it were not isolated. */
+    final Set<Outcome> threats = new HashSet<>();
 
     long fedBefore;
     long fed;
@@ -152,6 +172,11 @@ class TransactionHistoriesTest {
     void start() {
       engine =
           Engine.open(EngineConfig.on(disk).withBackgroundThreads(0).withThreads(1).withTime(time));
+      engine
+          .backups()
+          .configure(
+              BackupConfig.DEFAULT.withDestinations(
+                  Destinations.NONE.withDisk("backups", new SimDisk(1))));
       outside = new Client(engine);
     }
 
@@ -181,6 +206,8 @@ class TransactionHistoriesTest {
         Client client = snapshot(new Client(engine));
         sql(client, "BEGIN");
         open.add(client);
+      } else if (choice == 67) {
+        backUp();
       } else if (choice < 68) {
         inTransaction(open.get(random.nextInt(open.size())), table);
       } else if (choice < 86) {
@@ -211,6 +238,20 @@ class TransactionHistoriesTest {
       }
     }
 
+    /** A restored backup has the committed rows, and nothing of the open transactions. */
+    void backUp() throws IOException {
+      String place = "Disk('backups', 'b" + log.length() + "')";
+      sql(outside, "BACKUP DATABASE default TO " + place);
+      sql(outside, "RESTORE DATABASE default AS restored FROM " + place);
+      Client reader = new Client(engine);
+      sql(reader, "USE restored");
+      requireCommitted(reader);
+      sql(outside, "DROP DATABASE restored SYNC");
+      if (open.stream().anyMatch(one -> !one.written.isEmpty())) {
+        outcomes.add(Outcome.BACKUP_BESIDE_WRITES);
+      }
+    }
+
     void merge(String table) {
       log.append("merges\n");
       time.advance(Duration.ofSeconds(2));
@@ -233,13 +274,18 @@ class TransactionHistoriesTest {
 
     /** Checks the committed rows, and makes them the snapshot of a client's model. */
     Client snapshot(Client client) throws IOException {
-      client.rows.putAll(read(outside));
-      Map<Key, Integer> expected = new HashMap<>(committed);
-      expected.keySet().removeIf(key -> key.k() % EXPIRED == 0 && !client.rows.containsKey(key));
-      assertThat(client.rows).isEqualTo(expected);
-      assertThat(readFed(outside)).isEqualTo(fed);
+      client.rows.putAll(requireCommitted(outside));
       client.fedBefore = fed;
       return client;
+    }
+
+    Map<Key, Integer> requireCommitted(Client reader) throws IOException {
+      Map<Key, Integer> rows = read(reader);
+      Map<Key, Integer> expected = new HashMap<>(committed);
+      expected.keySet().removeIf(key -> key.k() % EXPIRED == 0 && !rows.containsKey(key));
+      assertThat(rows).isEqualTo(expected);
+      assertThat(readFed(reader)).isEqualTo(fed);
+      return rows;
     }
 
     Map<Key, Integer> read(Client client) throws IOException {
@@ -273,6 +319,10 @@ class TransactionHistoriesTest {
         } else if (choice < 15) {
           assertThat(read(client)).isEqualTo(client.rows);
           assertThat(readFed(client)).isEqualTo(client.fedBefore + client.fed);
+          outcomes.addAll(client.threats);
+          if (open.stream().anyMatch(other -> !other.equals(client) && !other.written.isEmpty())) {
+            outcomes.add(Outcome.NO_DIRTY_READ);
+          }
         } else {
           open.remove(client);
           if (random.nextInt(3) == 0) {
@@ -284,7 +334,13 @@ class TransactionHistoriesTest {
           if (choice < 19) {
             assertThat(client.written).noneMatch(client.writtenByOthers::contains);
             publish(client);
-            outcomes.add(repeats ? REPEATED : "committed");
+            outcomes.add(repeats ? Outcome.REPEATED_MERGE : Outcome.COMMIT);
+            if (open.stream()
+                .anyMatch(other -> !Collections.disjoint(other.written, client.written))) {
+              outcomes.add(Outcome.NO_DIRTY_WRITE);
+            }
+          } else if (!client.written.isEmpty()) {
+            open.forEach(other -> other.threats.add(Outcome.NO_ABORTED_READ));
           }
         }
       } catch (EngineException e) {
@@ -293,7 +349,10 @@ class TransactionHistoriesTest {
                 .noneMatch(one -> e.getMessage().contains("default." + one))) {
           throw e;
         }
-        outcomes.add("conflict");
+        outcomes.add(
+            Collections.disjoint(client.written, client.writtenByOthers)
+                ? Outcome.CONFLICT
+                : Outcome.NO_LOST_UPDATE);
         open.remove(client);
         client.session.end();
       }
@@ -358,6 +417,13 @@ class TransactionHistoriesTest {
             .filter(key -> key.k() % EXPIRED != 0)
             .forEach(other.writtenByOthers::add);
         other.disturbed.addAll(client.changed);
+        for (Key key : client.written) {
+          other.threats.add(
+              other.rows.containsKey(key) ? Outcome.NO_NON_REPEATABLE_READ : Outcome.NO_PHANTOM);
+        }
+        if (client.written.stream().map(Key::table).distinct().count() > 1) {
+          other.threats.add(Outcome.NO_READ_SKEW);
+        }
       }
     }
   }
