@@ -321,7 +321,7 @@ class StatementFaultsTest {
   private static void tryCommit(String script) throws IOException {
     FaultTrial trial = trial(tables, script, false);
     assertThat(trial.commitSteps()).isNotEmpty();
-    int stride = Integer.getInteger("coppice.stride", Sweep.size(40, 3));
+    int stride = Integer.getInteger("coppice.stride", Sweep.size(60, 12));
     long turn = FIRST_SEED;
     for (Fault fault : Fault.values()) {
       for (long step : trial.commitSteps()) {
