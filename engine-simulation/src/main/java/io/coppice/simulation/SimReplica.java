@@ -116,7 +116,12 @@ public final class SimReplica {
     return traced(SimWorld.PATIENCE, statement, engine -> Statements.insert(engine, statement));
   }
 
-  private <T> T traced(Duration patience, String statement, Work<T> work) {
+  /** Opens a session for several statements. */
+  public SimClient connect() {
+    return new SimClient(this);
+  }
+
+  <T> T traced(Duration patience, String statement, Work<T> work) {
     world.trace(() -> name + "> " + statement);
     try {
       T answer = call(patience, work);

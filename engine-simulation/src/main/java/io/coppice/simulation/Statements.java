@@ -16,8 +16,12 @@ final class Statements {
 
   /** The rows, with tabs between the values as Arrow gives them. */
   static List<String> rows(Engine engine, String statement) throws IOException {
+    return rows(new Session(engine), statement);
+  }
+
+  static List<String> rows(Session session, String statement) throws IOException {
     List<String> rows = new ArrayList<>();
-    try (QueryResult result = new Session(engine).execute(statement)) {
+    try (QueryResult result = session.execute(statement)) {
       while (result.next()) {
         for (int row = 0; row < result.batch().getRowCount(); row++) {
           List<String> values = new ArrayList<>();

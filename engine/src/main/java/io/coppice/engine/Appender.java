@@ -31,6 +31,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
@@ -99,13 +100,19 @@ public final class Appender implements AutoCloseable {
   private Optional<ProducerSequence> sequence;
 
   /** Takes the batches in place of the table. */
-  private final Optional<ViewQueries.Receiver> transaction;
+  private final Optional<Staging> transaction;
+
+  /** Runs the insert of a batch in a transaction, and returns it when it has ended. */
+  interface Staging {
+    StorageInsert insert(Function<InsertRoute, StorageInsert> beginning, VectorSchemaRoot batch)
+        throws IOException;
+  }
 
   private Appender(
       Storage table,
       AppenderSettings settings,
       EngineResources resources,
-      Optional<ViewQueries.Receiver> transaction) {
+      Optional<Staging> transaction) {
     this.transaction = transaction;
     this.table = table;
     this.settings = settings;
@@ -132,10 +139,7 @@ public final class Appender implements AutoCloseable {
   }
 
   static Appender open(
-      Storage table,
-      AppenderSettings settings,
-      EngineResources resources,
-      ViewQueries.Receiver transaction) {
+      Storage table, AppenderSettings settings, EngineResources resources, Staging transaction) {
     return new Appender(table, settings, resources, Optional.of(transaction)).start();
   }
 
@@ -470,7 +474,7 @@ public final class Appender implements AutoCloseable {
   private void insert(RowBuffer rows) throws IOException {
     if (transaction.isPresent()) {
       try (VectorSchemaRoot batch = rows.toBatch(resources.allocator())) {
-        transaction.get().add(batch);
+        follow(transaction.get().insert(this::begin, batch));
       }
       return;
     }
@@ -482,9 +486,19 @@ public final class Appender implements AutoCloseable {
         insert.add(batch);
       }
       insert.finish();
-      if (insert instanceof ProducerInsert numbered) {
-        sequence = Optional.of(numbered.following());
-      }
+      follow(insert);
+    }
+  }
+
+  private StorageInsert begin(InsertRoute route) {
+    return sequence
+        .map(numbers -> route.begin(settings.insert(), numbers))
+        .orElseGet(() -> route.begin(settings.insert()).withoutDeduplication());
+  }
+
+  private void follow(StorageInsert finished) {
+    if (finished instanceof ProducerInsert numbered) {
+      sequence = Optional.of(numbered.following());
     }
   }
 

@@ -860,6 +860,7 @@ public final class Engine implements AutoCloseable {
     resources.asyncInserts().close();
     resources.distribution().beginClose();
     housekeeping.finishCommits();
+    resources.pendingTransactions().stop();
     Optional<List<ManagedStorage>> retired = registry.close();
     if (retired.isPresent()) {
       try {

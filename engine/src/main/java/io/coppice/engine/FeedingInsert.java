@@ -40,6 +40,7 @@ public abstract class FeedingInsert implements StorageInsert {
   private final List<PassedRows> buffers = new ArrayList<>();
 
   private Runnable beforeCommit = () -> {};
+  private Runnable onToken = () -> {};
   private boolean prepared;
   private final Set<String> varying = new TreeSet<>();
   private List<String> sourceKeys = List.of();
@@ -313,6 +314,15 @@ public abstract class FeedingInsert implements StorageInsert {
       }
       prepared = true;
     }
+  }
+
+  /** Sets a step that runs when the insert is given a token. */
+  public final void onToken(Runnable step) {
+    onToken = step;
+  }
+
+  protected final void noteToken() {
+    onToken.run();
   }
 
   /** Sets the step that precedes the commit. */

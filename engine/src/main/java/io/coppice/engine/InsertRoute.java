@@ -4,10 +4,12 @@ import io.coppice.base.check.Internal;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.engine.batch.BlockwiseInsert;
 import io.coppice.engine.distributed.DistributedStorage;
+import io.coppice.engine.insert.PositionStore;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.producer.ProducerInsert;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.table.CheckedDefaults;
+import io.coppice.engine.transaction.InsertScope;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MergeStorage;
 import io.coppice.engine.view.Routes;
@@ -41,18 +43,15 @@ public final class InsertRoute {
   private final TableVersion version;
   private final Routes routes;
   private final StorageContext context;
-  private final Optional<Transaction> transaction;
+  private final Optional<InsertScope> scope;
 
   public InsertRoute(TableVersion version, Routes routes, StorageContext context) {
     this(version, routes, context, Optional.empty());
   }
 
   private InsertRoute(
-      TableVersion version,
-      Routes routes,
-      StorageContext context,
-      Optional<Transaction> transaction) {
-    this.transaction = transaction;
+      TableVersion version, Routes routes, StorageContext context, Optional<InsertScope> scope) {
+    this.scope = scope;
     this.version = version;
     this.routes = routes;
     this.context = context;
@@ -108,7 +107,31 @@ public final class InsertRoute {
 
   /** Begins the insert of an idempotent producer. The caller closes it. */
   public StorageInsert begin(InsertSettings settings, ProducerSequence sequence) {
+    scope.ifPresent(
+        open -> {
+          open.transaction().requireProducible(version);
+          open.name();
+        });
     return new ProducerInsert(this, settings, sequence);
+  }
+
+  /** The producers' positions of a MergeTree table on the route, as the insert sees them. */
+  public PositionStore positions(ManagedStorage table) {
+    return transaction()
+        .map(open -> open.write(all -> all.positions(table)))
+        .orElseGet(() -> AbstractMergeTreeStorage.of(table).positions());
+  }
+
+  /** Says that a producer's insert has left out rows which the tables had. */
+  public void noteRepeated() {
+    scope.ifPresent(
+        open ->
+            open.transaction()
+                .write(
+                    all -> {
+                      all.noteRepeated(open);
+                      return all;
+                    }));
   }
 
   /**
@@ -152,6 +175,7 @@ public final class InsertRoute {
   public FeedingInsert begin(InsertSettings settings) {
     FeedingInsert insert = ViewFeed.begin(this, settings);
     insert.beforeCommit(() -> context.ddl().gate().noteCommit(this));
+    scope.ifPresent(open -> insert.onToken(open::name));
     return insert;
   }
 
@@ -160,24 +184,25 @@ public final class InsertRoute {
     return (TableInsert) begin(settings);
   }
 
-  InsertRoute in(Transaction open) {
+  InsertRoute in(InsertScope open) {
     return new InsertRoute(version, routes, context, Optional.of(open));
   }
 
   /** The transaction that the rows belong to. */
   public Optional<Transaction> transaction() {
-    return transaction;
+    return scope.map(InsertScope::transaction);
   }
 
   /** Begins an insert into the table itself, which feeds no view. */
   public FeedingInsert beginAlone(InsertSettings settings, InsertOptions options) {
-    return transaction.isPresent() && version.storage() instanceof AbstractMergeTreeStorage table
+    return scope.isPresent() && version.storage() instanceof AbstractMergeTreeStorage table
         ? table
             .inserts()
             .begin(
                 version.present().orElseThrow(),
                 settings,
-                temporary -> transaction.get().staging(version, settings, temporary))
+                temporary ->
+                    scope.get().transaction().staging(scope.get(), version, settings, temporary))
         : version.storage().insertAlone(version, settings, options);
   }
 
@@ -264,7 +289,7 @@ public final class InsertRoute {
 
   /** The route of a table that this one leads to. */
   public InsertRoute to(TableVersion next) {
-    return new InsertRoute(next, routes, context, transaction);
+    return new InsertRoute(next, routes, context, scope);
   }
 
   /** The route of the target of this materialized view. */

@@ -32,6 +32,7 @@ import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.transaction.ReplicaKey;
 import io.coppice.replicated.znode.Macros;
 import io.coppice.replicated.znode.ReplicaAddress;
 import io.coppice.replicated.znode.TableSchema;
@@ -498,6 +499,13 @@ public final class Replication {
     Place place = place(argument(table, 0));
     return Replica.of(
         place.paths(), replicaName(table), table.uuid(), local, place.ensemble(), services);
+  }
+
+  /** Names a table's replica among those of this server. */
+  @Internal
+  public ReplicaKey key(TableEntry table) {
+    Place place = place(table);
+    return ReplicaKey.of(place.ensembleName(), replicaName(table), place.paths().root());
   }
 
   /** Background work on the threads of the replicas. */

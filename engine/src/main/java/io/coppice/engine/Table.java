@@ -338,9 +338,9 @@ public final class Table {
     return storage.reader().allParts();
   }
 
-  /** Rows in all active parts. */
+  /** Rows in all parts that readers see. */
   public long rowCount() {
-    return storage.rowCount();
+    return storage.reader().shownRowCount();
   }
 
   // Merges and mutations

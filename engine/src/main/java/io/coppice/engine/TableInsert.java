@@ -691,6 +691,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Override
   public TableInsert withToken(String text) {
     token = Optional.of(text);
+    noteToken();
     if (deduplicated) {
       builder.hashingBlocks(List.of()); // for the numbers of the blocks
     }

@@ -9,12 +9,16 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.PartIds;
+import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.transaction.InsertScope;
+import io.coppice.engine.transaction.ReplicaStaging;
 import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.engine.transaction.WriteSet;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.Tables;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
@@ -23,15 +27,17 @@ import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
- * Changes of plain MergeTree tables that take effect together, or not at all. Its statements read
- * one snapshot and their own writes.
+ * Changes of plain MergeTree tables, or inserts into the replicated tables of one shard, that take
+ * effect together or not at all. Its statements read one snapshot and their own writes.
  *
  * <pre>{@code
  * try (Transaction transaction = session.begin()) {
@@ -49,6 +55,7 @@ public final class Transaction implements AutoCloseable {
   private final long id;
   private final Optional<String> user;
   private final Duration maxIdle;
+  private final Map<String, Literal> settings;
   private final TimeSource time;
   private final long begunNanos;
   private final List<Appender> appenders = new CopyOnWriteArrayList<>();
@@ -63,15 +70,19 @@ public final class Transaction implements AutoCloseable {
   private volatile boolean ended;
   private boolean released;
 
-  Transaction(Transactions owner, long id, Optional<String> user, Duration maxIdle) {
+  /** Whether the commit waits for ZooKeeper. It then has the writes without the lock. */
+  private boolean committing;
+
+  Transaction(Transactions owner, long id, Optional<String> user, Map<String, Literal> settings) {
     this.owner = owner;
     this.id = id;
     this.user = user;
-    this.maxIdle = maxIdle;
+    this.settings = settings;
+    this.maxIdle = ChangeKeys.COPPICE_TRANSACTION_IDLE_TIMEOUT.in(settings);
     this.time = owner.context().resources().config().time();
     this.begunNanos = time.monotonicNanos();
     this.usedNanos = begunNanos;
-    this.writes = new WriteSet(owner.context(), owner.snapshots());
+    this.writes = new WriteSet(owner.context(), owner.snapshots(), id);
   }
 
   /** Whether it is neither committed nor closed. One that has failed stays open until then. */
@@ -79,22 +90,43 @@ public final class Transaction implements AutoCloseable {
     return !ended;
   }
 
-  /** Inserts a batch, which is borrowed for the call, into a table and its views. */
+  /**
+   * Inserts a batch, which is borrowed for the call, into a table and its views. A replicated table
+   * deduplicates it.
+   */
   public void insert(String table, VectorSchemaRoot batch) throws IOException {
     flushAppenders();
-    insert(Tables.inDefault(Engine.tableName(table)), InsertSettings.DEFAULT, batch);
+    insert(
+        Tables.inDefault(Engine.tableName(table)),
+        route -> {
+          StorageInsert insert = route.begin(InsertSettings.DEFAULT);
+          return route.table() instanceof ReplicatedStorage
+              ? insert
+              : insert.withoutDeduplication();
+        },
+        batch);
   }
 
-  void insert(TableName table, InsertSettings settings, VectorSchemaRoot batch) throws IOException {
+  /** Returns the insert, which has ended. */
+  private StorageInsert insert(
+      TableName table, Function<InsertRoute, StorageInsert> beginning, VectorSchemaRoot batch)
+      throws IOException {
     requireNoUser();
     try (Use use = use();
-        StorageInsert insert = route(table).begin(settings).withoutDeduplication()) {
+        StorageInsert insert = beginning.apply(checkedRoute(table))) {
       insert.add(batch);
       insert.finish();
+      return insert;
     } catch (IOException | RuntimeException | Error e) {
       fail(e);
       throw e;
     }
+  }
+
+  private InsertRoute checkedRoute(TableName table) {
+    InsertRoute route = route(table, settings);
+    requireInsertable(route.version());
+    return route;
   }
 
   private void requireNoUser() {
@@ -116,18 +148,18 @@ public final class Transaction implements AutoCloseable {
   /** As {@link #appender(String)}, with other settings. */
   public Appender appender(String table, AppenderSettings settings) {
     requireNoUser();
-    if (settings.sequence().isPresent()) {
-      throw TransactionErrors.unsupported("the inserts of producers");
-    }
     TableName name = Tables.inDefault(Engine.tableName(table));
-    return withWrites(
+    if (settings.sequence().isPresent()) {
+      writes.requireProducible(catalog().require(name));
+    }
+    return write(
         all -> {
           Appender appender =
               Appender.open(
                   all.route(name).table(),
                   settings,
                   owner.context().resources(),
-                  batch -> insert(name, settings.insert(), batch));
+                  (beginning, batch) -> insert(name, beginning, batch));
           appenders.add(appender);
           return appender;
         });
@@ -138,22 +170,48 @@ public final class Transaction implements AutoCloseable {
    * effect.
    *
    * @throws EngineException SERIALIZATION_ERROR after a conflict, when the transaction can be run
-   *     again; UNKNOWN_STATUS_OF_TRANSACTION if the disk has failed and the writes may still take
-   *     effect
+   *     again; UNKNOWN_STATUS_OF_TRANSACTION if the disk or ZooKeeper has failed and the writes may
+   *     still take effect
    */
   public void commit() {
     try (Use use = use()) {
       requireUsable();
       appenders.forEach(Appender::close);
-      withWrites(
-          all -> {
-            ended = true;
-            all.commit();
-            return all;
-          });
+      WriteSet last =
+          write(
+              all -> {
+                ended = true;
+                committing = all.isReplicated();
+                if (!committing) {
+                  all.commit();
+                }
+                return all;
+              });
+      if (last.isReplicated()) {
+        commitUnlocked(last);
+      }
     } finally {
       close();
     }
+  }
+
+  private void commitUnlocked(WriteSet last) {
+    try {
+      last.commit();
+    } catch (IOException e) {
+      throw writeFailure(e);
+    } finally {
+      lock.lock();
+      try {
+        committing = false;
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
+  private static EngineException writeFailure(IOException cause) {
+    return IoFailures.ofWrite("write the parts of a transaction", cause);
   }
 
   /** Ends the transaction without its writes. It does nothing if the transaction has ended. */
@@ -180,7 +238,7 @@ public final class Transaction implements AutoCloseable {
   private void release() {
     lock.lock();
     try (Cancellation.Binding finishing = Cancellation.shield()) {
-      if (!released) {
+      if (!released && !committing) {
         released = true;
         owner.forget(this);
         appenders.forEach(Appender::abandon);
@@ -220,18 +278,21 @@ public final class Transaction implements AutoCloseable {
     }
   }
 
-  private interface Step<T> {
+  /** Work on the writes of the transaction. */
+  @Internal
+  public interface Step<T> {
     T run(WriteSet writes) throws IOException;
   }
 
-  /** A step that fails may be half done, so the transaction fails with it. */
-  private <T> T withWrites(Step<T> step) {
+  /** Runs a step. One that fails may be half done, so the transaction fails with it. */
+  @Internal
+  public <T> T write(Step<T> step) {
     lock.lock();
     try {
       requireUsable();
       return step.run(writes);
     } catch (IOException e) {
-      EngineException known = IoFailures.ofWrite("write the parts of a transaction", e);
+      EngineException known = writeFailure(e);
       fail(known);
       throw known;
     } catch (RuntimeException | Error e) {
@@ -274,19 +335,36 @@ public final class Transaction implements AutoCloseable {
   /** What a statement sees that begins now. The caller closes it. */
   @Internal
   public EngineSnapshot snapshot() {
-    return owner.snapshots().open(writes.version(), table -> withWrites(all -> all.hold(table)));
+    return owner.snapshots().open(writes.version(), table -> write(all -> all.hold(table)));
   }
 
   /** The route of an insert that belongs to it. The name has its database. */
   @Internal
-  public InsertRoute route(TableName table) {
-    return withWrites(all -> all.route(table)).in(this);
+  public InsertRoute route(TableName table, Map<String, Literal> ofStatement) {
+    return write(all -> all.route(table))
+        .in(new InsertScope(this, ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS.in(ofStatement)));
+  }
+
+  /** Throws unless it can insert into a table of its snapshot. That does not fail it. */
+  @Internal
+  public void requireInsertable(TableVersion table) {
+    writes.requireInsertable(table);
+  }
+
+  /** Throws unless it can change the rows of a table of its snapshot. That does not fail it. */
+  @Internal
+  public void requireChangeable(TableVersion table) {
+    writes.requireChangeable(table);
+  }
+
+  void requireProducible(TableVersion table) {
+    writes.requireProducible(table);
   }
 
   /** See {@code WriteSet.change}. */
   @Internal
   public long change(Statement statement) {
-    return withWrites(all -> all.change(statement));
+    return write(all -> all.change(statement));
   }
 
   /** Whether it has written, or has an appender. */
@@ -298,28 +376,32 @@ public final class Transaction implements AutoCloseable {
   /** Takes a new snapshot after DDL. It must have no writes. */
   @Internal
   public void renew() {
-    withWrites(
+    write(
         old -> {
-          writes = new WriteSet(owner.context(), owner.snapshots());
+          writes = new WriteSet(owner.context(), owner.snapshots(), id);
           old.close();
           return old;
         });
   }
 
   /** The last step of an insert into one table: its rows join the writes. */
-  TableInsert.Commit staging(TableVersion table, InsertSettings settings, String temporary) {
+  TableInsert.Commit staging(
+      InsertScope scope, TableVersion table, InsertSettings settings, String temporary) {
+    if (table.storage() instanceof ReplicatedStorage) {
+      return new ReplicaStaging(scope, table, settings, temporary);
+    }
     return new TableInsert.Commit() {
       @Override
       public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks) {
         return new TableInsert.Committed(
-            withWrites(all -> all.add(table, temporary, written)), List.of(), 0);
+            write(all -> all.add(table, temporary, written)), List.of(), 0);
       }
 
       @Override
       public InsertResult finishWithIds(
           PartBuilder builder, Optional<CatalogLock.Step<PartIds>> ids, TableInsert.Finish alone)
           throws IOException {
-        if (ids.isPresent() || !withWrites(all -> all.gather(table, builder, settings.folding()))) {
+        if (ids.isPresent() || !write(all -> all.gather(table, builder, settings.folding()))) {
           return alone.run();
         }
         owner.context().resources().statistics().count(Event.INSERTED_ROWS, builder.rowCount());

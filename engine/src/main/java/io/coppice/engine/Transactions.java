@@ -6,7 +6,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.view.StorageContext;
 import io.coppice.language.expression.Literal;
-import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.TableName;
 import java.time.Duration;
 import java.util.Comparator;
@@ -69,11 +68,7 @@ public final class Transactions {
   public Transaction begin(Optional<String> user, Map<String, Literal> settings) {
     context.resources().asyncInserts().flushAcknowledged(); // a DELETE would miss their rows
     Transaction transaction =
-        new Transaction(
-            this,
-            lastId.incrementAndGet(),
-            user,
-            ChangeKeys.COPPICE_TRANSACTION_IDLE_TIMEOUT.in(settings));
+        new Transaction(this, lastId.incrementAndGet(), user, Map.copyOf(settings));
     open.add(transaction);
     if (closed) {
       transaction.close();

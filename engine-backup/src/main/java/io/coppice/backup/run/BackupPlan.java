@@ -18,8 +18,9 @@ import java.util.OptionalLong;
  * same file lists. Immutable.
  *
  * <p>Replicas may have merged the same rows differently. So the parts of one replica stand for the
- * table, and are listed under the directory of each replica. Any host that has a file's content can
- * write it.
+ * table, and are listed under the directory of each replica. One host stands for all its tables,
+ * because only its snapshot has whole transactions. Any host that has a file's content can write
+ * it.
  */
 final class BackupPlan {
   private static final int RANGE_FILES = 2000;
@@ -50,12 +51,13 @@ final class BackupPlan {
   BackupPlan(List<FileList> hosts, boolean deduplicate, OptionalLong prefixLength) {
     List<FileList.Group> groups = hosts.stream().flatMap(host -> host.groups().stream()).toList();
     Map<String, FileList.Group> chosen = new HashMap<>();
-    for (FileList.Group group : groups) {
-      chosen.merge(
-          group.replicaOf(),
-          group,
-          (one, other) -> other.files().size() < one.files().size() ? other : one);
-    }
+    hosts.stream()
+        .map(host -> host.groups().stream().filter(one -> !one.replicaOf().isEmpty()).toList())
+        .sorted(
+            Comparator.comparingInt((List<FileList.Group> own) -> -own.size())
+                .thenComparingLong(own -> own.stream().mapToLong(one -> one.files().size()).sum()))
+        .flatMap(List::stream)
+        .forEach(group -> chosen.putIfAbsent(group.replicaOf(), group));
     for (FileList.Group group : groups) {
       list(group.replicaOf().isEmpty() ? group : chosen.get(group.replicaOf()), group.directory());
     }

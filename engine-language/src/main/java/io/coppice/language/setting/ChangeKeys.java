@@ -161,5 +161,12 @@ public final class ChangeKeys {
               "A transaction fails when it has run no statement for so long. With 0 it never does.")
           .with(SettingKey.Trait.OWN);
 
+  public static final SettingKey<Boolean> COPPICE_ALLOW_PARTIAL_TRANSACTIONS =
+      KEYS.flag(
+              "coppice_allow_partial_transactions",
+              false,
+              "A replica answers although it may have only a part of a transaction. A transaction stores its new inserts although the tables have its others.")
+          .with(SettingKey.Trait.OWN);
+
   private ChangeKeys() {}
 }

@@ -139,7 +139,7 @@ public final class Inserts {
   private InsertRoute route(TableName name) {
     Optional<Transaction> transaction = context.snapshot().transaction();
     if (transaction.isPresent()) {
-      return transaction.get().route(name.in(context.database()));
+      return transaction.get().route(name.in(context.database()), context.settings());
     }
     Engine engine = context.engine();
     return context
@@ -194,8 +194,8 @@ public final class Inserts {
   private StorageInsert begin(InsertRoute table) {
     InsertSettings settings = settings(context, table);
     Optional<ProducerSequence> sequence = sequence();
-    if (table.transaction().isPresent() && (sequence.isPresent() || fromSpool())) {
-      throw TransactionErrors.unsupported("the inserts of producers and spools");
+    if (table.transaction().isPresent() && fromSpool()) {
+      throw TransactionErrors.unsupported("the inserts of spools");
     }
     if (sequence.isPresent()) {
       return table.begin(settings, sequence.get());

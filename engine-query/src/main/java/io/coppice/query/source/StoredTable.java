@@ -5,6 +5,7 @@ import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.table.CheckedDefaults;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.view.TableVersion;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
@@ -40,7 +41,10 @@ public interface StoredTable {
   /** A MergeTree table in the snapshot of a statement. */
   static StoredTable of(Context context, TableVersion table) {
     EngineSnapshot snapshot = context.snapshot().get();
-    HeldTable held = snapshot.parts(table);
+    HeldTable held =
+        ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS.in(context.settings())
+            ? snapshot.parts(table).allowingPartialTransactions()
+            : snapshot.parts(table);
     return new InSnapshot(
         table.create(),
         Replication.of(table.create())

@@ -5,7 +5,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.ddl.DdlStatements;
 import io.coppice.engine.Transaction;
 import io.coppice.engine.catalog.CatalogLock;
-import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.engine.transaction.WriteSet;
@@ -132,7 +131,7 @@ public final class SessionTransaction {
       if (role == Role.READ) {
         return work.run();
       }
-      requirePlainTables(transaction.catalog(), context, statement);
+      requireSupported(transaction, context, statement);
       try {
         return work.run();
       } catch (IOException | RuntimeException | Error e) {
@@ -152,8 +151,8 @@ public final class SessionTransaction {
     return result;
   }
 
-  private static void requirePlainTables(
-      CatalogVersion catalog, Context context, Statement statement) {
+  private static void requireSupported(
+      Transaction transaction, Context context, Statement statement) {
     for (TableName name :
         statement instanceof Insert insert
             ? insert.table().stream().toList()
@@ -161,11 +160,11 @@ public final class SessionTransaction {
       if (context.scope().temporary().find(name).isPresent()) {
         throw TransactionErrors.unsupported("changes of the temporary table " + name.text());
       }
-      Optional<TableVersion> table = catalog.find(name.in(context.database()));
+      Optional<TableVersion> table = transaction.catalog().find(name.in(context.database()));
       if (statement instanceof Insert) {
-        table.ifPresent(one -> WriteSet.requireInsertable(catalog, one));
+        table.ifPresent(transaction::requireInsertable);
       } else {
-        table.ifPresent(one -> WriteSet.changeable(catalog, one));
+        table.ifPresent(transaction::requireChangeable);
       }
     }
   }

@@ -28,9 +28,11 @@ import io.coppice.replicated.replica.SetAsideParts;
 import io.coppice.replicated.replica.SharedParts;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.TransactionGuards;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.shared.ListedPart;
 import io.coppice.replicated.shared.PartList;
+import io.coppice.replicated.transaction.PendingTransactions;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -65,6 +67,9 @@ public final class Recovery {
    */
   private boolean keepsStrays;
 
+  /** Whether the table lacks rows that readers may have seen. */
+  private boolean lacksRows;
+
   /** A recovery that takes ZooKeeper's state for the newest. */
   public Recovery(Tenure tenure) {
     this(tenure, Optional.empty());
@@ -91,6 +96,9 @@ public final class Recovery {
    *     Watermark#check}
    */
   public void run(Set<PartName> broken) throws IOException {
+    Optional<PendingTransactions.Member> transactions = replica.transactions();
+    transactions.ifPresent(member -> member.follow(Optional.empty()));
+    lacksRows = transactions.filter(PendingTransactions.Member::isBehind).isPresent();
     registry.load(tenure);
     boolean lost = tenure.require(Read.data(replica.own().lost())).text().equals("1");
     if (lost) {
@@ -98,6 +106,10 @@ public final class Recovery {
     }
     List<Peer> others = lost ? tenure.others() : List.of();
     Optional<Peer> model = lost ? imitate(others) : Optional.empty();
+    if (lost) {
+      lacksRows = true;
+      fallBehind(!TransactionGuards.links(tenure).isEmpty());
+    }
     tenure.log().load();
     // Before the log, so that what the list has and the log does not explain is really missing.
     PartList listed = replica.shared().isPresent() ? SharedParts.list(tenure) : PartList.EMPTY;
@@ -137,17 +149,20 @@ public final class Recovery {
       detach(part, "broken");
     }
     if (lost && model.isEmpty()) {
-      listed.active().forEach(entry -> ask(entry.part()));
+      for (ListedPart entry : listed.active()) {
+        ask(entry.part());
+      }
     }
     if (lost) {
       dropWhatIsGone(model);
     }
     askForMissing(broken);
     VirtualParts future = tenure.queue().virtualParts();
-    listed.active().stream()
-        .map(ListedPart::part)
-        .filter(part -> future.holding(part).isEmpty())
-        .forEach(this::ask);
+    for (ListedPart entry : listed.active()) {
+      if (future.holding(entry.part()).isEmpty()) {
+        ask(entry.part());
+      }
+    }
     broken.clear();
     registry.refreshRewritten(tenure);
     if (lost) {
@@ -160,6 +175,28 @@ public final class Recovery {
       tenure.commit(ops);
       replica.hit(model.isPresent() ? Probe.REPLICA_CLONED : Probe.SHARED_LIST_CLONED);
     }
+    if (!lacksRows && transactions.isPresent()) {
+      transactions.get().caughtUp(); // the sources of what was set aside are back
+    }
+  }
+
+  /** Refuses reads if the table has had transactions, because it may lack a part of one. */
+  private void fallBehind(boolean linked) throws IOException {
+    if (replica.transactions().isPresent()) {
+      replica.transactions().get().fallBehind(linked);
+    }
+  }
+
+  /** The part of one insert that is hidden is missed by nobody. */
+  private void beforeRemoval(PartName part) throws IOException {
+    if (active(part) && !(replica.hides(part) && VirtualParts.blocks(part) == 1)) {
+      fallBehind(false);
+    }
+  }
+
+  private void beforeFetch() throws IOException {
+    lacksRows = true;
+    fallBehind(false);
   }
 
   /** Notes which parts a drop had begun to delete, before cloning replaces its entry. */
@@ -176,7 +213,8 @@ public final class Recovery {
     }
   }
 
-  private void ask(PartName part) {
+  private void ask(PartName part) throws IOException {
+    beforeFetch();
     tenure.log().enqueue(List.of(tenure.log().wish(part)), List.of());
   }
 
@@ -198,6 +236,7 @@ public final class Recovery {
 
   /** Returns the part's name in {@code detached/}; empty if nothing was kept. */
   private Optional<DetachedName> detach(PartName part, String reason) throws IOException {
+    beforeRemoval(part);
     if (active(part) && !replica.local().directory().exists(part.text())) {
       replica.log(Level.WARNING, "the directory of part %s has vanished", part);
       parts.remove(part);
@@ -323,6 +362,7 @@ public final class Recovery {
       gone.add(part);
       if (needed && asked.holding(part).isEmpty()) {
         asked.add(part);
+        beforeFetch();
         replica.hit(Probe.MISSING_PART);
         replica.log(Level.WARNING, "part %s is not here, and will be fetched", part);
         tenure

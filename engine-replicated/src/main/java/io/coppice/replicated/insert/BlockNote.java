@@ -10,11 +10,18 @@ import java.util.stream.Stream;
  * for {@code block}. Other programs read that as a mutation, so their DROP PARTITION removes the
  * id.
  *
+ * <p>A transaction writes the version 2, a digit (0 and 1 as {@code whole}, 2 without a note), the
+ * last 7 digits of {@code block}, and 9 random digits. Views know the rows by those instead of the
+ * part's name, which a transaction learns only at its commit.
+ *
  * @param block a hash of the block, or of its partitions if it has a token
  * @param whole whether a view has got the block whole, and cannot tell its partitions apart
  */
 public record BlockNote(long block, boolean whole) {
-  private static final Pattern TEXT = Pattern.compile("_1([01])([0-9]{16})$");
+  private static final Pattern TEXT =
+      Pattern.compile("_(?:1([01])([0-9]{16})|2([012])([0-9]{7})([0-9]{9}))$");
+  private static final long SHORT_HASHES = 10_000_000L;
+  private static final long ALIASES = 1_000_000_000L;
   private static final long HASHES = 10_000_000_000_000_000L;
 
   public BlockNote {
@@ -26,7 +33,32 @@ public record BlockNote(long block, boolean whole) {
     return TEXT.matcher(text)
         .results()
         .findFirst()
-        .map(found -> new BlockNote(Long.parseLong(found.group(2)), found.group(1).equals("1")));
+        .flatMap(
+            found -> {
+              int at = found.group(1) == null ? 3 : 1;
+              return found.group(at).equals("2")
+                  ? Optional.empty()
+                  : Optional.of(
+                      new BlockNote(
+                          Long.parseLong(found.group(at + 1)), found.group(at).equals("1")));
+            });
+  }
+
+  /** What views know the rows by, in the text of an id's znode. */
+  public static String holderIn(String text) {
+    return TEXT.matcher(text)
+        .results()
+        .findFirst()
+        .map(found -> found.group(5))
+        .map(alias -> "transaction-" + alias)
+        .orElseGet(() -> partIn(text));
+  }
+
+  /** What follows the part's name in the ids of a transaction. */
+  public static String textWithAlias(Optional<BlockNote> note, long random) {
+    long kind = note.map(one -> one.whole ? 21 : 20).orElse(22);
+    long hash = note.map(one -> one.block % SHORT_HASHES).orElse(0L);
+    return "_" + (kind * HASHES + hash * ALIASES + Math.floorMod(random, ALIASES));
   }
 
   /** The part's name in the text of an id's znode. */
@@ -36,7 +68,10 @@ public record BlockNote(long block, boolean whole) {
 
   /** Whether rows that come with both notes would count twice in a view. */
   public static boolean conflict(Optional<BlockNote> one, Optional<BlockNote> other) {
-    return !one.map(BlockNote::block).equals(other.map(BlockNote::block))
+    boolean shortened =
+        Stream.concat(one.stream(), other.stream()).anyMatch(note -> note.block < SHORT_HASHES);
+    long modulus = shortened ? SHORT_HASHES : HASHES;
+    return !one.map(note -> note.block % modulus).equals(other.map(note -> note.block % modulus))
         && Stream.concat(one.stream(), other.stream()).anyMatch(BlockNote::whole);
   }
 

@@ -10,6 +10,7 @@ import io.coppice.replicated.shared.ListedPart;
 import io.coppice.replicated.znode.PartHeader;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -22,6 +23,7 @@ import java.util.Optional;
  * @param sources the detached part of a shared table that it replaces, if any
  * @param formerIds are looked for like {@code ids}, and not written
  * @param note is written into each id
+ * @param suffixes follow the part's name in some ids, instead of the note
  */
 public record NewPart(
     String directory,
@@ -32,11 +34,26 @@ public record NewPart(
     boolean attached,
     List<ListedPart> sources,
     List<String> formerIds,
-    Optional<BlockNote> note) {
+    Optional<BlockNote> note,
+    Map<String, String> suffixes) {
   public NewPart {
     ids = List.copyOf(ids);
     sources = List.copyOf(sources);
     formerIds = List.copyOf(formerIds);
+  }
+
+  /** A part whose ids all have one text. */
+  public NewPart(
+      String directory,
+      PartName like,
+      boolean compact,
+      PartHeader header,
+      List<String> ids,
+      boolean attached,
+      List<ListedPart> sources,
+      List<String> formerIds,
+      Optional<BlockNote> note) {
+    this(directory, like, compact, header, ids, attached, sources, formerIds, note, Map.of());
   }
 
   /** A part without a note. */
@@ -77,11 +94,13 @@ public record NewPart(
 
   /** This part in place of detached parts of a shared table. */
   public NewPart replacing(List<ListedPart> detached) {
-    return new NewPart(directory, like, compact, header, ids, attached, detached, formerIds, note);
+    return new NewPart(
+        directory, like, compact, header, ids, attached, detached, formerIds, note, suffixes);
   }
 
   public NewPart withNote(Optional<BlockNote> other) {
-    return new NewPart(directory, like, compact, header, ids, attached, sources, formerIds, other);
+    return new NewPart(
+        directory, like, compact, header, ids, attached, sources, formerIds, other, suffixes);
   }
 
   /** The ids that must not be there. */
@@ -103,8 +122,12 @@ public record NewPart(
   /** What makes its ids, which come first, and its znodes. */
   public List<Op> creation(Replica replica, PartName name) {
     List<Op> ops = new ArrayList<>();
-    String text = name.text() + note.map(BlockNote::text).orElse("");
-    ids.forEach(id -> ops.add(Op.create(replica.paths().of(id), text)));
+    String suffix = note.map(BlockNote::text).orElse("");
+    ids.forEach(
+        id ->
+            ops.add(
+                Op.create(
+                    replica.paths().of(id), name.text() + suffixes.getOrDefault(id, suffix))));
     formerIds.forEach(id -> ops.add(Op.checkAbsent(replica.paths().of(id))));
     ops.addAll(PartRegistry.creation(replica, name, header));
     return ops;

@@ -42,6 +42,11 @@ public record LogEntry(
   /** The newest version that is read; as a pin, it allows everything. */
   public static final int NEWEST_VERSION = 8;
 
+  /** The first version that has the field {@code log_entry_id}. */
+  public static final int WITH_ENTRY_ID = 7;
+
+  private static final String ENTRY_ID = "log_entry_id: ";
+
   /** An entry without block id and quorum. */
   public static LogEntry of(long seconds, String sourceReplica, Action action) {
     return new LogEntry(seconds, sourceReplica, "", 0, false, action, Optional.empty());
@@ -101,8 +106,8 @@ public record LogEntry(
       seconds = version >= 2 ? in.expect("create_time: ").seconds() : 0;
       source = in.expect("source replica: ").line();
       String blockId = version >= 3 ? ZnodeText.unescape(in.expect("block_id: ").line()) : "";
-      if (version >= 7) {
-        in.expect("log_entry_id: ").line();
+      if (version >= WITH_ENTRY_ID) {
+        in.expect(ENTRY_ID).line();
       }
       Action action = ActionText.read(in);
       if (action instanceof Action.Unknown) {
@@ -129,6 +134,13 @@ public record LogEntry(
     }
   }
 
+  /** The field {@code log_entry_id} of an entry's text; empty text if it has none. */
+  public static String entryIdIn(String text) {
+    int at = text.indexOf("\n" + ENTRY_ID);
+    int end = at < 0 ? -1 : text.indexOf('\n', at + 1);
+    return end < 0 ? "" : ZnodeText.unescape(text.substring(at + 1 + ENTRY_ID.length(), end));
+  }
+
   /** The text as it was read; of a new entry, the oldest form that says all of it. */
   public String text() {
     return spelling.orElseGet(() -> text(NEWEST_VERSION));
@@ -141,10 +153,16 @@ public record LogEntry(
    * @throws EngineException SUPPORT_IS_DISABLED if the pinned version cannot say it
    */
   public String text(int pinnedVersion) {
+    return text(pinnedVersion, "");
+  }
+
+  /** As {@link #text(int)}, with the field {@code log_entry_id} unless it is empty. */
+  public String text(int pinnedVersion, String entryId) {
     if (action instanceof Action.Unknown && spelling.isPresent()) {
       return spelling.get();
     }
-    int leastPin = ActionText.leastPin(action);
+    int idVersion = entryId.isEmpty() ? 0 : WITH_ENTRY_ID;
+    int leastPin = Math.max(idVersion, ActionText.leastPin(action));
     if (leastPin > pinnedVersion) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
@@ -155,7 +173,7 @@ public record LogEntry(
     }
     boolean classic = pinnedVersion <= ZnodeText.CLASSIC_VERSION;
     return "format version: "
-        + ActionText.version(action)
+        + Math.max(idVersion, ActionText.version(action))
         + "\ncreate_time: "
         + ZnodeText.time(createTimeSeconds)
         + "\nsource replica: "
@@ -163,6 +181,7 @@ public record LogEntry(
         + "\nblock_id: "
         + ZnodeText.escape(blockId)
         + "\n"
+        + (entryId.isEmpty() ? "" : ENTRY_ID + ZnodeText.escape(entryId) + "\n")
         + ActionText.write(action, classic)
         + (compact && !classic ? "part_type: Compact\n" : "")
         + (quorum > 0 ? "quorum: " + quorum + "\n" : "");

@@ -232,6 +232,7 @@ public final class MergePlanner {
     // The queue first: a part is active before its entry is done.
     tenure.queue().open(entry -> true).forEach(entry -> parts.addAll(entry.produces()));
     tenure.replica().parts().active().forEach(part -> parts.add(part.name()));
+    tenure.replica().transactions().ifPresent(member -> parts.addAll(member.readers().replaced()));
     return parts.stream().filter(part -> MutationList.awaits(mutation, part)).toList();
   }
 

@@ -44,6 +44,7 @@ public final class ReplicationQueue {
   private final PartSet parts;
   private final TimeSource time;
   private final Runnable changed;
+  private final Predicate<PartName> hidden;
 
   /** Entries that are not done, by lane, in the order in which they are tried. */
   @GuardedBy("this")
@@ -77,6 +78,13 @@ public final class ReplicationQueue {
 
   /** An empty queue, which runs {@code changed}, without its lock, when entries come or end. */
   public ReplicationQueue(PartSet parts, TimeSource time, Runnable changed) {
+    this(parts, time, changed, part -> false);
+  }
+
+  /** The same, which neither merges nor mutates the parts that are hidden from readers. */
+  public ReplicationQueue(
+      PartSet parts, TimeSource time, Runnable changed, Predicate<PartName> hidden) {
+    this.hidden = hidden;
     this.parts = parts;
     this.time = time;
     this.changed = changed;
@@ -298,7 +306,17 @@ public final class ReplicationQueue {
     return entry.sources().stream()
         .filter(source -> awaits(source) && parts.covering(source).isEmpty())
         .findFirst()
-        .map(source -> "its source " + source + " is not there yet");
+        .map(source -> "its source " + source + " is not there yet")
+        .or(
+            () ->
+                entry.sources().stream()
+                    .filter(hidden)
+                    .findFirst()
+                    .map(
+                        source ->
+                            "its source "
+                                + source
+                                + " waits for the other parts of a transaction"));
   }
 
   /** Whether one entry has to be done before another, of which at least one is a barrier. */

@@ -21,6 +21,7 @@ import io.coppice.replicated.exchange.PartStream;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.shared.SharedUploads;
+import io.coppice.replicated.transaction.PendingTransactions;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -182,5 +183,10 @@ public interface LocalTable {
   /** Begins to write the asynchronous inserts that lead to the table. It does not wait. */
   default CompletableFuture<?> flushQueuedRows() {
     return CompletableFuture.allOf();
+  }
+
+  /** What keeps the parts of transactions from readers; empty for a loader. */
+  default Optional<PendingTransactions.Member> transactions() {
+    return Optional.empty();
   }
 }

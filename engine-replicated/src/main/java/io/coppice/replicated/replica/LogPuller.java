@@ -15,6 +15,8 @@ import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.queue.QueueEntry;
+import io.coppice.replicated.transaction.LoggedTransaction;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -285,6 +287,7 @@ public final class LogPuller {
       tenure.end("the log was trimmed beyond its pointer");
       tenure.requireGoing();
     }
+    learnTransactions(read);
     pace.note(read);
     List<QueueEntry> entries = Backlog.shortened(tenure, read);
     long next = SequentialName.number(names.get(names.size() - 1)) + 1;
@@ -296,6 +299,21 @@ public final class LogPuller {
     pointer = next;
     tenure.counters().check(replica.paths().log(), pointer);
     replica.progress().raise();
+  }
+
+  /** Before the pointer moves and before any fetch, so that no crash can bring a part unawares. */
+  private void learnTransactions(List<QueueEntry> entries) {
+    List<LoggedTransaction> logged =
+        entries.stream()
+            .flatMap(entry -> LoggedTransaction.parse(LogEntry.entryIdIn(entry.text())).stream())
+            .toList();
+    if (!logged.isEmpty() && replica.transactions().isPresent()) {
+      try {
+        replica.transactions().get().learn(logged);
+      } catch (IOException e) {
+        throw replica.typed(e);
+      }
+    }
   }
 
   /** Brings the znodes of the queue and the pointer up to date. */

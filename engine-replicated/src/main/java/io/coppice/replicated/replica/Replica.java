@@ -20,6 +20,7 @@ import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.LogEntry;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.transaction.PendingTransactions;
 import io.coppice.replicated.znode.TableSchema;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -141,6 +142,16 @@ public record Replica(
     return registry.holds().orElseThrow();
   }
 
+  /** See {@link LocalTable#transactions}. */
+  public Optional<PendingTransactions.Member> transactions() {
+    return local.transactions();
+  }
+
+  /** Whether an active part is hidden, because a transaction has yet to arrive in other tables. */
+  public boolean hides(PartName part) {
+    return transactions().filter(member -> member.readers().hides(part)).isPresent();
+  }
+
   public TimeSource time() {
     return services.time();
   }
@@ -162,6 +173,11 @@ public record Replica(
 
   /** What appends an entry to the log. */
   public Op append(LogEntry entry) {
+    return append(entry, "");
+  }
+
+  /** The same with the field {@code log_entry_id}. */
+  public Op append(LogEntry entry, String entryId) {
     boolean expiring =
         (entry.action() instanceof Action.MergeParts || entry.action() instanceof Action.MutatePart)
             && shard.hasServers()
@@ -171,7 +187,7 @@ public record Replica(
         paths.log() + "/log-",
         entry
             .withCreateTime(shard.times().written(entry.createTimeSeconds(), expiring))
-            .text(settings().format()));
+            .text(settings().format(), entryId));
   }
 
   private boolean hasTtl() {

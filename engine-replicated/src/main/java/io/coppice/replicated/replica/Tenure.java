@@ -56,6 +56,7 @@ public final class Tenure {
   private final ForgottenNumbers forgotten = new ForgottenNumbers(this);
   private final ReservedNumbers reserved = new ReservedNumbers(this);
   private final ConversionGate conversions = new ConversionGate(this);
+  private final TransactionGuards guards = new TransactionGuards(this);
   private final String partPrefix;
   private final AtomicLong partChanges = new AtomicLong();
   private volatile long partChangeMillis;
@@ -83,7 +84,8 @@ public final class Tenure {
     this.vacated = vacated;
     this.counters = new Counters(replica);
     this.news = replica.news()::raise;
-    this.queue = new ReplicationQueue(replica.parts(), replica.time(), this::changed);
+    this.queue =
+        new ReplicationQueue(replica.parts(), replica.time(), this::changed, replica::hides);
     this.log = new LogPuller(this);
   }
 
@@ -118,6 +120,10 @@ public final class Tenure {
 
   public ConversionGate conversions() {
     return conversions;
+  }
+
+  public TransactionGuards guards() {
+    return guards;
   }
 
   public ReservedNumbers reserved() {
@@ -228,6 +234,29 @@ public final class Tenure {
       }
     }
     return results;
+  }
+
+  /**
+   * One transaction behind the fences of several tables that have one session. If it is not
+   * answered, all their tenures end. 1 RTT.
+   */
+  public static MultiResult jointly(List<Tenure> tenures, List<Op> ops) {
+    List<Tenure> others = tenures.subList(1, tenures.size());
+    List<Op> fenced = Stream.concat(ops.stream(), others.stream().map(Tenure::fence)).toList();
+    MultiResult result = tenures.get(0).pipeline(List.of(fenced)).get(0);
+    if (result instanceof Refused refused && refused.index() >= ops.size()) {
+      result =
+          new MultiResult.Unknown(
+              "somebody else has changed " + fenced.get(refused.index()).path());
+    }
+    for (Tenure tenure : tenures) {
+      if (result instanceof MultiResult.Unknown unknown) {
+        tenure.end(unknown.why());
+      } else if (result instanceof Committed && others.contains(tenure)) {
+        ops.forEach(tenure::countPartChange);
+      }
+    }
+    return result;
   }
 
   private void countPartChange(Op op) {

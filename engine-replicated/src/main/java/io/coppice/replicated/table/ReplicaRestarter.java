@@ -24,6 +24,7 @@ import io.coppice.replicated.replica.BlockLocks;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
+import io.coppice.replicated.replica.TransactionFollower;
 import io.coppice.replicated.restore.Restoration;
 import io.coppice.replicated.restore.RestorePhase;
 import io.coppice.replicated.znode.ReplicaAddress;
@@ -247,6 +248,7 @@ final class ReplicaRestarter implements Tenures {
         positions.follow(tenure);
       }
       served.set(true);
+      TransactionFollower.start(tenure);
       new QueueRunner(tenure, next.schema(), downloads, checks::damaged, positions.znodes())
           .start();
       next.schema().start();

@@ -34,6 +34,7 @@ import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
 import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.transaction.PendingTransactions;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -57,6 +58,9 @@ import java.util.stream.Stream;
  */
 public final class ReplicatedTable {
   private static final int DROP_ATTEMPTS = 3;
+
+  /** How long a consistent read waits for the rest of a transaction. */
+  private static final Duration HIDDEN_WAIT = Duration.ofSeconds(5);
 
   private final Replica replica;
   private final Downloads downloads;
@@ -187,6 +191,7 @@ public final class ReplicatedTable {
     long now = replica.nowSeconds();
     return restarter
         .now()
+        .filter(any -> !isBehindTransactions())
         .map(
             wired ->
                 wired.tenure().queue().open(QueueEntry::gets).stream()
@@ -196,6 +201,26 @@ public final class ReplicatedTable {
                             entry.sourceReplica().isEmpty() ? now : now - entry.createTimeSeconds())
                     .reduce(0, Math::max))
         .orElse(now);
+  }
+
+  /** Whether it refuses reads, because it may lack a part of a transaction. */
+  @Internal
+  public boolean isBehindTransactions() {
+    return replica.transactions().filter(PendingTransactions.Member::isBehind).isPresent();
+  }
+
+  /** The paths of the tables whose parts it waits for, before it shows a transaction. */
+  @Internal
+  public Set<String> awaitedTables() {
+    return replica.transactions().map(PendingTransactions.Member::awaitedTables).orElse(Set.of());
+  }
+
+  private long lastTransaction() {
+    return replica.transactions().map(PendingTransactions.Member::lastNumber).orElse(0L);
+  }
+
+  private boolean showsTransactions(long last) {
+    return replica.transactions().map(one -> !one.isBehind() && one.showsUpTo(last)).orElse(true);
   }
 
   /** What it has yet to do, as far as it knows; asks nobody. */
@@ -283,6 +308,7 @@ public final class ReplicatedTable {
               restarter.latest().orElseThrow().schema().follow();
               return tenure.queue().newest();
             });
+    long transactions = lastTransaction();
     // What the replica asks for by itself stands for an older entry, or for a part that broke.
     Predicate<QueueEntry> older =
         entry -> entry.storedUpTo(newest) || entry.entry().sourceReplica().isEmpty();
@@ -306,8 +332,16 @@ public final class ReplicatedTable {
         tenure ->
             restarter.checks().waiting() == 0
                 && tenure.log().isThrough(awaited)
+                && (mode == SyncMode.PULL || showsTransactions(transactions))
                 && !tenure.ended())) {
       List<QueueInfo> left = queue();
+      if (left.isEmpty() && !readOnly() && !showsTransactions(transactions)) {
+        throw replica.error(
+            ErrorCode.TIMEOUT_EXCEEDED,
+            "after %d s it still waits for the tables that transactions have written with it %s; see their system.replication_queue",
+            limit.toSeconds(),
+            awaitedTables());
+      }
       throw replica.error(
           ErrorCode.TIMEOUT_EXCEEDED,
           "%d entries are left after %d s: %s",
@@ -542,6 +576,7 @@ public final class ReplicatedTable {
                                   || entry.entry().sourceReplica().isEmpty()));
           VirtualParts here =
               VirtualParts.of(replica.parts().active().stream().map(Part::name).toList());
+          requireNothingHidden();
           Quorums quorums = Quorums.read(tenure);
           for (QueueEntry entry : missing) {
             PartName part = entry.produces().get(0);
@@ -558,6 +593,20 @@ public final class ReplicatedTable {
               quorums.required(part) == 0
                   && !here.within(part.partition(), part.minBlock(), part.maxBlock()).isEmpty();
         });
+  }
+
+  /** A hidden part may have had its quorum. */
+  private void requireNothingHidden() {
+    List<PartName> hidden =
+        replica.transactions().map(member -> member.readers().hidden()).orElse(List.of());
+    long last = lastTransaction();
+    if (!hidden.isEmpty()
+        && !restarter.await(replica.progress(), HIDDEN_WAIT, any -> showsTransactions(last))) {
+      throw replica.error(
+          ErrorCode.REPLICA_IS_NOT_IN_QUORUM,
+          "part %s waits for the other parts of a transaction; ask another replica, or SYSTEM SYNC REPLICA",
+          hidden.get(0));
+    }
   }
 
   /** Tells which of the parts that were active before this call wait for no quorum. */

@@ -16,6 +16,7 @@ import java.util.regex.Pattern;
  * deduplication: by partition          missing in release ba281d02
  * producers: by source                 missing in release ba281d02
  * inserts: by identity                 missing up to release c3a5bef4
+ * transactions: whole                  missing up to release c3a5bef4
  * views: fed                           only if the table feeds materialized views
  * </pre>
  *
@@ -25,13 +26,16 @@ import java.util.regex.Pattern;
  * @param partitionIds whether it looks for the deduplication ids of a partition's sorted rows
  * @param knowsSources whether it keeps the marks of producers by their source tables
  * @param identities whether it knows an insert by what the client has sent
+ * @param transactions whether it shows all of a transaction or none
  */
 public record ReplicaMark(
     int hostVersion,
     boolean loader,
     boolean partitionIds,
     boolean knowsSources,
-    boolean identities) {
+    boolean identities,
+    boolean transactions) {
+  private static final String TRANSACTIONS = "transactions: whole\n";
   private static final String IDENTITIES = "inserts: by identity\n";
   private static final String KNOWS_SOURCES = "producers: by source\n";
   private static final String PARTITION_IDS = "deduplication: by partition\n";
@@ -41,7 +45,17 @@ public record ReplicaMark(
 
   /** The mark of a replica of this release. */
   public ReplicaMark(int hostVersion, boolean loader) {
-    this(hostVersion, loader, true, true, true);
+    this(hostVersion, loader, true, true, true, true);
+  }
+
+  /** The mark of a release without replicated transactions. */
+  public ReplicaMark(
+      int hostVersion,
+      boolean loader,
+      boolean partitionIds,
+      boolean knowsSources,
+      boolean identities) {
+    this(hostVersion, loader, partitionIds, knowsSources, identities, false);
   }
 
   /** The mark of a release up to c3a5bef4. */
@@ -60,7 +74,8 @@ public record ReplicaMark(
                     mark.group(2).equals("loader"),
                     text.contains("\n" + PARTITION_IDS),
                     text.contains("\n" + KNOWS_SOURCES),
-                    text.contains("\n" + IDENTITIES)));
+                    text.contains("\n" + IDENTITIES),
+                    text.contains("\n" + TRANSACTIONS)));
   }
 
   /** The text of the znode. */
@@ -72,6 +87,7 @@ public record ReplicaMark(
         + "\n"
         + (partitionIds ? PARTITION_IDS : "")
         + (knowsSources ? KNOWS_SOURCES : "")
-        + (identities ? IDENTITIES : "");
+        + (identities ? IDENTITIES : "")
+        + (transactions ? TRANSACTIONS : "");
   }
 }

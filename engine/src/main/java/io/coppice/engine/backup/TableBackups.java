@@ -24,6 +24,7 @@ import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.UnfinishedRestore;
+import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.Tables;
@@ -249,6 +250,11 @@ record TableBackups(
     private Map<SystemTable, Map<String, String>> systemFiles = Map.of();
     private Selection selection;
 
+    /** The moment of all replicas' snapshots, and the positions of their rows just before. */
+    private VersionStore.Version pinned;
+
+    private final Map<ReplicatedStorage, SortedMap<String, Position>> earlier = new HashMap<>();
+
     Taken(
         List<Backup.Element> elements,
         Optional<Map<ReplicatedStorage, PartitionVersion>> synced,
@@ -259,8 +265,26 @@ record TableBackups(
     }
 
     Taken take(boolean withData) throws IOException {
-      Catalog catalog = registry.lock().get();
       selection = select(elements);
+      for (Selection.Item item : selection.tables()) {
+        if (withData
+            && registry.find(item.name()).map(Tables::holder).orElse(null)
+                instanceof ReplicatedStorage replica) {
+          SortedMap<String, Position> held = replica.positions().held();
+          boolean hidden = replica.transactions().filter(one -> one.isWaiting()).isPresent();
+          earlier.put(replica, hidden ? Position.unknown(held) : held);
+        }
+      }
+      pinned = resources.versions().pin();
+      try {
+        return takeTables(withData);
+      } finally {
+        resources.versions().unpin(pinned);
+      }
+    }
+
+    private Taken takeTables(boolean withData) throws IOException {
+      Catalog catalog = registry.lock().get();
       if (withData) {
         Map<TableName, TableName> names = new LinkedHashMap<>();
         selection
@@ -316,7 +340,8 @@ record TableBackups(
           item.partitions().isEmpty()
               ? part -> true
               : PartitionIds.anyOf(storage.definition(), item.partitions(), resources.allocator());
-      Runnable taking = () -> tables.put(item.name(), new TableSnapshot(storage, withData, chosen));
+      Runnable taking =
+          () -> tables.put(item.name(), new TableSnapshot(storage, withData, chosen, pinned));
       if (withData) {
         SortedMap<String, Position> own = positionsDuring(storage, taking);
         positions.put(
@@ -347,7 +372,8 @@ record TableBackups(
       if (storage instanceof MergeTreeStorage plain) {
         return plain.positions().during(taking);
       }
-      SortedMap<String, Position> before = storage.positions().held();
+      SortedMap<String, Position> before =
+          earlier.containsKey(storage) ? earlier.get(storage) : storage.positions().held();
       taking.run();
       return replicaPositions
           .of(ReplicatedStorage.from(storage).orElseThrow())

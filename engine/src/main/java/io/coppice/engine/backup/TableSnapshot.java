@@ -12,6 +12,7 @@ import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Patches;
 import io.coppice.engine.table.PartCopier;
 import io.coppice.engine.table.TableState;
+import io.coppice.engine.version.VersionStore;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
@@ -47,14 +48,19 @@ final class TableSnapshot implements Closeable {
    * Takes the snapshot. The caller holds the {@code CatalogLock}.
    *
    * @param chosen tells the parts that are wanted
+   * @param pinned the moment for all replicas, which have whole transactions then
    */
-  TableSnapshot(AbstractMergeTreeStorage storage, boolean withData, Predicate<PartName> chosen) {
+  TableSnapshot(
+      AbstractMergeTreeStorage storage,
+      boolean withData,
+      Predicate<PartName> chosen,
+      VersionStore.Version pinned) {
     this.storage = storage;
     this.table = storage.state();
     this.present = table.present();
     this.entryVersion = table.entryVersion();
     noteMutations(); // before and after, because a mutation is forgotten when all parts have it
-    held = withData ? table.completeSnapshot() : table.partSet().snapshot();
+    held = withData ? snapshot(pinned) : table.partSet().snapshot();
     table.beginReading();
     noteMutations();
     parts =
@@ -62,6 +68,23 @@ final class TableSnapshot implements Closeable {
             .filter(part -> withData && !part.name().patch() && chosen.test(part.name()))
             .filter(part -> part.loaded().orElseThrow().rowCount() > 0)
             .toList();
+  }
+
+  private PartSnapshot snapshot(VersionStore.Version pinned) {
+    if (present.history().isEmpty()) {
+      return table.completeSnapshot();
+    }
+    try (PartSnapshot checked = table.completeSnapshot()) {
+      return table
+          .publisher()
+          .holdParts(pinned)
+          .orElseThrow(
+              () ->
+                  EngineException.of(
+                      ErrorCode.ABORTED,
+                      "a part of table %s was set aside during the backup; run it again",
+                      table.name().text()));
+    }
   }
 
   static EngineException noPartitions(TableName name) {

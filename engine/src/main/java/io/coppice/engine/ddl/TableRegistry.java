@@ -162,6 +162,7 @@ public final class TableRegistry implements Tables {
 
   /** Starts the background work of all tables, and waits until they are usable. */
   public void start() {
+    context.resources().pendingTransactions().start();
     lock.change("start tables", () -> open.named().forEach(ManagedStorage::start));
     abandoned.remove();
     sharedDrops.start();

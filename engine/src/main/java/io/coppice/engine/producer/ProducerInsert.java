@@ -247,6 +247,9 @@ public final class ProducerInsert implements StorageInsert {
         abandonRange();
       }
     }
+    if (addedRows > committedRows) {
+      route.noteRepeated();
+    }
     route
         .context()
         .resources()

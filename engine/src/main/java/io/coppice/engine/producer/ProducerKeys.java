@@ -39,7 +39,7 @@ final class ProducerKeys {
       if (positions.containsKey(node)) {
         continue;
       }
-      PositionStore store = node.positions().orElseThrow();
+      PositionStore store = source.route().positions(node.table());
       String wanted = wanted(node);
       Optional<String> key =
           node.view().isEmpty()

@@ -18,6 +18,7 @@ import java.util.Optional;
  * for an insert. Confined to one thread.
  */
 public final class ProducerState {
+  private final InsertRoute route;
   private final ProducerTree tree;
   private final ProducerSequence sequence;
   private final ProducerKeys keys;
@@ -34,6 +35,7 @@ public final class ProducerState {
   public ProducerState(
       InsertRoute route, ProducerTree tree, ProducerSequence sequence, boolean fresh)
       throws IOException {
+    this.route = route;
     this.tree = tree;
     this.sequence = sequence;
     this.keys =
@@ -220,7 +222,7 @@ public final class ProducerState {
     for (ProducerTree node : tree.storing()) {
       PositionChange change = change(node, epoch, from());
       if (!change.before().equals(Optional.of(change.after()))) {
-        node.positions().orElseThrow().change(change);
+        route.positions(node.table()).change(change);
       }
     }
   }

@@ -66,6 +66,7 @@ import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.shared.SharedUploads;
+import io.coppice.replicated.transaction.PendingTransactions;
 import java.io.IOException;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -217,6 +218,11 @@ final class ReplicaStore implements LocalTable {
   @Override
   public Optional<SharedUploads> uploads() {
     return SharedTables.uploads(table.disks());
+  }
+
+  @Override
+  public Optional<PendingTransactions.Member> transactions() {
+    return storage.transactions();
   }
 
   @Override

@@ -34,7 +34,7 @@ public final class ReplicaWaits {
   }
 
   /** Runs a step again if it fails because the replica has just lost its session. */
-  static <T> T repeating(ReplicatedTable replica, Supplier<T> step) {
+  public static <T> T repeating(ReplicatedTable replica, Supplier<T> step) {
     Tenures tenures = replica.tenures();
     for (int attempt = 1; ; attempt++) {
       try {
@@ -56,7 +56,7 @@ public final class ReplicaWaits {
   }
 
   /** Runs a step in the replica's tenure. The step must be idempotent. */
-  static <T> T during(ReplicatedTable replica, Tenures.Work<T> step) {
+  public static <T> T during(ReplicatedTable replica, Tenures.Work<T> step) {
     return repeating(replica, () -> replica.tenures().during(step));
   }
 }

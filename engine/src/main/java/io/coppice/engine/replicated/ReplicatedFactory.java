@@ -1,6 +1,7 @@
 package io.coppice.engine.replicated;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.error.IoFailures;
 import io.coppice.engine.Replication;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.disks.TableDisks;
@@ -16,6 +17,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.replica.SchemaHistory;
+import io.coppice.replicated.replica.TransactionGuards;
 import io.coppice.replicated.restore.RestorePhase;
 import java.io.IOException;
 import java.util.Map;
@@ -70,6 +72,14 @@ public final class ReplicatedFactory extends MergeTreeFactory {
         context.resources().requireReplication("create table " + entry.name().text());
     kept.get().requireFree(entry);
     SharedTables.checkBucket(entry, replication, context.resources().disks());
+    Replication.Place place = replication.place(entry);
+    try {
+      if (!TransactionGuards.links(place.ensemble().session(), place.paths()).isEmpty()) {
+        context.resources().pendingTransactions().joined(replication.key(entry));
+      }
+    } catch (IOException e) {
+      throw IoFailures.ofWrite("create table " + entry.name().text(), e);
+    }
     return replication.join(entry);
   }
 
@@ -100,6 +110,13 @@ public final class ReplicatedFactory extends MergeTreeFactory {
       return new ReplicatedStorage(
           table, context, replication.orElseThrow(), sharedDrops, kept.get());
     }
+    context
+        .resources()
+        .pendingTransactions()
+        .openReadOnly(
+            entry.uuid(),
+            table.publisher().readers(),
+            !table.partSet().loadReport().broken().isEmpty());
     boolean halfRestored = RestorePhase.read(directory).hidesRows();
     table.hooks(
         new ReplicaHooks() {

@@ -71,6 +71,7 @@ import io.coppice.replicated.shared.Leases;
 import io.coppice.replicated.table.MutationStatus;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.table.SyncMode;
+import io.coppice.replicated.transaction.PendingTransactions;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -105,6 +106,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   private final ReplicatedTable protocol;
   private final ReplicatedPartitions partitions;
   private final ReplicatedPositions positions;
+  private final Optional<PendingTransactions.Member> transactions;
 
   /** One writer, so that its commits follow each other and can reserve their block numbers. */
   private final InsertGroups groups = new InsertGroups(1, this::beginGroup, this::awaitGroup);
@@ -119,7 +121,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       StorageContext context,
       Replication replication,
       SharedDrops sharedDrops,
-      KeptReplicas kept) {
+      KeptReplicas kept)
+      throws IOException {
     super(table, context);
     this.sharedDrops = sharedDrops;
     this.kept = kept;
@@ -131,6 +134,24 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     this.positions = new ReplicatedPositions(protocol, protocol.positions().znodes());
     table.hooks(this);
     table.onRetire(protocol::halt);
+    this.transactions =
+        replica.loader()
+            ? Optional.empty()
+            : Optional.of(
+                context
+                    .resources()
+                    .pendingTransactions()
+                    .open(
+                        replication.key(table.entry()),
+                        table.uuid(),
+                        table.publisher().readers(),
+                        !table.partSet().loadReport().broken().isEmpty()));
+    transactions.ifPresent(member -> table.onRetire(member::close));
+  }
+
+  /** What keeps the parts of transactions from readers; empty for a loader. */
+  public Optional<PendingTransactions.Member> transactions() {
+    return transactions;
   }
 
   public ReplicatedTable protocol() {
@@ -205,6 +226,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       try {
         replica.shared().ifPresent(this::keepObjectsUntilUnused);
         protocol.close();
+        transactions.ifPresent(
+            member -> table.resources().pendingTransactions().forget(member.key()));
         if (!held || !kept.keeps(table.entry())) {
           protocol.drop();
         }
@@ -520,6 +543,23 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     if (parts.isEmpty()) {
       blocks.position().ifPresent(positions::change);
     }
+    claim(znodes, blocks, written, asked);
+    InsertCommit commit =
+        commitOf(begun, asked).joining(replica.loader() ? List.of() : znodes.groups(ids));
+    InsertCommit.Result result =
+        blocks
+            .position()
+            .map(change -> commit.run(parts, positions.znodes(), change))
+            .orElseGet(() -> commit.run(parts));
+    return committed(ids, result);
+  }
+
+  /** Records how the rows of a token were split, and refuses another split. */
+  public void claim(
+      ReplicaIds znodes,
+      TableInsert.Blocks blocks,
+      List<WrittenPart> written,
+      ReplicatedInsert asked) {
     if (!blocks.allClaims().isEmpty()) {
       ClaimZnodes.take(
           protocol.tenures(),
@@ -528,20 +568,17 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
               znodes.claims(
                   blocks, written.stream().map(part -> part.name().partition()).toList())));
     }
-    InsertCommit commit =
-        commitOf(begun, asked).joining(replica.loader() ? List.of() : znodes.groups(ids));
-    InsertCommit.Result result =
-        blocks
-            .position()
-            .map(change -> commit.run(parts, positions.znodes(), change))
-            .orElseGet(() -> commit.run(parts));
+  }
+
+  /** What became of the parts of an insert, whose ids are given unless it has none. */
+  public static TableInsert.Committed committed(List<PartIds> ids, InsertCommit.Result result) {
     List<String> holders = new ArrayList<>();
     List<List<String>> holdersById = new ArrayList<>();
     for (int i = 0; i < ids.size(); i++) {
       InsertCommit.Outcome outcome = result.outcomes().get(i);
       holders.add(holder(outcome, ids.get(i).former().unified()));
       holdersById.add(
-          ids.get(i).holders(id -> ReplicaIds.find(id, outcome.known()), holders.get(i)));
+          ids.get(i).holders(id -> ReplicaIds.find(id, outcome.holders()), holders.get(i)));
     }
     return new TableInsert.Committed(
         result.outcomes().stream().map(outcome -> outcome.part().orElse(null)).toList(),
@@ -558,8 +595,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     return outcome
         .part()
         .map(PartName::text)
-        .or(() -> Optional.ofNullable(outcome.known().get(DedupIds.unified(unified))))
-        .or(() -> outcome.known().values().stream().findFirst())
+        .or(() -> Optional.ofNullable(outcome.holders().get(DedupIds.unified(unified))))
+        .or(() -> outcome.holders().values().stream().findFirst())
         .orElse("");
   }
 

@@ -31,6 +31,7 @@ import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.scan.ConditionCache;
 import io.coppice.parts.scan.FrameCache;
 import io.coppice.parts.scan.MarkCache;
+import io.coppice.replicated.transaction.PendingTransactions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -95,6 +96,7 @@ public final class EngineResources {
   private final BackgroundPool moves;
 
   private final Optional<Replication> replication;
+  private final PendingTransactions pendingTransactions;
   private final Distribution distribution;
 
   /**
@@ -140,6 +142,7 @@ public final class EngineResources {
     disk = config.readOnly() ? new ReadOnlyDisk(data) : data;
     try {
       creatingRestores = new RestoreFile(disk);
+      pendingTransactions = new PendingTransactions(disk, versions::atomically);
       spoolSenders = new SpoolSenders(disk, config.time().monotonicNanos());
       disks = new Disks(config.storage(), data, config.readOnly(), config.time());
     } catch (IOException | RuntimeException | Error e) {
@@ -250,6 +253,10 @@ public final class EngineResources {
   /** The state of all tables that readers see. */
   public VersionStore versions() {
     return versions;
+  }
+
+  public PendingTransactions pendingTransactions() {
+    return pendingTransactions;
   }
 
   public Disks disks() {

@@ -1,6 +1,9 @@
 package io.coppice.engine.table;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.store.Patches;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
@@ -25,9 +28,10 @@ public final class HeldTable implements AutoCloseable {
   private final List<Part> parts;
   private final Runnable releasing;
   private final boolean restoring;
+  private final boolean behind;
   private final Optional<PartName> unloaded;
-  private final AtomicInteger users = new AtomicInteger(1);
-  private final AtomicBoolean closed = new AtomicBoolean();
+  private final AtomicInteger users;
+  private final AtomicBoolean closed;
 
   /**
    * @param releasing gives the parts back
@@ -37,13 +41,17 @@ public final class HeldTable implements AutoCloseable {
       TableState.Present schema,
       List<Part> parts,
       Runnable releasing,
-      boolean restoring) {
+      boolean restoring,
+      boolean behind) {
+    this.behind = behind;
     this.table = table;
     this.schema = schema;
     this.parts = parts;
     this.releasing = releasing;
     this.restoring = restoring;
     this.unloaded = table.hooks().unloadedPart();
+    this.users = new AtomicInteger(1);
+    this.closed = new AtomicBoolean();
   }
 
   /**
@@ -60,7 +68,33 @@ public final class HeldTable implements AutoCloseable {
           released.run();
           own.run();
         },
-        restoring);
+        restoring,
+        behind);
+  }
+
+  /** The same rows, also if a replica may lack a part of a transaction. It is not to be closed. */
+  public HeldTable allowingPartialTransactions() {
+    return behind ? new HeldTable(this) : this;
+  }
+
+  private HeldTable(HeldTable same) {
+    this.table = same.table;
+    this.schema = same.schema;
+    this.parts = same.parts;
+    this.releasing = same.releasing;
+    this.restoring = same.restoring;
+    this.behind = false;
+    this.unloaded = same.unloaded;
+    this.users = same.users;
+    this.closed = same.closed;
+  }
+
+  static EngineException behind(TableState table) {
+    return EngineException.of(
+        ErrorCode.ALL_REPLICAS_ARE_STALE,
+        "can't read table %s: this replica is catching up, and may have only a part of a transaction; wait with SYSTEM SYNC REPLICA, ask another replica, or set %s = 1",
+        table.name().text(),
+        ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
   }
 
   public TableState.Present schema() {
@@ -106,6 +140,7 @@ public final class HeldTable implements AutoCloseable {
   /** The rows that a scan would give; empty if only a scan can tell. */
   public OptionalLong rowCount() {
     return restoring
+            || behind
             || unloaded.isPresent()
             || parts().stream()
                 .anyMatch(part -> part.loaded().orElseThrow().holds(VirtualColumns.ROW_EXISTS))
@@ -114,12 +149,15 @@ public final class HeldTable implements AutoCloseable {
   }
 
   /**
-   * Refuses a read of all rows while SYSTEM RESTORE REPLICA has taken some out, or a part is not
-   * loaded.
+   * Refuses a read of all rows while SYSTEM RESTORE REPLICA has taken some out, a part is not
+   * loaded, or a replica may lack a part of a transaction.
    */
   void requireComplete() {
     if (restoring) {
       throw table.restoreUnfinished();
+    }
+    if (behind) {
+      throw behind(table);
     }
     if (unloaded.isPresent()) {
       throw table.unloaded(unloaded.get());

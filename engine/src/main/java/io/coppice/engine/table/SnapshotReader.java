@@ -155,6 +155,17 @@ public final class SnapshotReader {
     }
   }
 
+  /** The stored rows of the parts that readers see. A replica may hide others. */
+  public long shownRowCount() {
+    if (table.present().history().isEmpty()) {
+      return rowCount();
+    }
+    try (HeldTable held = table.publisher().hold(true)) {
+      held.requireComplete();
+      return held.storedRows();
+    }
+  }
+
   public long rowCount() {
     try (PartSnapshot snapshot = snapshot(table::completeSnapshot)) {
       return snapshot.parts().stream()

@@ -22,8 +22,16 @@ public final class TableContents {
   /** Whether SYSTEM RESTORE REPLICA had taken rows out. */
   final boolean restoring;
 
+  /** Whether the replica may lack a part of a transaction. */
+  final boolean behind;
+
   TableContents(
-      TableState.Present schema, PartSet.Version active, Set<PartName> hidden, boolean restoring) {
+      TableState.Present schema,
+      PartSet.Version active,
+      Set<PartName> hidden,
+      boolean restoring,
+      boolean behind) {
+    this.behind = behind;
     this.schema = schema;
     this.active = active;
     this.hidden = Set.copyOf(hidden);

@@ -5,11 +5,13 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.replicated.transaction.Readers;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Publishes the {@link TableContents} of a MergeTree table after each change, and holds them for
@@ -25,13 +27,21 @@ public final class TablePublisher {
   private PartSet.Version active = new PartSet.Version(List.of(), 0, 0);
   private final Set<PartName> hidden = new HashSet<>();
   private boolean paused;
+  private Optional<Predicate<PartName>> withheld = Optional.empty();
+  private boolean behind;
+  private volatile WithheldParts withholding = WithheldParts.none(active);
 
   TablePublisher(TableState table, TableState.Present schema) {
     this.table = table;
     this.store = table.resources().versions();
     this.schema = schema;
     this.slot = store.slot(TableContents.class, contents(schema));
-    table.partSet().pin(part -> pinned().stream().anyMatch(one -> one.active.has(part)));
+    table
+        .partSet()
+        .pin(
+            part ->
+                withholding.shown().has(part)
+                    || pinned().stream().anyMatch(one -> one.active.has(part)));
     table
         .partSet()
         .observe(
@@ -44,11 +54,52 @@ public final class TablePublisher {
   }
 
   private TableContents contents(TableState.Present with) {
-    return new TableContents(with, active, hidden, table.hooks().restoring());
+    return new TableContents(with, withholding.shown(), hidden, table.hooks().restoring(), behind);
+  }
+
+  /** The table as the transactions of replicas need it. */
+  public Readers readers() {
+    return new Readers() {
+      @Override
+      public Optional<PartName> holder(PartName part) {
+        return WithheldParts.covering(active.parts(), part);
+      }
+
+      @Override
+      public boolean sees(PartName part) {
+        return WithheldParts.covering(withholding.shown().parts(), part).isPresent();
+      }
+
+      @Override
+      public void withhold(Optional<Predicate<PartName>> which, boolean refused) {
+        withheld = which;
+        behind = refused;
+        publishParts();
+      }
+
+      @Override
+      public List<PartName> hidden() {
+        return withholding.hidden().stream().map(Part::name).toList();
+      }
+
+      @Override
+      public boolean hides(PartName part) {
+        return WithheldParts.covering(withholding.hidden(), part).isPresent();
+      }
+
+      @Override
+      public List<PartName> replaced() {
+        return withholding.replaced().stream().map(Part::name).toList();
+      }
+    };
   }
 
   /** A definition goes ahead of the catalog only if the parts may need it. */
   private void publishParts() {
+    withholding =
+        withheld
+            .map(which -> withholding.next(active, which))
+            .orElseGet(() -> WithheldParts.none(active));
     if (!paused) {
       slot.update(
           last ->
@@ -175,13 +226,27 @@ public final class TablePublisher {
                             lease.close();
                             table.endReading();
                           },
-                          restoring));
+                          restoring,
+                          contents.behind));
       return held;
     } finally {
       if (held.isEmpty()) {
         table.endReading();
       }
     }
+  }
+
+  /**
+   * Holds the parts that readers see in a pinned version.
+   *
+   * @throws EngineException if the table may lack a part of a transaction there
+   */
+  public Optional<PartSnapshot> holdParts(VersionStore.Version pinned) {
+    TableContents contents = pinned.get(slot);
+    if (contents.behind) {
+      throw HeldTable.behind(table);
+    }
+    return table.partSet().hold(contents.active);
   }
 
   /** Holds the contents of this moment. */

@@ -3,7 +3,7 @@ package io.coppice.engine.transaction;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.insert.PlainCommit;
-import io.coppice.engine.mergetree.MergeTreeStorage;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.table.RowIds;
 import io.coppice.engine.table.TableState;
@@ -17,6 +17,7 @@ import io.coppice.parts.write.PartitionLimit;
 import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,19 +41,22 @@ final class AddedRows {
 
   private static final int MERGED_AT_ONCE = 8;
 
-  private final MergeTreeStorage storage;
+  private final AbstractMergeTreeStorage storage;
   private final TableState.Present schema;
   private final PrivateParts files;
 
   /** By partition, in the order of their inserts. */
   private final Map<String, List<Part>> parts = new TreeMap<>();
 
+  /** The keys of the producers that have brought parts, by the parts' first block numbers. */
+  private final Map<Long, String> producers = new HashMap<>();
+
   /** Null while no rows are gathered. */
   private PartBuilder gathered;
 
   private String temporary;
 
-  AddedRows(MergeTreeStorage storage, TableState.Present schema, PrivateParts files) {
+  AddedRows(AbstractMergeTreeStorage storage, TableState.Present schema, PrivateParts files) {
     this.storage = storage;
     this.schema = schema;
     this.files = files;
@@ -65,15 +69,17 @@ final class AddedRows {
     return settings;
   }
 
-  /** Copies the rows of an insert if they are few and not written yet. */
-  boolean gather(PartBuilder insert, boolean folding) throws IOException {
+  /** The partition of an insert whose rows are few, not written yet, and may be gathered. */
+  Optional<String> gatherable(PartBuilder insert, boolean folding) throws IOException {
     if ((!folding || storage.merges().stopped())
         && storage.merges().insertFold(schema.definition()).isPresent()) {
-      return false; // gathered rows are folded with each other
+      return Optional.empty(); // gathered rows are folded with each other
     }
-    if (insert.pendingPartition(MAX_INSERT_ROWS, MAX_INSERT_BYTES).isEmpty()) {
-      return false;
-    }
+    return insert.pendingPartition(MAX_INSERT_ROWS, MAX_INSERT_BYTES);
+  }
+
+  /** Copies the rows of an insert that is {@link #gatherable}. */
+  void gather(PartBuilder insert) throws IOException {
     if (gathered == null) {
       temporary = storage.state().temporary();
       InsertSettings settings = InsertSettings.DEFAULT.withPartitions(PartitionLimit.NONE);
@@ -91,13 +97,12 @@ final class AddedRows {
             > Math.min(MAX_GATHERED_BYTES, storage.state().allocator().getHeadroom() / 8)) {
       flush();
     }
-    return true;
   }
 
   private void flush() throws IOException {
     if (gathered != null) {
       try {
-        take(temporary, gathered.finish());
+        take(temporary, gathered.finish(), Optional.empty());
       } finally {
         dropGathered();
       }
@@ -114,12 +119,17 @@ final class AddedRows {
   }
 
   /** Takes over the parts of an insert, and returns the names that they have until the commit. */
-  List<PartName> add(String ofInsert, List<WrittenPart> written) throws IOException {
+  List<PartName> add(String ofInsert, List<WrittenPart> written, Optional<String> producer)
+      throws IOException {
+    if (written.isEmpty()) {
+      return List.of();
+    }
     flush();
-    return take(ofInsert, written);
+    return take(ofInsert, written, producer);
   }
 
-  private List<PartName> take(String ofInsert, List<WrittenPart> written) throws IOException {
+  private List<PartName> take(String ofInsert, List<WrittenPart> written, Optional<String> producer)
+      throws IOException {
     TableState table = storage.state();
     List<PartName> names = new ArrayList<>();
     for (WrittenPart part : written) {
@@ -127,14 +137,20 @@ final class AddedRows {
       table.directory().rename(PlainCommit.prefix(ofInsert) + part.name(), directory);
       PartName name = numbered(part.name());
       names.add(name);
+      producer.ifPresent(key -> producers.put(name.minBlock(), key));
       add(files.adopt(directory, name));
     }
     return names;
   }
 
+  /** The key of the producer whose rows a part has. A part has no other rows then. */
+  Optional<String> producerOf(Part part) {
+    return Optional.ofNullable(producers.get(part.name().minBlock()));
+  }
+
   /** The name with the table's next block number. */
   PartName numbered(PartName name) {
-    long block = storage.state().nextBlock();
+    long block = files.nextBlock();
     return new PartName(name.partition(), block, block, name.level(), 0, name.days());
   }
 
@@ -152,6 +168,8 @@ final class AddedRows {
     int first = partition.size();
     while (first > 0
         && partition.get(first - 1).name().level() <= maxLevel
+        && producerOf(partition.get(first - 1))
+            .equals(producerOf(partition.get(partition.size() - 1)))
         && partition.get(first - 1).loaded().orElseThrow().sizeBytes() < MAX_MERGED_BYTES) {
       first--;
     }

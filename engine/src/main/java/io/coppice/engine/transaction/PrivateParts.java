@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.engine.disks.TableDisks;
-import io.coppice.engine.mergetree.MergeTreeStorage;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.table.PartAdaptation;
 import io.coppice.engine.table.PartitionCommands;
@@ -29,11 +29,14 @@ import java.util.Map;
  * directories of the table, which a start deletes. One thread at a time writes; any may end a read.
  */
 final class PrivateParts {
-  private final MergeTreeStorage storage;
+  private final AbstractMergeTreeStorage storage;
   private final TableState table;
   private final TableState.Present schema;
   private final Map<Part, String> directories = new HashMap<>();
   private volatile long sizeBytes;
+
+  /** The last private block number of a replica. A plain table's own counter serves instead. */
+  private long lastBlock;
 
   @GuardedBy("this")
   private final Map<Part, Integer> readers = new HashMap<>();
@@ -42,10 +45,30 @@ final class PrivateParts {
   @GuardedBy("this")
   private final Map<Part, String> lingering = new HashMap<>();
 
-  PrivateParts(MergeTreeStorage storage, TableState.Present schema) {
+  PrivateParts(AbstractMergeTreeStorage storage, TableState.Present schema) {
     this.storage = storage;
     this.table = storage.state();
     this.schema = schema;
+  }
+
+  /** Those of a replica, which are numbered after the parts of its snapshot. */
+  static PrivateParts after(
+      AbstractMergeTreeStorage storage, TableState.Present schema, List<Part> snapshot) {
+    PrivateParts files = new PrivateParts(storage, schema);
+    files.lastBlock =
+        snapshot.stream()
+            .mapToLong(part -> Math.max(part.name().maxBlock(), part.name().dataVersion()))
+            .reduce(0, Math::max);
+    return files;
+  }
+
+  long nextBlock() {
+    return schema.history().isPresent() ? ++lastBlock : table.nextBlock();
+  }
+
+  /** The number that a replica's next private part gets. */
+  long peekBlock() {
+    return lastBlock + 1;
   }
 
   long sizeBytes() {
@@ -60,6 +83,9 @@ final class PrivateParts {
   /** Takes over a directory, also if it fails. */
   Part adopt(String directory, PartName name) throws IOException {
     try {
+      if (schema.history().isPresent()) {
+        schema.history().get().stamp(table.directory().within(directory));
+      }
       Part part =
           Part.outsideSet(
               name,
@@ -124,7 +150,7 @@ final class PrivateParts {
           MergeTask.of(
               sources,
               name.text(),
-              schema.definition(),
+              table.hooks().forWriting(schema.definition()),
               storage.merges().options(settings).withTtl(ttl),
               space.directory().within(place),
               surroundings(),

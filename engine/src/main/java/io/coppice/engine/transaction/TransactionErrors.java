@@ -2,6 +2,7 @@ package io.coppice.engine.transaction;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.table.TableState;
 import io.coppice.language.statement.TableName;
 
 /** The errors of transactions. Stateless. */
@@ -21,6 +22,16 @@ public final class TransactionErrors {
     return conflict(
         table,
         "it or one of its views was altered, renamed or dropped after the transaction began");
+  }
+
+  /** Throws unless a table is open, and has the definition of the snapshot. */
+  static void requireSameDefinition(TableState table, TableState.Present snapshot) {
+    TableState.Present now = table.present();
+    if (!table.isOpen()
+        || !now.entry().equals(snapshot.entry())
+        || now.dataVersion() != snapshot.dataVersion()) {
+      throw redefined(snapshot.entry().name());
+    }
   }
 
   /** The refusal of something that a rollback could not undo. */

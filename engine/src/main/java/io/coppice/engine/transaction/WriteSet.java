@@ -1,15 +1,19 @@
 package io.coppice.engine.transaction;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertRoute;
 import io.coppice.engine.SmallEngines;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.insert.PlainCommit;
+import io.coppice.engine.insert.PositionStore;
 import io.coppice.engine.mergetree.MergeTreeStorage;
+import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.version.VersionStore;
+import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.NullStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.StorageContext;
@@ -51,15 +55,25 @@ public final class WriteSet {
   /** In the order in which statements take the locks of tables. */
   private final Map<UUID, TableWrites> tables = new ConcurrentSkipListMap<>();
 
+  /** The replicated tables. There are none beside plain ones. */
+  final ReplicatedWrites replicas;
+
+  final Repeats repeats = new Repeats();
+
   /** The routes that inserts have taken. */
   private final Map<TableName, InsertRoute> routes = new HashMap<>();
 
-  /** Takes the snapshot of this moment. */
-  public WriteSet(StorageContext context, SnapshotSource snapshots) {
+  /**
+   * Takes the snapshot of this moment.
+   *
+   * @param id of the transaction, among those of the engine
+   */
+  public WriteSet(StorageContext context, SnapshotSource snapshots, long id) {
     this.context = context;
     this.snapshots = snapshots;
     this.version = context.resources().versions().pin();
     this.catalog = snapshots.catalogIn(version);
+    this.replicas = new ReplicatedWrites(context, version, id);
   }
 
   public VersionStore.Version version() {
@@ -71,13 +85,14 @@ public final class WriteSet {
   }
 
   public boolean isEmpty() {
-    return tables.isEmpty();
+    return tables.isEmpty() && replicas.isEmpty();
   }
 
   /** The size of the uncommitted parts of each table. */
   public Map<TableName, Long> sizes() {
     Map<TableName, Long> sizes = new LinkedHashMap<>();
     tables.values().forEach(one -> sizes.put(one.table.name(), one.files.sizeBytes()));
+    replicas.all().forEach(one -> sizes.put(one.table.name(), one.files.sizeBytes()));
     return sizes;
   }
 
@@ -85,24 +100,60 @@ public final class WriteSet {
   public Optional<HeldTable> hold(TableVersion table) throws IOException {
     TableWrites writes = tables.get(table.entry().uuid());
     if (writes == null) {
-      return Optional.empty();
+      return replicas.hold(table);
     }
     List<HeldTable> held = new ArrayList<>();
     writes.table.using(() -> held.add(writes.hold()));
     return Optional.of(held.get(0));
   }
 
-  /** Throws unless a transaction can insert into a table and into the targets of its views. */
-  public static void requireInsertable(CatalogVersion catalog, TableVersion table) {
+  /**
+   * Throws unless the transaction can insert into a table and into the targets of its views. It may
+   * ask ZooKeeper, and any thread may call it.
+   */
+  public void requireInsertable(TableVersion table) {
+    replicas.requireJoinable(replicasOf(table));
+  }
+
+  /** The replicated tables that an insert reaches. Throws if it cannot be in the transaction. */
+  private List<ReplicatedStorage> replicasOf(TableVersion table) {
+    List<ReplicatedStorage> reached = new ArrayList<>();
+    boolean anyPlain = !tables.isEmpty();
     for (TableVersion one : catalog.routes().reached(table)) {
-      if (!(one.storage() instanceof ViewStorage || one.storage() instanceof NullStorage)) {
+      if (one.storage() instanceof ReplicatedStorage replica) {
+        reached.add(replica);
+      } else if (!(one.storage() instanceof ViewStorage || one.storage() instanceof NullStorage)) {
         plain(one);
+        anyPlain = true;
       }
+    }
+    if (anyPlain && !(reached.isEmpty() && replicas.isEmpty())) {
+      throw mixed();
+    }
+    return reached;
+  }
+
+  private static EngineException mixed() {
+    return TransactionErrors.unsupported("writes to both plain and replicated tables");
+  }
+
+  /** Throws unless the transaction can take the inserts of a producer into a table. */
+  public void requireProducible(TableVersion table) {
+    if (replicasOf(table).isEmpty()) {
+      throw TransactionErrors.unsupported("the inserts of producers into plain tables");
+    }
+  }
+
+  /** Throws unless the transaction can change the rows of a table. */
+  public void requireChangeable(TableVersion table) {
+    changeable(catalog, table);
+    if (!replicas.isEmpty()) {
+      throw mixed();
     }
   }
 
   /** The table that holds the rows of a name. Throws unless a transaction can change them. */
-  public static TableVersion changeable(CatalogVersion catalog, TableVersion table) {
+  private static TableVersion changeable(CatalogVersion catalog, TableVersion table) {
     TableVersion holder = catalog.routes().of(Tables.holder(table.storage()));
     plain(holder);
     return holder;
@@ -117,12 +168,18 @@ public final class WriteSet {
         && !SmallEngines.isAnyJoin(table.create())) {
       return plain;
     }
-    throw TransactionErrors.unsupported(
-        "changes of %s, which is not a plain MergeTree table".formatted(table.name().text()));
+    String what =
+        table.storage() instanceof ReplicatedStorage
+            ? "changes of the rows of the replicated table %s; it takes only inserts"
+            : "changes of %s, which is not a plain or replicated MergeTree table";
+    throw TransactionErrors.unsupported(what.formatted(table.name().text()));
   }
 
   private TableWrites writes(TableVersion table) {
     MergeTreeStorage storage = plain(table);
+    if (!replicas.isEmpty()) {
+      throw mixed();
+    }
     if (!storage.state().isOpen()) {
       throw TransactionErrors.redefined(table.name());
     }
@@ -132,6 +189,23 @@ public final class WriteSet {
     return writes;
   }
 
+  ReplicaWrites replica(TableVersion table) {
+    if (!tables.isEmpty()) {
+      throw mixed();
+    }
+    return replicas.of((ReplicatedStorage) table.storage());
+  }
+
+  /** The producers' positions of a replicated table, with the changes of the transaction. */
+  public PositionStore positions(ManagedStorage table) {
+    return replica(catalog.routes().of(table)).positions;
+  }
+
+  /** Notes that a producer's insert has left out rows which the tables had. */
+  public void noteRepeated(InsertScope insert) {
+    repeats.note(insert, true, false);
+  }
+
   /** The route of an insert in the snapshot. Throws unless all its tables can take part. */
   public InsertRoute route(TableName name) {
     return routes.computeIfAbsent(
@@ -139,7 +213,7 @@ public final class WriteSet {
         any -> {
           TableVersion table = catalog.require(name);
           context.ddl().gate().awaitRoutes(name);
-          requireInsertable(catalog, table);
+          replicasOf(table);
           InsertRoute route = new InsertRoute(table, catalog.routes(), context);
           requireSame(route);
           return route;
@@ -164,13 +238,18 @@ public final class WriteSet {
   /** See {@code AddedRows.gather}. */
   public boolean gather(TableVersion table, PartBuilder insert, boolean folding)
       throws IOException {
-    return writes(table).added.gather(insert, folding);
+    AddedRows added = writes(table).added;
+    boolean gatherable = added.gatherable(insert, folding).isPresent();
+    if (gatherable) {
+      added.gather(insert);
+    }
+    return gatherable;
   }
 
   /** Takes over the parts of an insert, and returns the names that they have until the commit. */
   public List<PartName> add(TableVersion table, String temporary, List<WrittenPart> written)
       throws IOException {
-    return writes(table).added.add(temporary, written);
+    return writes(table).added.add(temporary, written, Optional.empty());
   }
 
   /** Whether a transaction can run a command. */
@@ -248,9 +327,15 @@ public final class WriteSet {
     return found;
   }
 
+  /** Whether the commit waits for ZooKeeper. */
+  public boolean isReplicated() {
+    return !replicas.isEmpty();
+  }
+
   /** Makes all writes durable and visible at once. */
   public void commit() throws IOException {
-    if (isEmpty()) {
+    if (tables.isEmpty()) {
+      replicas.commit(catalog.routes(), () -> routes.values().forEach(this::requireSame));
       return;
     }
     List<TableCommit> commits = new ArrayList<>();
@@ -276,6 +361,7 @@ public final class WriteSet {
   /** Gives the snapshot up, and deletes what is not committed. */
   public void close() {
     context.resources().versions().unpin(version);
+    replicas.close();
     for (TableWrites writes : tables.values()) {
       writes.close();
       if (!writes.changed.isEmpty() && writes.table.tryBegin()) {

@@ -163,6 +163,7 @@ public abstract class PartlessInsert extends FeedingInsert {
   @Override
   public StorageInsert withToken(String text) {
     token = Optional.of(text);
+    noteToken();
     return this;
   }
 

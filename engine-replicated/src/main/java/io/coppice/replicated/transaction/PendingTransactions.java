@@ -1,0 +1,567 @@
+package io.coppice.replicated.transaction;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.disk.Disk;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.transaction.PendingParts.Pending;
+import io.coppice.replicated.transaction.TransactionFiles.Table;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * The replicated transactions of which a server may have only some parts. It hides those parts, and
+ * shows them in all tables at once. A table for which that is not enough is behind, and refuses
+ * reads. The manual's page "The design of replicated transactions" has the protocol.
+ *
+ * <p>Thread-safe. Its lock is held while files are written, and never while ZooKeeper is asked.
+ * {@link #pending} changes only while a version is published, because readers ask it then.
+ */
+public final class PendingTransactions {
+  private static final System.Logger LOG = System.getLogger("io.coppice.replicated");
+
+  private final TransactionFiles files;
+  private final Consumer<Runnable> publishing;
+  private final PendingParts pending = new PendingParts();
+
+  /** Whether the files may have lost something, so that every table begins behind. */
+  private final boolean damaged;
+
+  @GuardedBy("this")
+  private final Map<ReplicaKey, Member> members = new LinkedHashMap<>();
+
+  @GuardedBy("this")
+  private Map<ReplicaKey, Table> tables;
+
+  /** The transactions that each file is still kept for. */
+  @GuardedBy("this")
+  private final Map<Long, List<Pending>> filed = new HashMap<>();
+
+  @GuardedBy("this")
+  private long lastNumber;
+
+  /** False while tables are being opened or closed with the engine, so that none is missed. */
+  @GuardedBy("this")
+  private boolean running;
+
+  /** The epoch of a replica whose recovery has run. */
+  public interface Epoch {
+    /** Says that transactions have come or gone. It does not wait. */
+    void changed();
+
+    /** Reads all that is committed in the table's log; false if it cannot now. */
+    boolean pullLog();
+  }
+
+  /**
+   * Reads the files.
+   *
+   * @param publishing runs changes of {@link Readers}, and publishes them as one version
+   */
+  public PendingTransactions(Disk disk, Consumer<Runnable> publishing) throws IOException {
+    this.files = new TransactionFiles(disk);
+    this.publishing = publishing;
+    TransactionFiles.Contents stored = files.read();
+    this.damaged = stored.damaged();
+    this.tables = stored.tables();
+    for (Map.Entry<Long, List<LoggedTransaction>> file : stored.pending().entrySet()) {
+      List<Pending> own = new ArrayList<>();
+      file.getValue().forEach(one -> own.add(new Pending(file.getKey(), one)));
+      own.forEach(pending::add);
+      filed.put(file.getKey(), own);
+      lastNumber = file.getKey();
+    }
+  }
+
+  /** Says that the engine has opened its tables. */
+  public synchronized void start() {
+    running = true;
+    List.copyOf(filed.keySet()).forEach(this::deleteIfUnused);
+  }
+
+  /** Says that the engine closes its tables. The files then keep only what is still pending. */
+  public synchronized void stop() {
+    if (running) {
+      running = false;
+      filed.forEach(this::rewrite);
+    }
+  }
+
+  private void rewrite(long file, List<Pending> left) {
+    try {
+      files.writePending(file, left.stream().flatMap(one -> one.logged().stream()).toList());
+    } catch (IOException e) {
+      LOG.log(Level.DEBUG, "a list of pending transactions is left as it was", e);
+    }
+  }
+
+  /**
+   * Adds a table that has just loaded its parts.
+   *
+   * @param broken whether some parts could not be loaded
+   */
+  public synchronized Member open(ReplicaKey key, UUID uuid, Readers readers, boolean broken)
+      throws IOException {
+    Member member = new Member(key, uuid.toString(), readers);
+    members.put(key, member);
+    try {
+      publish(List.of(key), () -> {});
+      boolean behind = damaged || (tables.containsKey(key) && (broken || member.hidesCover()));
+      if (behind || tables.containsKey(key)) {
+        track(List.of(key), behind);
+      }
+    } catch (IOException | RuntimeException e) {
+      members.remove(key);
+      throw e;
+    }
+    return member;
+  }
+
+  /** Hides the parts of a table that is read without ZooKeeper. It writes nothing. */
+  public synchronized void openReadOnly(UUID uuid, Readers readers, boolean broken) {
+    tables.forEach(
+        (key, table) -> {
+          if (table.uuid().equals(uuid.toString())) {
+            Member member = new Member(key, table.uuid(), readers);
+            publishing.accept(
+                () -> {
+                  member.show(false);
+                  member.show(damaged || table.behind() || broken || member.hidesCover());
+                });
+          }
+        });
+  }
+
+  /** Marks a new replica of a table that has taken part in transactions, before it is opened. */
+  public synchronized void joined(ReplicaKey key) throws IOException {
+    track(List.of(key), true);
+  }
+
+  /** Forgets a replica that was dropped. */
+  public synchronized void forget(ReplicaKey key) {
+    Map<ReplicaKey, Table> next = new LinkedHashMap<>(tables);
+    try {
+      if (!members.containsKey(key) && next.remove(key) != null) {
+        store(next);
+      }
+    } catch (IOException e) {
+      LOG.log(Level.DEBUG, "a dropped table stays listed", e);
+    }
+  }
+
+  /** Notes durably that tables take part in transactions, and perhaps that they are behind. */
+  @GuardedBy("this")
+  private void track(Collection<ReplicaKey> keys, boolean behind) throws IOException {
+    Map<ReplicaKey, Table> changed = new LinkedHashMap<>();
+    for (ReplicaKey key : keys) {
+      Table before = tables.getOrDefault(key, new Table(Table.NO_UUID, false));
+      Table after =
+          new Table(
+              members.containsKey(key) ? members.get(key).uuid : before.uuid(),
+              behind || before.behind());
+      if (!after.equals(tables.get(key))) {
+        changed.put(key, after);
+      }
+    }
+    if (!changed.isEmpty()) {
+      Map<ReplicaKey, Table> next = new LinkedHashMap<>(tables);
+      next.putAll(changed);
+      store(next);
+      publish(changed.keySet(), () -> {});
+    }
+  }
+
+  @GuardedBy("this")
+  private void store(Map<ReplicaKey, Table> next) throws IOException {
+    files.writeTables(next);
+    tables = next;
+  }
+
+  @GuardedBy("this")
+  private boolean isBehind(ReplicaKey key) {
+    return tables.containsKey(key) && tables.get(key).behind();
+  }
+
+  /** Runs a change of {@link #pending}, and publishes the tables that it concerns. */
+  @GuardedBy("this")
+  private void publish(Collection<ReplicaKey> keys, Runnable change) {
+    Map<ReplicaKey, Member> open = members;
+    Map<ReplicaKey, Table> states = tables;
+    publishing.accept(
+        () -> {
+          change.run();
+          for (ReplicaKey key : keys) {
+            if (open.containsKey(key)) {
+              open.get(key).show(states.containsKey(key) && states.get(key).behind());
+            }
+          }
+        });
+  }
+
+  private static Set<ReplicaKey> tablesOf(Collection<Pending> some) {
+    Set<ReplicaKey> keys = new LinkedHashSet<>();
+    some.forEach(one -> keys.addAll(one.parts.keySet()));
+    return keys;
+  }
+
+  @GuardedBy("this")
+  private void add(long file, List<Pending> fresh) {
+    filed.put(file, new ArrayList<>(fresh));
+    for (Pending one : fresh) {
+      one.number = ++lastNumber;
+    }
+    publish(tablesOf(fresh), () -> fresh.forEach(pending::add));
+  }
+
+  @GuardedBy("this")
+  private void unfile(Collection<Pending> ended) {
+    for (Pending one : ended) {
+      if (filed.containsKey(one.file) && filed.get(one.file).remove(one)) {
+        deleteIfUnused(one.file);
+      }
+    }
+  }
+
+  @GuardedBy("this")
+  private void deleteIfUnused(long file) {
+    if (filed.get(file).isEmpty()) {
+      try {
+        files.deletePending(file);
+        filed.remove(file);
+      } catch (IOException e) {
+        LOG.log(Level.DEBUG, "a list of shown transactions is left for the next start", e);
+      }
+    }
+  }
+
+  /** Shows the transactions that are complete. */
+  private void showComplete() throws IOException {
+    Set<ReplicaKey> changed = new LinkedHashSet<>();
+    synchronized (this) {
+      if (!running || pending.all().isEmpty()) {
+        return;
+      }
+      Map<ReplicaKey, Member> open = members;
+      track(pending.tables().stream().filter(key -> !open.containsKey(key)).toList(), true);
+      List<Pending> complete = new ArrayList<>();
+      // Parts become active under the same lock, so none comes between the check and its effect.
+      publish(
+          changed,
+          () -> {
+            complete.addAll(
+                pending.complete(open::containsKey, (key, part) -> open.get(key).holder(part)));
+            complete.forEach(pending::remove);
+            changed.addAll(tablesOf(complete));
+          });
+      unfile(complete);
+    }
+    notifyChanged(changed);
+  }
+
+  private void notifyChanged(Collection<ReplicaKey> keys) {
+    keys.forEach(key -> epochOf(key).ifPresent(Epoch::changed));
+  }
+
+  private synchronized Optional<Epoch> epochOf(ReplicaKey key) {
+    return Optional.ofNullable(members.get(key)).flatMap(member -> member.epoch);
+  }
+
+  /**
+   * A transaction that this server is committing. It is hidden until one of the methods ends it.
+   */
+  public final class Commit {
+    private final Pending own;
+
+    private Commit(Pending own) {
+      this.own = own;
+    }
+
+    /** The transaction was not committed, and its parts are gone for good. */
+    public void withdraw() {
+      synchronized (PendingTransactions.this) {
+        publish(own.parts.keySet(), () -> pending.remove(own));
+        unfile(List.of(own));
+      }
+    }
+
+    /** The attempt has ended, perhaps without an answer. The tables find out what is committed. */
+    public void end() {
+      synchronized (PendingTransactions.this) {
+        own.committing = false;
+      }
+      try {
+        showComplete();
+      } catch (IOException e) {
+        LOG.log(Level.DEBUG, "the tables try again to show a transaction", e);
+      }
+      notifyChanged(own.parts.keySet());
+    }
+
+    public boolean isShown() {
+      synchronized (PendingTransactions.this) {
+        return !pending.all().contains(own);
+      }
+    }
+
+    /**
+     * Makes it durable that the transaction is shown, so that a start needs no ZooKeeper for it.
+     */
+    public void sync() throws IOException {
+      files.sync();
+    }
+  }
+
+  /** One open table. */
+  public final class Member {
+    private final ReplicaKey key;
+    private final String uuid;
+    private final Readers readers;
+
+    /** Empty until the table's parts have been compared with their znodes. */
+    private volatile Optional<Epoch> epoch = Optional.empty();
+
+    private volatile boolean waiting;
+    private volatile boolean behind;
+
+    private Member(ReplicaKey key, String uuid, Readers readers) {
+      this.key = key;
+      this.uuid = uuid;
+      this.readers = readers;
+    }
+
+    private void show(boolean refused) {
+      waiting = !pending.of(key).isEmpty();
+      behind = refused;
+      readers.withhold(
+          Optional.<Predicate<PartName>>of(part -> pending.withholds(key, part))
+              .filter(any -> waiting),
+          refused);
+    }
+
+    private Optional<PartName> holder(PartName part) {
+      return epoch.flatMap(any -> readers.holder(part));
+    }
+
+    public ReplicaKey key() {
+      return key;
+    }
+
+    public Readers readers() {
+      return readers;
+    }
+
+    /** Whether the table is part of a pending transaction. */
+    public boolean isWaiting() {
+      return waiting;
+    }
+
+    /** Whether the table refuses reads. */
+    public boolean isBehind() {
+      return behind;
+    }
+
+    /** Whether a hidden part has more than one insert, and so perhaps rows that were shown. */
+    public boolean hidesCover() {
+      return readers.hidden().stream().anyMatch(part -> part.minBlock() != part.maxBlock());
+    }
+
+    /** Gives the table's epoch after its recovery, and none while that runs. */
+    public void follow(Optional<Epoch> current) {
+      publishing.accept(() -> epoch = current);
+    }
+
+    /**
+     * Records the transactions that the table's log lists, before any of their parts is fetched.
+     */
+    public void learn(List<LoggedTransaction> logged) throws IOException {
+      List<Pending> fresh = new ArrayList<>();
+      synchronized (PendingTransactions.this) {
+        long file = ++lastNumber;
+        for (LoggedTransaction one : logged) {
+          track(one.parts().keySet().stream().map(key::beside).toList(), false);
+          unknown(one).ifPresent(left -> fresh.add(new Pending(file, left)));
+        }
+        if (!fresh.isEmpty()) {
+          files.writePending(file, fresh.stream().flatMap(one -> one.logged().stream()).toList());
+          add(file, fresh);
+        }
+      }
+      notifyChanged(tablesOf(fresh));
+    }
+
+    /** A transaction without the parts that are visible; empty if that leaves nothing to do. */
+    @GuardedBy("PendingTransactions.this")
+    private Optional<LoggedTransaction> unknown(LoggedTransaction logged) {
+      SortedMap<String, List<PartName>> left = new TreeMap<>();
+      boolean recorded = true;
+      for (Map.Entry<String, List<PartName>> table : logged.parts().entrySet()) {
+        ReplicaKey other = key.beside(table.getKey());
+        List<PartName> parts = new ArrayList<>(table.getValue());
+        Member member = members.get(other);
+        if (member != null && !PendingTransactions.this.isBehind(other)) {
+          publishing.accept(() -> parts.removeIf(member.readers::sees));
+        }
+        if (!parts.isEmpty()) {
+          left.put(other.text(), parts);
+          recorded &= pending.of(other).keySet().containsAll(parts);
+        }
+      }
+      return recorded ? Optional.empty() : Optional.of(new LoggedTransaction(left));
+    }
+
+    /** Records a transaction of this server, before its parts get their names. */
+    public Commit announce(LoggedTransaction logged) throws IOException {
+      SortedMap<String, List<PartName>> parts = new TreeMap<>();
+      logged.parts().forEach((path, own) -> parts.put(key.beside(path).text(), own));
+      LoggedTransaction byKeys = new LoggedTransaction(parts);
+      Pending own;
+      synchronized (PendingTransactions.this) {
+        own = new Pending(++lastNumber, byKeys);
+        track(own.parts.keySet(), false);
+      }
+      own.committing = true;
+      files.writePending(own.file, List.of(byKeys));
+      synchronized (PendingTransactions.this) {
+        add(own.file, List.of(own));
+      }
+      return new Commit(own);
+    }
+
+    /** The parts of pending transactions that the table lacks. */
+    public List<PartName> missing() {
+      List<PartName> missing = new ArrayList<>();
+      synchronized (PendingTransactions.this) {
+        publishing.accept(
+            () ->
+                pending
+                    .of(key)
+                    .forEach(
+                        (part, owners) -> {
+                          if (owners.stream().noneMatch(one -> one.committing)
+                              && readers.holder(part).isEmpty()) {
+                            missing.add(part);
+                          }
+                        }));
+      }
+      return missing;
+    }
+
+    /** Stops waiting for some missing parts, and shows the transactions that are complete. */
+    public void settle(List<PartName> dropped) throws IOException {
+      if (!dropped.isEmpty()) {
+        synchronized (PendingTransactions.this) {
+          publish(List.of(key), () -> dropped.forEach(part -> pending.drop(key, part)));
+        }
+      }
+      showComplete();
+    }
+
+    /** A number that no transaction which is pending now exceeds. */
+    public long lastNumber() {
+      synchronized (PendingTransactions.this) {
+        return lastNumber;
+      }
+    }
+
+    /** Whether the table shows the transactions up to a {@link #lastNumber}. */
+    public boolean showsUpTo(long number) {
+      synchronized (PendingTransactions.this) {
+        return pending.of(key).values().stream()
+            .flatMap(List::stream)
+            .noneMatch(one -> one.number <= number);
+      }
+    }
+
+    /** The paths of the tables whose parts this one waits for. */
+    public Set<String> awaitedTables() {
+      Set<String> paths = new LinkedHashSet<>();
+      synchronized (PendingTransactions.this) {
+        Map<ReplicaKey, Member> open = members;
+        publishing.accept(
+            () -> {
+              for (Pending one : pending.of(key).values().stream().flatMap(List::stream).toList()) {
+                one.parts.forEach(
+                    (other, parts) -> {
+                      if (open.containsKey(other)
+                          && parts.stream()
+                              .anyMatch(part -> open.get(other).holder(part).isEmpty())) {
+                        paths.add(other.path());
+                      }
+                    });
+              }
+            });
+      }
+      return paths;
+    }
+
+    /**
+     * Makes the table refuse reads, if it has taken part in a transaction.
+     *
+     * @param linked whether ZooKeeper says that it has
+     */
+    public void fallBehind(boolean linked) throws IOException {
+      synchronized (PendingTransactions.this) {
+        if (linked || tables.containsKey(key)) {
+          track(List.of(key), true);
+        }
+      }
+    }
+
+    /**
+     * Lets other tables read their logs. Those that the server lacks will begin behind.
+     *
+     * @return false if one of them cannot now
+     */
+    public boolean pullLogsOf(Collection<String> paths) throws IOException {
+      List<ReplicaKey> open = new ArrayList<>();
+      synchronized (PendingTransactions.this) {
+        if (!running) {
+          return false;
+        }
+        List<ReplicaKey> absent = new ArrayList<>();
+        for (String path : paths) {
+          (members.containsKey(key.beside(path)) ? open : absent).add(key.beside(path));
+        }
+        track(absent, true);
+        track(open, false);
+      }
+      return open.stream().allMatch(other -> epochOf(other).filter(Epoch::pullLog).isPresent());
+    }
+
+    /** Lets the table answer reads again. */
+    public void caughtUp() throws IOException {
+      synchronized (PendingTransactions.this) {
+        if (PendingTransactions.this.isBehind(key)) {
+          Map<ReplicaKey, Table> next = new LinkedHashMap<>(tables);
+          next.put(key, new Table(uuid, false));
+          store(next);
+          publish(List.of(key), () -> {});
+        }
+      }
+      notifyChanged(List.of(key));
+    }
+
+    /** Takes the table out. The others then do not wait for it. */
+    public void close() {
+      List<ReplicaKey> waitingTables;
+      synchronized (PendingTransactions.this) {
+        members.remove(key, this);
+        waitingTables = List.copyOf(pending.tables());
+      }
+      notifyChanged(waitingTables);
+    }
+  }
+}

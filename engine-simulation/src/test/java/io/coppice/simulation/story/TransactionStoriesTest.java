@@ -1,0 +1,493 @@
+package io.coppice.simulation.story;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.sim.Fault;
+import io.coppice.simulation.EarlierRelease;
+import io.coppice.simulation.SimClient;
+import io.coppice.simulation.SimReplica;
+import io.coppice.simulation.SimWorld;
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Transactions that insert into the replicated tables t and u, and what each replica shows. */
+@Tag("simulation")
+class TransactionStoriesTest extends TwoReplicas {
+  private static final String SUMS = "SELECT (SELECT sum(x) FROM t), (SELECT sum(x) FROM u)";
+  private static final String FORCED = " SETTINGS coppice_allow_partial_transactions = 1";
+
+  @BeforeEach
+  void createBoth() {
+    create();
+    world.everywhere(table("u"));
+  }
+
+  private static String[] both(int x) {
+    return new String[] {
+      "INSERT INTO t VALUES (0, %1$d, 0), (1, 0, %1$d)".formatted(x),
+      "INSERT INTO u VALUES (0, %d, 0)".formatted(x)
+    };
+  }
+
+  private static void commit(SimReplica on, String... statements) {
+    try (SimClient client = on.connect()) {
+      client.transaction(List.of(statements));
+    }
+  }
+
+  private static void shows(SimReplica machine, int t, int u) {
+    assertThat(machine.sql(SUMS)).as("sums of %s", machine).containsExactly(t + "\t" + u);
+  }
+
+  private void allShow(int t, int u) {
+    world.check();
+    world.running().forEach(machine -> shows(machine, t, u));
+    assertThat(world.running()).allMatch(machine -> pendingFiles(machine) == 0);
+  }
+
+  private static long pendingFiles(SimReplica machine) {
+    return machine.call(
+        Duration.ofMinutes(1),
+        engine ->
+            machine.disk().exists("coppice_transactions")
+                ? machine.disk().list("coppice_transactions", name -> name.startsWith("pe")).size()
+                : 0L);
+  }
+
+  private void withView() {
+    world.everywhere(table("totals"));
+    world.everywhere("CREATE MATERIALIZED VIEW mv TO totals AS SELECT p, x, v FROM t");
+  }
+
+  private void totalIs(int sum) {
+    world.check();
+    assertThat(b.sql("SELECT sum(x) FROM totals")).containsExactly(Integer.toString(sum));
+  }
+
+  @Test
+  void aTransactionReadsItsOwnRowsAndCommitsInOneMulti() {
+    withView();
+    try (SimClient client = a.connect()) {
+      client.sql("BEGIN");
+      List.of(both(5)).forEach(client::sql);
+      assertThat(client.sql(SUMS)).containsExactly("5\t5");
+      assertThat(client.sql("SELECT sum(x) FROM totals")).containsExactly("5");
+      shows(a, 0, 0);
+      int[] multis = {0};
+      world.keeper().observe((session, ops, result) -> multis[0] += COMMIT.test(ops) ? 1 : 0);
+      client.sql("COMMIT");
+      assertThat(multis[0]).isOne();
+    }
+    shows(a, 5, 5);
+    allShow(5, 5);
+    totalIs(5);
+  }
+
+  @Test
+  void aRollbackLeavesNeitherRowsNorIds() {
+    try (SimClient client = a.connect()) {
+      client.sql("BEGIN");
+      List.of(both(5)).forEach(client::sql);
+      client.sql("ROLLBACK");
+    }
+    allShow(0, 0);
+    commit(b, both(5));
+    allShow(5, 5);
+  }
+
+  @Test
+  void aReplicaHidesHalfATransactionAndGoesOnWithOtherInserts() {
+    commit(a, both(1));
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES u");
+    commit(a, both(10));
+    insert(a, 100);
+    a.sql("OPTIMIZE TABLE t FINAL");
+    seconds(30);
+    assertThat(b.sql(SUMS).get(0)).isIn("101\t1", "1\t1");
+    insert(a, 1000);
+    seconds(30);
+    assertThat(rows(b)).contains(1, 1000).doesNotContain(10);
+    assertThat(b.table("t").rowCount()).isEqualTo(rows(b).size());
+    refused(
+        ErrorCode.QUERY_WAS_CANCELLED, () -> b.sql(Duration.ofSeconds(9), "SYSTEM SYNC REPLICA t"));
+    refused(
+        ErrorCode.REPLICA_IS_NOT_IN_QUORUM,
+        () -> b.sql("SELECT * FROM t SETTINGS select_sequential_consistency = 1"));
+    b.sql("SYSTEM START FETCHES u");
+    b.sql("SYSTEM SYNC REPLICA t");
+    shows(b, 1111, 11);
+    allShow(1111, 11);
+  }
+
+  @Test
+  void readersKeepTheirPartsWhileAFetchedMergeIsHidden() {
+    commit(a, both(1));
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES");
+    IntStream.of(10, 20, 30).forEach(x -> commit(a, both(x)));
+    a.sql("OPTIMIZE TABLE t FINAL");
+    a.sql("ALTER TABLE t DELETE WHERE x = 1");
+    seconds(1000);
+    b.sql("SYSTEM START FETCHES t");
+    seconds(1000);
+    assertThat(b.parts("t")).hasSize(2).noneMatch(part -> part.endsWith("_0"));
+    shows(b, 1, 1);
+    assertThat(b.sql("SELECT is_done FROM system.mutations")).containsExactly("0");
+    world.keeper().setAvailable(false);
+    b.start();
+    refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> b.sql(SUMS));
+    world.keeper().setAvailable(true);
+    allShow(60, 61);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStartWithoutZooKeeperShowsOnlyWholeTransactions(boolean crash) {
+    commit(b, both(1));
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES u");
+    commit(a, both(10));
+    seconds(10);
+    assertThat(b.parts("t")).hasSizeGreaterThan(2);
+    world.keeper().setAvailable(false);
+    if (crash) {
+      b.crash();
+    }
+    b.start();
+    shows(b, 1, 1);
+    world.keeper().setAvailable(true);
+    allShow(11, 11);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Fault.class)
+  void aCommitWithoutAnAnswerFindsItsOutcome(Fault fault) {
+    withView();
+    a.ensemble().failNext(fault, COMMIT);
+    commit(a, both(5));
+    shows(a, 5, 5);
+    allShow(5, 5);
+    totalIs(5);
+  }
+
+  @Test
+  void anUnknownOutcomeIsRetriedOnAnotherReplica() {
+    withView();
+    a.ensemble().failNext(Fault.LOSE_REPLY, COMMIT);
+    world
+        .keeper()
+        .observe(
+            (session, ops, result) -> {
+              if (COMMIT.test(ops) && ops.size() > 20) {
+                a.ensemble().setReachable(false);
+              }
+            });
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> commit(a, both(5)));
+    shows(a, 0, 0);
+    commit(b, both(5));
+    a.ensemble().setReachable(true);
+    allShow(5, 5);
+    totalIs(5);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "SETTINGS insert_deduplication_token = 'x'"})
+  void aRetryIsKnownInsideAndOutsideATransactionAlsoByViews(String settings) {
+    withView();
+    String first = "INSERT INTO t %s VALUES (0, 5, 0), (1, 2, 0)".formatted(settings);
+    commit(a, first);
+    b.sql(first);
+    commit(b, first);
+    totalIs(7);
+    String second =
+        "INSERT INTO t %s VALUES (0, 30, 0), (1, 40, 0)".formatted(settings.replace('x', 'y'));
+    a.sql(second);
+    commit(b, second);
+    totalIs(77);
+    a.sql("TRUNCATE TABLE t");
+    commit(a, first);
+    totalIs(84);
+    allShow(7, 0);
+  }
+
+  @Test
+  void theSecondOfTwoEqualTransactionsConflictsAndItsRetryAddsNothing() {
+    try (SimClient slow = b.connect()) {
+      slow.sql("BEGIN");
+      List.of(both(5)).forEach(slow::sql);
+      commit(a, both(5));
+      refused(ErrorCode.SERIALIZATION_ERROR, () -> slow.sql("COMMIT"));
+    }
+    commit(b, both(5));
+    allShow(5, 5);
+  }
+
+  @Test
+  void deduplicationNeverStoresHalfATransaction() {
+    commit(a, both(5));
+    String[] mixed = {both(5)[0], "INSERT INTO u VALUES (0, 5, 1)"};
+    assertThat(refused(ErrorCode.DUPLICATE_DATA_PART, () -> commit(a, mixed)))
+        .contains("insert_deduplication_token");
+    allShow(5, 5);
+    commit(a, "SET insert_deduplicate = 0", mixed[0], mixed[1]);
+    allShow(10, 10);
+    commit(a, "SET coppice_allow_partial_transactions = 1", mixed[0], mixed[1]);
+    allShow(10, 15);
+  }
+
+  @Test
+  void equalInsertsOfOneTransactionAllCountUnlessTheyHaveOneToken() {
+    withView();
+    String token = "INSERT INTO u SETTINGS insert_deduplication_token = 'x' VALUES (0, 3, 0)";
+    String[] statements = {both(5)[0], both(5)[0], token, token};
+    commit(a, statements);
+    commit(b, statements);
+    allShow(10, 3);
+    totalIs(10);
+  }
+
+  @Test
+  void smallInsertsBecomeOnePartThatHasAllTheirIds() {
+    String[] inserts =
+        IntStream.rangeClosed(1, 100)
+            .mapToObj("INSERT INTO t VALUES (0, %d, 0)"::formatted)
+            .toArray(String[]::new);
+    commit(a, inserts);
+    assertThat(a.parts("t")).hasSize(1);
+    b.sql(inserts[57]);
+    allShow(5050, 0);
+    a.sql("ALTER TABLE t DROP PART '%s'".formatted(a.parts("t").get(0)));
+    b.sql(inserts[57]);
+    allShow(58, 0);
+  }
+
+  @Test
+  void aTransactionThatFitsNoMultiStoresNothing() {
+    String[] inserts =
+        IntStream.range(0, 4000)
+            .mapToObj("INSERT INTO t VALUES (0, %d, 0)"::formatted)
+            .toArray(String[]::new);
+    assertThat(refused(ErrorCode.LIMIT_EXCEEDED, () -> commit(a, inserts)))
+        .contains("insert_deduplicate = 0");
+    allShow(0, 0);
+    commit(
+        a,
+        Stream.concat(Stream.of("SET insert_deduplicate = 0"), Stream.of(inserts))
+            .toArray(String[]::new));
+    allShow(3999 * 2000, 0);
+  }
+
+  private static String produce(String table, int first, String rows) {
+    return "INSERT INTO %s SETTINGS coppice_producer = 'p', coppice_producer_sequence = %d VALUES %s"
+        .formatted(table, first, rows);
+  }
+
+  @Test
+  void positionsCommitAndRollBackWithTheRows() {
+    withView();
+    String[] statements = {
+      produce("t", 0, "(0, 1, 0), (1, 2, 0)"),
+      produce("t", 2, "(0, 4, 0)"),
+      produce("u", 0, "(0, 7, 0)")
+    };
+    try (SimClient client = a.connect()) {
+      client.sql("BEGIN");
+      List.of(statements).forEach(client::sql);
+    }
+    assertThat(b.sql("SELECT count() FROM system.coppice_producers")).containsExactly("0");
+    try (SimClient slow = b.connect()) {
+      slow.sql("BEGIN");
+      List.of(statements).forEach(slow::sql);
+      commit(a, statements);
+      refused(ErrorCode.SERIALIZATION_ERROR, () -> slow.sql("COMMIT"));
+    }
+    commit(b, statements);
+    b.sql(produce("t", 2, "(0, 4, 0), (0, 100, 0)"));
+    allShow(107, 7);
+    totalIs(107);
+  }
+
+  @Test
+  void anInsertWithAQuorumMakesTheCommitWait() {
+    b.sql("SYSTEM STOP FETCHES u");
+    SimWorld.Task<Boolean> committing =
+        world.begin(
+            () -> {
+              commit(a, "SET insert_quorum = 2", both(5)[0], both(5)[1]);
+              return true;
+            });
+    seconds(30);
+    assertThat(committing.done()).isFalse();
+    b.sql("SYSTEM START FETCHES u");
+    committing.join();
+    allShow(5, 5);
+  }
+
+  @Test
+  void privatePartsFollowTheSchemaOfTheirSnapshot() {
+    a.sql("ALTER TABLE t RENAME COLUMN v TO w");
+    a.sql("ALTER TABLE t ADD COLUMN v Int32 DEFAULT 9");
+    try (SimClient client = a.connect()) {
+      client.sql("BEGIN");
+      for (int x = 1; x <= 10; x++) {
+        client.sql("INSERT INTO t VALUES (0, %d, 1, 2)".formatted(x));
+        assertThat(client.sql("SELECT sum(w), sum(v) FROM t")).containsExactly(x + "\t" + 2 * x);
+      }
+      client.sql("COMMIT");
+      client.sql("BEGIN");
+      client.sql("INSERT INTO t VALUES (0, 11, 1, 2)");
+      b.sql("ALTER TABLE t ADD COLUMN z Int8");
+      world.settle();
+      refused(ErrorCode.SERIALIZATION_ERROR, () -> client.sql("COMMIT"));
+    }
+    world.check();
+    assertThat(b.sql("SELECT sum(w), sum(v) FROM t")).containsExactly("10\t20");
+  }
+
+  @Test
+  void whatARollbackCouldNotUndoIsRefusedAndTheTransactionGoesOn() {
+    a.sql("CREATE TABLE plain (x Int32) ORDER BY x");
+    a.sql(table("other").replace("{replica}", "elsewhere"));
+    try (SimClient client = a.connect()) {
+      client.sql("BEGIN");
+      client.sql(both(5)[0]);
+      for (String statement :
+          List.of(
+              "DELETE FROM t WHERE 1",
+              "ALTER TABLE u UPDATE v = 1 WHERE 1",
+              "TRUNCATE TABLE u",
+              "ALTER TABLE t DROP PARTITION 0",
+              "INSERT INTO plain VALUES (1)",
+              "DELETE FROM plain WHERE 1",
+              "INSERT INTO other VALUES (0, 0, 0)")) {
+        refused(ErrorCode.NOT_IMPLEMENTED, () -> client.sql(statement));
+      }
+      client.sql("COMMIT");
+    }
+    shows(a, 5, 0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReplicaOfAnotherProgramIsRefusedAlsoIfItJoinsBeforeTheCommit(boolean server) {
+    try (SimClient client = a.connect()) {
+      client.sql("BEGIN");
+      List.of(both(5)).forEach(client::sql);
+      SimReplica c =
+          server
+              ? world.addServer("c", "26.7", ZoneOffset.UTC)
+              : world.add("c", config -> config, EarlierRelease::new);
+      c.sql(table("u"));
+      c.stop();
+      assertThat(refused(ErrorCode.NOT_IMPLEMENTED, () -> client.sql("COMMIT")))
+          .contains("replica c");
+      client.sql("BEGIN");
+      refused(ErrorCode.NOT_IMPLEMENTED, () -> client.sql(both(5)[1]));
+    }
+    a.sql("SYSTEM DROP REPLICA 'c' FROM TABLE u");
+    shows(a, 0, 0);
+    commit(a, both(5));
+    allShow(5, 5);
+  }
+
+  @Test
+  void aServerNeedsOneNameInAllTables() {
+    a.sql(table("w"));
+    b.sql(table("w").replace("{replica}", "second"));
+    assertThat(
+            refused(
+                ErrorCode.NOT_IMPLEMENTED,
+                () -> commit(a, both(5)[0], "INSERT INTO w VALUES (0, 0, 0)")))
+        .contains("one name");
+  }
+
+  @Test
+  void aNewReplicaRefusesReadsUntilItHasCaughtUp() {
+    commit(a, both(5));
+    world.settle();
+    SimReplica c = world.add("c");
+    c.sql(table("t"));
+    c.sql("SYSTEM SYNC REPLICA t");
+    assertThat(rows(c)).containsExactly(0, 5);
+    world.everywhere("SYSTEM STOP REPLICATED SENDS");
+    c.sql(table("u"));
+    seconds(30);
+    assertThat(refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> c.sql(SUMS)))
+        .contains("SYSTEM SYNC REPLICA");
+    refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> c.sql("SELECT count() FROM u"));
+    assertThat(c.sql(SUMS + FORCED)).containsExactly("5\t0");
+    world.everywhere("SYSTEM START REPLICATED SENDS");
+    c.sql("SYSTEM SYNC REPLICA u");
+    shows(c, 5, 5);
+    allShow(5, 5);
+  }
+
+  @Test
+  void aTableThatWasDetachedCatchesUpBeforeItIsRead() {
+    b.sql("DETACH TABLE u");
+    commit(a, both(5));
+    b.sql("SYSTEM SYNC REPLICA t");
+    assertThat(rows(b)).containsExactly(0, 5);
+    a.sql("SYSTEM STOP REPLICATED SENDS");
+    b.start();
+    refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> b.sql(SUMS));
+    a.sql("SYSTEM START REPLICATED SENDS");
+    allShow(5, 5);
+  }
+
+  @Test
+  void aDroppedPartIsNotWaitedFor() {
+    b.sql("SYSTEM STOP FETCHES u");
+    commit(a, both(5));
+    a.sql("TRUNCATE TABLE u");
+    b.sql("SYSTEM SYNC REPLICA t");
+    shows(b, 5, 0);
+  }
+
+  @Test
+  void aDamagedPartRefusesReadsUntilItIsBack() {
+    commit(a, both(5));
+    world.settle();
+    a.sql("SYSTEM STOP REPLICATED SENDS");
+    ruin(b, b.parts("t").get(0));
+    seconds(30);
+    refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> b.sql(SUMS));
+    a.sql("SYSTEM START REPLICATED SENDS");
+    allShow(5, 5);
+  }
+
+  @Test
+  void theRestOfATransactionIsShownWhenAPartIsLost() {
+    b.sql("SYSTEM STOP FETCHES");
+    commit(a, both(5));
+    ruin(a, a.parts("t").get(0));
+    b.sql("SYSTEM START FETCHES");
+    world.settle();
+    world.running().forEach(machine -> shows(machine, 0, 5));
+    assertThat(replica(b).unacknowledgedLostParts()).isOne();
+    commit(a, "SET coppice_allow_partial_transactions = 1", both(5)[0], both(5)[1]);
+    allShow(5, 5);
+  }
+
+  @Test
+  void anImplicitTransactionShowsAnInsertWithItsViews() {
+    withView();
+    b.sql("SYSTEM STOP FETCHES totals");
+    a.sql("INSERT INTO t SETTINGS implicit_transaction = 1 VALUES (0, 5, 0)");
+    seconds(30);
+    shows(b, 0, 0);
+    b.sql("SYSTEM START FETCHES totals");
+    totalIs(5);
+  }
+}

@@ -1,0 +1,35 @@
+package io.coppice.engine.transaction;
+
+import io.coppice.engine.Transaction;
+
+/** One insert of a transaction, as its table and the targets of its views share it. Thread-safe. */
+public final class InsertScope {
+  private final Transaction transaction;
+  private final boolean allowsPartial;
+  private volatile boolean named;
+
+  /**
+   * @param allowsPartial see {@link Repeats}
+   */
+  public InsertScope(Transaction transaction, boolean allowsPartial) {
+    this.transaction = transaction;
+    this.allowsPartial = allowsPartial;
+  }
+
+  public Transaction transaction() {
+    return transaction;
+  }
+
+  boolean allowsPartial() {
+    return allowsPartial;
+  }
+
+  /** Says that the client knows the rows by a token or by a producer's numbers. */
+  public void name() {
+    named = true;
+  }
+
+  boolean isNamed() {
+    return named;
+  }
+}

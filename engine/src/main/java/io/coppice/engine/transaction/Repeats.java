@@ -1,0 +1,31 @@
+package io.coppice.engine.transaction;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.setting.ChangeKeys;
+
+/**
+ * Keeps deduplication from storing half of a transaction. If the tables have some of its inserts
+ * and not the others, it may be a retry, or new rows that happen to equal earlier ones. Only tokens
+ * and producers tell which. Confined to one thread at a time.
+ */
+final class Repeats {
+  private boolean dropped;
+  private boolean stored;
+  private boolean unnamed;
+  private boolean allowed;
+
+  /** Notes what one table does with an insert, and throws if the transaction is torn by now. */
+  void note(InsertScope insert, boolean dropsRows, boolean storesRows) {
+    dropped |= dropsRows;
+    stored |= storesRows;
+    unnamed |= !insert.isNamed() && (dropsRows || storesRows);
+    allowed |= insert.allowsPartial();
+    if (dropped && stored && unnamed && !allowed) {
+      throw EngineException.of(
+          ErrorCode.DUPLICATE_DATA_PART,
+          "the tables have some inserts of this transaction already, and deduplication would store only the others. Give each insert an insert_deduplication_token, set insert_deduplicate = 0 to store all rows, or set %s = 1 to store the new ones",
+          ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
+    }
+  }
+}

@@ -1,0 +1,215 @@
+package io.coppice.engine.transaction;
+
+import io.coppice.coordination.Coordinator;
+import io.coppice.engine.Event;
+import io.coppice.engine.InsertResult;
+import io.coppice.engine.InsertSettings;
+import io.coppice.engine.TableInsert;
+import io.coppice.engine.catalog.CatalogLock;
+import io.coppice.engine.insert.EarlierAttempts;
+import io.coppice.engine.insert.InsertIds;
+import io.coppice.engine.insert.PartIds;
+import io.coppice.engine.insert.PlainCommit;
+import io.coppice.engine.insert.ReplicaIds;
+import io.coppice.engine.replicated.ReplicaWaits;
+import io.coppice.engine.replicated.ReplicatedStorage;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.write.PartBuilder;
+import io.coppice.parts.write.WrittenPart;
+import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.insert.InsertCommit;
+import io.coppice.replicated.insert.ReplicatedInsert;
+import io.coppice.replicated.producer.PositionChange;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.znode.PartHeader;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The last step of a transaction's insert into one replicated table. It drops the parts that the
+ * table has, and gives the others to the transaction. ZooKeeper is asked without the transaction's
+ * lock. Confined to one thread.
+ */
+public final class ReplicaStaging implements TableInsert.Commit {
+  private final InsertScope scope;
+  private final TableVersion table;
+  private final ReplicatedStorage storage;
+  private final Replica replica;
+  private final InsertSettings settings;
+  private final ReplicatedInsert asked;
+  private final String temporary;
+
+  /** The commit that the insert would have outside a transaction, for its questions. */
+  private final TableInsert.Commit alone;
+
+  public ReplicaStaging(
+      InsertScope scope, TableVersion table, InsertSettings settings, String temporary) {
+    this.scope = scope;
+    this.table = table;
+    this.storage = (ReplicatedStorage) table.storage();
+    this.replica = storage.protocol().tenures().replica();
+    this.settings = settings;
+    this.asked = settings.replicated();
+    this.temporary = temporary;
+    this.alone = storage.commit(temporary, table.present().orElseThrow(), settings);
+  }
+
+  @Override
+  public InsertIds ids() {
+    return alone.ids();
+  }
+
+  @Override
+  public EarlierAttempts earlier(List<PartIds> parts) {
+    return alone.earlier(parts);
+  }
+
+  /** For each part, the texts of the ids that the table has. */
+  private List<Map<String, String>> find(List<DedupIds.Ids> ids) {
+    return ids.stream().allMatch(DedupIds.Ids.NONE::equals)
+        ? Collections.nCopies(ids.size(), Map.of())
+        : ReplicaWaits.repeating(
+            storage.protocol(),
+            () -> new InsertCommit(storage.protocol().tenures(), asked).find(ids));
+  }
+
+  private Coordinator session() {
+    return ReplicaWaits.ask(storage.protocol(), session -> session);
+  }
+
+  @Override
+  public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks)
+      throws IOException {
+    List<PartIds> ids = blocks.of(written);
+    ReplicaIds znodes = new ReplicaIds(replica, asked.version(), false);
+    List<DedupIds.Ids> own =
+        new ArrayList<>(Collections.nCopies(written.size(), DedupIds.Ids.NONE));
+    for (int i = 0; i < ids.size(); i++) {
+      PartName name = written.get(i).name();
+      PartHeader header =
+          PartHeader.of(storage.state().directory().within(PlainCommit.prefix(temporary) + name));
+      own.set(i, znodes.of(ids.get(i), Optional.of(header.blockId(name.partition()))));
+    }
+    storage.claim(znodes, blocks, written, asked);
+    List<Map<String, String>> known = new ArrayList<>(find(own));
+    boolean repeated = known.stream().anyMatch(found -> !found.isEmpty());
+    Coordinator session = session();
+    return scope
+        .transaction()
+        .write(
+            all -> {
+              ReplicaWrites writes = all.replica(table);
+              for (int i = 0; i < known.size(); i++) {
+                known.set(i, orStaged(known.get(i), writes, own.get(i)));
+              }
+              znodes.groups(ids).forEach(group -> share(group, own, known));
+              List<Integer> fresh = new ArrayList<>();
+              for (int i = 0; i < known.size(); i++) {
+                if (known.get(i).isEmpty()) {
+                  fresh.add(i);
+                }
+              }
+              all.repeats.note(scope, repeated, !fresh.isEmpty());
+              blocks.position().ifPresent(writes.positions::change);
+              writes.ask(asked);
+              List<PartName> names =
+                  writes.added.add(
+                      temporary,
+                      fresh.stream().map(written::get).toList(),
+                      blocks.position().map(PositionChange::key));
+              List<PartName> parts = new ArrayList<>(Collections.nCopies(written.size(), null));
+              for (int k = 0; k < names.size(); k++) {
+                int i = fresh.get(k);
+                parts.set(i, names.get(k));
+                if (!ids.isEmpty()) {
+                  String suffix = writes.nextSuffix(znodes.note(ids.get(i)), session.sessionId());
+                  writes.ids.add(
+                      names.get(k).partition(), names.get(k).minBlock(), own.get(i), suffix);
+                  known.set(i, Map.of("", suffix));
+                }
+              }
+              all.replicas.requireRoom(session.requestLimitBytes());
+              return committed(ids, known, parts);
+            });
+  }
+
+  /** A token that comes twice is a repeated statement. Equal rows are two inserts. */
+  private Map<String, String> orStaged(
+      Map<String, String> known, ReplicaWrites writes, DedupIds.Ids ids) {
+    return known.isEmpty() && scope.isNamed() ? writes.ids.find(ids) : known;
+  }
+
+  /** A group is dropped whole if the table has a written id of one of its parts. */
+  private static void share(
+      List<Integer> group, List<DedupIds.Ids> ids, List<Map<String, String>> known) {
+    group.stream()
+        .filter(i -> ids.get(i).written().stream().anyMatch(known.get(i)::containsKey))
+        .findFirst()
+        .map(known::get)
+        .ifPresent(
+            found ->
+                group.stream()
+                    .filter(i -> known.get(i).isEmpty())
+                    .forEach(i -> known.set(i, found)));
+  }
+
+  /** Views know the rows of all parts by the texts of their ids, and never by a private name. */
+  private static TableInsert.Committed committed(
+      List<PartIds> ids, List<Map<String, String>> texts, List<PartName> parts) {
+    TableInsert.Committed holders =
+        ReplicatedStorage.committed(
+            ids,
+            new InsertCommit.Result(
+                texts.stream().map(own -> InsertCommit.Outcome.of(Optional.empty(), own)).toList(),
+                0));
+    return new TableInsert.Committed(parts, holders.holders(), 0, holders.holdersById());
+  }
+
+  /** Gathers a small insert with others, if it needs no id that comes from its own files. */
+  @Override
+  public InsertResult finishWithIds(
+      PartBuilder builder, Optional<CatalogLock.Step<PartIds>> ids, TableInsert.Finish apart)
+      throws IOException {
+    Optional<String> partition =
+        scope
+            .transaction()
+            .write(all -> all.replica(table).added.gatherable(builder, settings.folding()));
+    if (partition.isEmpty()
+        || (ids.isPresent() && !DedupIds.unifiedSuffices(replica, asked.version()))) {
+      return apart.run();
+    }
+    DedupIds.Ids own =
+        ids.isEmpty()
+            ? DedupIds.Ids.NONE
+            : new ReplicaIds(replica, asked.version(), false).of(ids.get().run(), Optional.empty());
+    Map<String, String> known = find(List.of(own)).get(0);
+    Coordinator session = session();
+    long rows = builder.rowCount();
+    return scope
+        .transaction()
+        .write(
+            all -> {
+              ReplicaWrites writes = all.replica(table);
+              boolean fresh = orStaged(known, writes, own).isEmpty();
+              all.repeats.note(scope, !known.isEmpty(), fresh);
+              if (!fresh) {
+                return new InsertResult(0, List.of(), 0, rows, 0);
+              }
+              writes.ask(asked);
+              writes.ids.add(
+                  partition.get(),
+                  writes.files.peekBlock(),
+                  own,
+                  writes.nextSuffix(Optional.empty(), session.sessionId()));
+              all.replicas.requireRoom(session.requestLimitBytes());
+              writes.added.gather(builder);
+              storage.state().resources().statistics().count(Event.INSERTED_ROWS, rows);
+              return new InsertResult(rows, List.of(), 0, 0, 0);
+            });
+  }
+}

@@ -1,0 +1,145 @@
+package io.coppice.engine.transaction;
+
+import io.coppice.base.hash.SipHash;
+import io.coppice.engine.replicated.ReplicatedStorage;
+import io.coppice.engine.table.HeldTable;
+import io.coppice.engine.table.TableState;
+import io.coppice.engine.version.VersionStore;
+import io.coppice.parts.set.Part;
+import io.coppice.replicated.insert.BlockNote;
+import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.insert.InsertCommit;
+import io.coppice.replicated.insert.NewPart;
+import io.coppice.replicated.insert.ReplicatedInsert;
+import io.coppice.replicated.producer.PositionChange;
+import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.znode.PartHeader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The rows, deduplication ids and positions that a transaction adds to one replicated table.
+ * Confined to one thread at a time.
+ */
+final class ReplicaWrites {
+  final ReplicatedStorage storage;
+  final TableState table;
+  final TableState.Present schema;
+  final PrivateParts files;
+  final AddedRows added;
+  final StagedIds ids;
+  final StagedPositions positions;
+
+  private final HeldTable held;
+  private final long transaction;
+  private ReplicatedInsert asked = ReplicatedInsert.DEFAULT;
+  private long aliases;
+
+  /**
+   * @param transaction its number among those of the engine
+   */
+  ReplicaWrites(ReplicatedStorage storage, VersionStore.Version version, long transaction) {
+    this.storage = storage;
+    this.transaction = transaction;
+    this.table = storage.state();
+    this.held =
+        table
+            .publisher()
+            .hold(version, false)
+            .orElseThrow(
+                () ->
+                    TransactionErrors.conflict(
+                        table.name(), "a part was set aside after the transaction began"));
+    this.schema = held.schema();
+    this.ids = new StagedIds(replica().paths());
+    this.files = PrivateParts.after(storage, schema, held.storedParts());
+    this.added = new AddedRows(storage, schema, files);
+    this.positions = new StagedPositions(storage.positions(), table.name().text());
+  }
+
+  Replica replica() {
+    return storage.protocol().tenures().replica();
+  }
+
+  void requireSameDefinition() {
+    TransactionErrors.requireSameDefinition(table, schema);
+  }
+
+  /** The commit waits for the largest quorum that an insert has asked for. */
+  void ask(ReplicatedInsert more) {
+    int majority = replica().shard().activity().size() / 2 + 1;
+    if (count(more, majority) >= count(asked, majority)) {
+      asked = more;
+    }
+  }
+
+  private static int count(ReplicatedInsert insert, int majority) {
+    return insert.quorum() == ReplicatedInsert.MAJORITY ? majority : insert.quorum();
+  }
+
+  /** What follows the part's name in the ids of the next insert. No other insert has the same. */
+  String nextSuffix(Optional<BlockNote> note, long session) {
+    String unique = session + " " + replica().name() + " " + transaction + " " + ++aliases;
+    return BlockNote.textWithAlias(
+        note, SipHash.hash128(unique.getBytes(StandardCharsets.UTF_8)).low());
+  }
+
+  /** The rows that a statement sees which begins now. The caller closes them. */
+  HeldTable hold() throws IOException {
+    List<Part> all = new ArrayList<>(added.parts());
+    all.addAll(held.storedParts());
+    all.sort(Comparator.comparing(Part::name));
+    return held.with(all, files.read());
+  }
+
+  /** Writes all that the commit needs; empty if there is nothing to commit. */
+  Optional<InsertCommit> prepare() throws IOException {
+    List<Part> parts = added.finish().stream().filter(part -> TableWrites.rows(part) > 0).toList();
+    List<DedupIds.Ids> idsOfParts = ids.of(parts.stream().map(Part::name).toList());
+    List<NewPart> all = new ArrayList<>();
+    Map<String, List<NewPart>> byProducer = new HashMap<>();
+    for (Part part : parts) {
+      String directory = files.forCommit(part);
+      DedupIds.Ids own = idsOfParts.get(all.size());
+      NewPart fresh =
+          new NewPart(
+              directory,
+              part.name(),
+              part.loaded().orElseThrow().compact(),
+              PartHeader.of(table.directory().within(directory)),
+              own.written(),
+              false,
+              List.of(),
+              own.former(),
+              Optional.empty(),
+              ids.suffixes());
+      all.add(fresh);
+      added
+          .producerOf(part)
+          .ifPresent(key -> byProducer.computeIfAbsent(key, any -> new ArrayList<>()).add(fresh));
+    }
+    if (all.isEmpty() && positions.changes().isEmpty()) {
+      return Optional.empty();
+    }
+    InsertCommit commit = storage.commitOf(schema, asked).adding(all);
+    for (PositionChange change : positions.changes()) {
+      commit.advancing(
+          storage.positions().znodes(), change, byProducer.getOrDefault(change.key(), List.of()));
+    }
+    return Optional.of(commit);
+  }
+
+  /** Deletes what is not committed. */
+  void close() {
+    try (held) {
+      added.dropGathered();
+      files.discardAll();
+    }
+  }
+}

@@ -1,0 +1,144 @@
+package io.coppice.engine.transaction;
+
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.replicated.ReplicaWaits;
+import io.coppice.engine.replicated.ReplicatedStorage;
+import io.coppice.engine.table.HeldTable;
+import io.coppice.engine.version.VersionStore;
+import io.coppice.engine.view.Routes;
+import io.coppice.engine.view.RunningInserts;
+import io.coppice.engine.view.StorageContext;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.replicated.insert.InsertCommit;
+import io.coppice.replicated.insert.JointCommit;
+import io.coppice.replicated.replica.Replica;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/**
+ * The replicated tables that a transaction has written, all of one shard. One thread at a time
+ * changes it.
+ */
+final class ReplicatedWrites {
+  private final StorageContext context;
+  private final VersionStore.Version version;
+  private final long transaction;
+  private final Map<UUID, ReplicaWrites> tables = new ConcurrentSkipListMap<>();
+
+  ReplicatedWrites(StorageContext context, VersionStore.Version version, long transaction) {
+    this.context = context;
+    this.version = version;
+    this.transaction = transaction;
+  }
+
+  boolean isEmpty() {
+    return tables.isEmpty();
+  }
+
+  Collection<ReplicaWrites> all() {
+    return tables.values();
+  }
+
+  /** Throws unless some tables can commit together with these. It may ask ZooKeeper. */
+  void requireJoinable(List<ReplicatedStorage> more) {
+    for (ReplicatedStorage one : more) {
+      requireSameShard(one, more.get(0));
+      tables.values().forEach(written -> requireSameShard(one, written.storage));
+      ReplicaWaits.during(one.protocol(), tenure -> tenure.guards().checks());
+    }
+  }
+
+  private static void requireSameShard(ReplicatedStorage one, ReplicatedStorage other) {
+    Replica first = one.protocol().tenures().replica();
+    Replica second = other.protocol().tenures().replica();
+    if (!first.ensemble().equals(second.ensemble()) || !first.name().equals(second.name())) {
+      throw TransactionErrors.unsupported(
+          "writes to both %s and %s; they need the same ZooKeeper and the same replica name"
+              .formatted(one.name().text(), other.name().text()));
+    }
+  }
+
+  ReplicaWrites of(ReplicatedStorage storage) {
+    if (!storage.state().isOpen()) {
+      throw TransactionErrors.redefined(storage.name());
+    }
+    if (!tables.containsKey(storage.uuid())) {
+      tables.values().forEach(written -> requireSameShard(storage, written.storage));
+      tables.put(storage.uuid(), new ReplicaWrites(storage, version, transaction));
+    }
+    ReplicaWrites writes = tables.get(storage.uuid());
+    writes.requireSameDefinition();
+    return writes;
+  }
+
+  /** Throws as soon as the ids leave too little of the commit's request for the parts. */
+  void requireRoom(int requestLimitBytes) {
+    long bytes = tables.values().stream().mapToLong(writes -> writes.ids.checkBytes()).sum();
+    if (bytes > requestLimitBytes - requestLimitBytes / 16) {
+      throw EngineException.of(
+          ErrorCode.LIMIT_EXCEEDED,
+          "the deduplication ids of the transaction do not fit into one ZooKeeper request of %d bytes; send more rows in each insert, use a producer, or set insert_deduplicate = 0",
+          requestLimitBytes);
+    }
+  }
+
+  /** The rows of a table, if it was written to. The caller closes them. */
+  Optional<HeldTable> hold(TableVersion table) throws IOException {
+    ReplicaWrites writes = tables.get(table.entry().uuid());
+    List<HeldTable> held = new ArrayList<>();
+    if (writes != null) {
+      writes.table.using(() -> held.add(writes.hold()));
+    }
+    return held.stream().findFirst();
+  }
+
+  /**
+   * Commits all tables in one multi.
+   *
+   * @param routes of the snapshot
+   * @param requireSameViews throws if the views have changed since
+   */
+  void commit(Routes routes, Runnable requireSameViews) throws IOException {
+    List<ReplicaWrites> used = new ArrayList<>();
+    List<RunningInserts.Entry> counted = new ArrayList<>();
+    try {
+      List<InsertCommit> commits = new ArrayList<>();
+      for (ReplicaWrites writes : tables.values()) {
+        if (writes.table.tryBegin()) {
+          used.add(writes);
+        }
+        writes.requireSameDefinition();
+        writes.prepare().ifPresent(commits::add);
+      }
+      for (ReplicaWrites writes : tables.values()) {
+        requireSameViews.run();
+        counted.add(context.running().enter(writes.storage, routes));
+        writes.requireSameDefinition();
+        writes.table.refuseIfClosedByRestore(ErrorCode.TABLE_IS_READ_ONLY, "commit to");
+      }
+      if (!commits.isEmpty()) {
+        requireSameViews.run();
+        try (Cancellation.Binding finishing = Cancellation.finishing()) {
+          new JointCommit(commits).run();
+        }
+      }
+    } finally {
+      counted.forEach(RunningInserts.Entry::close);
+      used.forEach(writes -> writes.table.end());
+    }
+  }
+
+  /** Deletes what is not committed. */
+  void close() {
+    tables.values().forEach(ReplicaWrites::close);
+    tables.clear();
+  }
+}

@@ -1,0 +1,80 @@
+package io.coppice.engine.transaction;
+
+import io.coppice.engine.insert.PositionStore;
+import io.coppice.replicated.producer.Position;
+import io.coppice.replicated.producer.PositionChange;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * The producers' positions of one table, as a transaction has moved them. The commit requires that
+ * each is still where the transaction has found it. Thread-safe.
+ */
+final class StagedPositions implements PositionStore {
+  private final PositionStore stored;
+  private final String table;
+  private final Map<String, PositionChange> changes = new ConcurrentSkipListMap<>();
+
+  StagedPositions(PositionStore stored, String table) {
+    this.stored = stored;
+    this.table = table;
+  }
+
+  /** One change for each position. */
+  Collection<PositionChange> changes() {
+    return List.copyOf(changes.values());
+  }
+
+  /** Only staged positions are trusted, because an old one would fail the whole transaction. */
+  @Override
+  public Optional<Position> remembered(String key) {
+    return Optional.ofNullable(changes.get(key)).map(PositionChange::after);
+  }
+
+  @Override
+  public Optional<Position> read(String key) {
+    return remembered(key).or(() -> stored.read(key));
+  }
+
+  @Override
+  public SortedMap<String, Position> some(Predicate<String> keys) {
+    return staged(stored.some(keys), keys);
+  }
+
+  private SortedMap<String, Position> staged(
+      SortedMap<String, Position> found, Predicate<String> keys) {
+    SortedMap<String, Position> all = new TreeMap<>(found);
+    changes.values().stream()
+        .filter(change -> keys.test(change.key()))
+        .forEach(change -> all.put(change.key(), change.after()));
+    return all;
+  }
+
+  @Override
+  public void change(PositionChange change) {
+    changes.merge(
+        change.key(),
+        change,
+        (earlier, later) -> {
+          if (!later.before().equals(Optional.of(earlier.after()))) {
+            throw new PositionChange.Overtaken(table);
+          }
+          return new PositionChange(change.key(), earlier.before(), later.after());
+        });
+  }
+
+  /** An insert edits only the keys of renamed views, which needs no rollback. */
+  @Override
+  public SortedMap<String, Position> edit(
+      Predicate<String> keys, Consumer<SortedMap<String, Position>> change) throws IOException {
+    return staged(stored.edit(keys, change), keys);
+  }
+}
