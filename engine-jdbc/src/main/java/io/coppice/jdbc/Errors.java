@@ -105,7 +105,7 @@ final class Errors {
       case TOO_MANY_PARTS, MEMORY_LIMIT_EXCEEDED -> "53000";
       case QUERY_WAS_CANCELLED, TIMEOUT_EXCEEDED -> "57014";
       case SERIALIZATION_ERROR -> "40001";
-      case UNKNOWN_STATUS_OF_INSERT -> "40003";
+      case UNKNOWN_STATUS_OF_INSERT, UNKNOWN_STATUS_OF_TRANSACTION -> "40003";
       default -> code.name().startsWith("CANNOT_PARSE") ? "22018" : "HY000";
     };
   }

@@ -435,6 +435,15 @@ final class Findings {
               "Run SYSTEM START PULLING REPLICATION LOG %s.".formatted(name)));
       return;
     }
+    if (replica.isBehindTransactions()) {
+      add(
+          FindingKind.DELAYED_REPLICAS,
+          Fact.error(
+              "Table %s refuses reads while it catches up, because it may have only a part of a transaction."
+                  .formatted(name),
+              "Read system.replication_queue for it, and for the tables that transactions write with it."));
+      return;
+    }
     List<QueueInfo> queue = figures.queueSize() == 0 ? List.of() : replica.queue();
     Optional<String> failure =
         queue.stream()
@@ -451,6 +460,11 @@ final class Findings {
                   queue.size(),
                   failure
                       .or(() -> first(queue, QueueInfo::postponeReason))
+                      .or(
+                          () ->
+                              replica.awaitedTables().stream()
+                                  .findFirst()
+                                  .map(path -> "a transaction has yet to arrive in " + path))
                       .map(why -> ": " + why)
                       .orElse(""));
       String next =

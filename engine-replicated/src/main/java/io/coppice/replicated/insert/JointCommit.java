@@ -166,7 +166,8 @@ public final class JointCommit {
     names.values().removeIf(List::isEmpty);
     LoggedTransaction logged = new LoggedTransaction(names);
     if (logged.hasSeveralParts()) {
-      announced = Optional.of(first.transactions().orElseThrow().announce(logged));
+      announced =
+          Optional.of(first.transactions().orElseThrow().announce(logged, first.nowSeconds()));
     }
     for (CommitAttempt attempt : attempts) {
       if (!attempt.place(logged.hasSeveralParts() ? logged.text() : "")) {

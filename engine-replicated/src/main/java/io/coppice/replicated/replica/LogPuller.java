@@ -309,7 +309,7 @@ public final class LogPuller {
             .toList();
     if (!logged.isEmpty() && replica.transactions().isPresent()) {
       try {
-        replica.transactions().get().learn(logged);
+        replica.transactions().get().learn(logged, replica.nowSeconds());
       } catch (IOException e) {
         throw replica.typed(e);
       }

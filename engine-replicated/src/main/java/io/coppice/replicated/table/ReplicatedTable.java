@@ -189,6 +189,8 @@ public final class ReplicatedTable {
    */
   public long delaySeconds() {
     long now = replica.nowSeconds();
+    long hidden =
+        now - replica.transactions().map(one -> one.waitingSinceSeconds().orElse(now)).orElse(now);
     return restarter
         .now()
         .filter(any -> !isBehindTransactions())
@@ -199,7 +201,7 @@ public final class ReplicatedTable {
                     .mapToLong(
                         entry ->
                             entry.sourceReplica().isEmpty() ? now : now - entry.createTimeSeconds())
-                    .reduce(0, Math::max))
+                    .reduce(Math.max(0, hidden), Math::max))
         .orElse(now);
   }
 

@@ -35,6 +35,9 @@ final class PendingParts {
     /** Grows with each transaction that the server learns of. */
     long number;
 
+    /** When the server learned of it, in seconds since 1970; 0 if an earlier process did. */
+    long seconds;
+
     /** Whether this server is still committing it. */
     boolean committing;
 

@@ -15,6 +15,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -218,10 +219,11 @@ public final class PendingTransactions {
   }
 
   @GuardedBy("this")
-  private void add(long file, List<Pending> fresh) {
+  private void add(long file, List<Pending> fresh, long nowSeconds) {
     filed.put(file, new ArrayList<>(fresh));
     for (Pending one : fresh) {
       one.number = ++lastNumber;
+      one.seconds = nowSeconds;
     }
     publish(tablesOf(fresh), () -> fresh.forEach(pending::add));
   }
@@ -386,7 +388,7 @@ public final class PendingTransactions {
     /**
      * Records the transactions that the table's log lists, before any of their parts is fetched.
      */
-    public void learn(List<LoggedTransaction> logged) throws IOException {
+    public void learn(List<LoggedTransaction> logged, long nowSeconds) throws IOException {
       List<Pending> fresh = new ArrayList<>();
       synchronized (PendingTransactions.this) {
         long file = ++lastNumber;
@@ -396,7 +398,7 @@ public final class PendingTransactions {
         }
         if (!fresh.isEmpty()) {
           files.writePending(file, fresh.stream().flatMap(one -> one.logged().stream()).toList());
-          add(file, fresh);
+          add(file, fresh, nowSeconds);
         }
       }
       notifyChanged(tablesOf(fresh));
@@ -423,7 +425,7 @@ public final class PendingTransactions {
     }
 
     /** Records a transaction of this server, before its parts get their names. */
-    public Commit announce(LoggedTransaction logged) throws IOException {
+    public Commit announce(LoggedTransaction logged, long nowSeconds) throws IOException {
       SortedMap<String, List<PartName>> parts = new TreeMap<>();
       logged.parts().forEach((path, own) -> parts.put(key.beside(path).text(), own));
       LoggedTransaction byKeys = new LoggedTransaction(parts);
@@ -435,7 +437,7 @@ public final class PendingTransactions {
       own.committing = true;
       files.writePending(own.file, List.of(byKeys));
       synchronized (PendingTransactions.this) {
-        add(own.file, List.of(own));
+        add(own.file, List.of(own), nowSeconds);
       }
       return new Commit(own);
     }
@@ -482,6 +484,19 @@ public final class PendingTransactions {
         return pending.of(key).values().stream()
             .flatMap(List::stream)
             .noneMatch(one -> one.number <= number);
+      }
+    }
+
+    /** Since when the table has waited for its oldest pending transaction. */
+    public OptionalLong waitingSinceSeconds() {
+      if (!waiting) {
+        return OptionalLong.empty();
+      }
+      synchronized (PendingTransactions.this) {
+        return pending.of(key).values().stream()
+            .flatMap(List::stream)
+            .mapToLong(one -> one.seconds)
+            .min();
       }
     }
 

@@ -256,6 +256,7 @@ final class TransactionRun {
 
   /** Statements that make new parts of the rows, or put others between them. */
   private void change() {
+    int key = ++nextKey;
     String table = any(TABLES);
     attempt(
         any(machines),
@@ -263,7 +264,7 @@ final class TransactionRun {
             List.of(
                 "OPTIMIZE TABLE %s FINAL SETTINGS alter_sync = 0".formatted(table),
                 "ALTER TABLE %s UPDATE v = v + 1 WHERE k > 0".formatted(table),
-                "INSERT INTO u VALUES (0, %d, 0)".formatted(-(++nextKey)))));
+                "INSERT INTO u VALUES (0, %d, 0)".formatted(-key))));
   }
 
   private void disturb() {

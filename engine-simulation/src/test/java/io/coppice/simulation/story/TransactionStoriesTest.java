@@ -118,6 +118,8 @@ class TransactionStoriesTest extends TwoReplicas {
     insert(a, 1000);
     seconds(30);
     assertThat(rows(b)).contains(1, 1000).doesNotContain(10);
+    assertThat(replica(b).delaySeconds()).isBetween(59L, 70L);
+    assertThat(replica(b).awaitedTables()).containsExactly("/u");
     assertThat(b.table("t").rowCount()).isEqualTo(rows(b).size());
     refused(
         ErrorCode.QUERY_WAS_CANCELLED, () -> b.sql(Duration.ofSeconds(9), "SYSTEM SYNC REPLICA t"));
