@@ -67,8 +67,14 @@ final class ServerProcess {
   }
 
   String sql(String statement) throws IOException {
+    return sql(statement, "");
+  }
+
+  /** Sends a statement with the parameters of a URL. */
+  String sql(String statement, String parameters) throws IOException {
     HttpURLConnection http =
-        (HttpURLConnection) URI.create("http://127.0.0.1:" + httpPort).toURL().openConnection();
+        (HttpURLConnection)
+            URI.create("http://127.0.0.1:" + httpPort + "/?" + parameters).toURL().openConnection();
     byte[] body = statement.getBytes(UTF_8);
     http.setDoOutput(true);
     http.setFixedLengthStreamingMode(body.length); // so that the JDK does not repeat the POST
