@@ -6,15 +6,12 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.TimeSource;
-import io.coppice.engine.catalog.CatalogLock;
-import io.coppice.engine.insert.InsertIds;
-import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.transaction.InsertScope;
+import io.coppice.engine.transaction.PlainStaging;
 import io.coppice.engine.transaction.ReplicaStaging;
-import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.engine.transaction.WriteSet;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.Tables;
@@ -22,8 +19,6 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
-import io.coppice.parts.write.PartBuilder;
-import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -387,39 +382,9 @@ public final class Transaction implements AutoCloseable {
   /** The last step of an insert into one table: its rows join the writes. */
   TableInsert.Commit staging(
       InsertScope scope, TableVersion table, InsertSettings settings, String temporary) {
-    if (table.storage() instanceof ReplicatedStorage) {
-      return new ReplicaStaging(scope, table, settings, temporary);
-    }
-    return new TableInsert.Commit() {
-      @Override
-      public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks) {
-        return new TableInsert.Committed(
-            write(all -> all.add(table, temporary, written)), List.of(), 0);
-      }
-
-      @Override
-      public InsertResult finishWithIds(
-          PartBuilder builder, Optional<CatalogLock.Step<PartIds>> ids, TableInsert.Finish alone)
-          throws IOException {
-        if (ids.isPresent() || !write(all -> all.gather(table, builder, settings.folding()))) {
-          return alone.run();
-        }
-        owner.context().resources().statistics().count(Event.INSERTED_ROWS, builder.rowCount());
-        return new InsertResult(builder.rowCount(), List.of(), 0, 0, 0);
-      }
-
-      @Override
-      public InsertIds ids() {
-        throw TransactionErrors.unsupported(
-            "the deduplication of table %s; set deduplicate_insert = 'disable'"
-                .formatted(table.name().text()));
-      }
-
-      @Override
-      public boolean plain() {
-        return true;
-      }
-    };
+    return table.storage() instanceof ReplicatedStorage
+        ? new ReplicaStaging(scope, table, settings, temporary)
+        : new PlainStaging(scope, table, settings, temporary);
   }
 
   private Duration idle() {

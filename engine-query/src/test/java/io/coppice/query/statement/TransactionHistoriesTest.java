@@ -139,7 +139,8 @@ class TransactionHistoriesTest {
       try {
         String settings =
             pick("index_granularity = 4", "min_bytes_for_wide_part = 0")
-                + pick("", ", enable_block_number_column = 1, enable_block_offset_column = 1");
+                + pick("", ", enable_block_number_column = 1, enable_block_offset_column = 1")
+                + pick("", "", ", non_replicated_deduplication_window = 20");
         for (String table : TABLES) {
           sql(
               outside,

@@ -4,7 +4,6 @@ import io.coppice.engine.TableInsert;
 import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
-import io.coppice.parts.write.WrittenPart;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -19,11 +18,11 @@ import java.util.stream.Stream;
 /**
  * Compares the ids of an insert with those of a plain table, or of a transaction.
  *
- * @param parts gives the part that has the rows of an id
+ * @param entries gives what is remembered of an id
  * @param notes gives those that are remembered for a claim
  */
 public record KnownIds(
-    Function<String, Optional<PartName>> parts, Function<String, Set<Long>> notes) {
+    Function<String, Optional<DeduplicationLog.Entry>> entries, Function<String, Set<Long>> notes) {
 
   /**
    * The parts of an insert, told from those whose rows are known.
@@ -59,10 +58,10 @@ public record KnownIds(
   }
 
   /** Finds the new parts of an insert. Throws if an earlier attempt was split in another way. */
-  public Sifted sift(List<WrittenPart> written, List<PartIds> ids, List<SplitClaim> claims) {
+  public Sifted sift(List<PartName> written, List<PartIds> ids, List<SplitClaim> claims) {
     for (int i = 0; i < written.size(); i++) {
       for (SplitClaim claim : claimsOf(ids.get(i), claims)) {
-        check(claim, written.get(i).name().partition());
+        check(claim, written.get(i).partition());
       }
     }
     List<Optional<PartName>> earlier = findAll(ids);
@@ -90,7 +89,8 @@ public record KnownIds(
         false);
   }
 
-  private static Stream<DeduplicationLog.Entry> entriesOf(
+  /** What the log is to remember of a part. */
+  public static Stream<DeduplicationLog.Entry> entriesOf(
       PartIds ids, PartName part, List<SplitClaim> claims) {
     Map<String, Long> notes =
         claimsOf(ids, claims).stream()
@@ -148,11 +148,20 @@ public record KnownIds(
     return found;
   }
 
-  Stream<PartName> holders(PartIds part) {
+  /** The parts that the log names for the ids of some parts. */
+  public List<PartName> parts(List<PartIds> ids) {
+    return ids.stream()
+        .flatMap(part -> part.all().stream())
+        .flatMap(id -> entries.apply(id.unified()).stream())
+        .map(DeduplicationLog.Entry::part)
+        .toList();
+  }
+
+  private Stream<PartName> holders(PartIds part) {
     return part.all().stream().flatMap(id -> find(id).stream());
   }
 
   private Optional<PartName> find(PartIds.Id id) {
-    return parts.apply(id.unified());
+    return entries.apply(id.unified()).map(DeduplicationLog.Entry::holder);
   }
 }

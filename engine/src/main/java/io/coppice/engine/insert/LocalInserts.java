@@ -182,8 +182,9 @@ public final class LocalInserts {
     idsLock.lock();
     try {
       KnownIds before = knownIds(any -> true);
-      KnownIds.Sifted sifted = before.sift(written, ids, claims);
-      revealWithRetry(ids.stream().flatMap(before::holders).toList());
+      KnownIds.Sifted sifted =
+          before.sift(written.stream().map(WrittenPart::name).toList(), ids, claims);
+      reveal(before.parts(ids));
       // As ClickHouse, which finds a duplicate with a number in its hand.
       table.nextBlocks(written.size() - sifted.fresh().size());
       List<PartIds> fresh = sifted.ofFresh(ids);
@@ -206,7 +207,7 @@ public final class LocalInserts {
   private KnownIds knownIds(Predicate<PartName> counting) {
     deduplication.window(remembered());
     return new KnownIds(
-        id -> deduplication.find(id).filter(counting),
+        id -> deduplication.entry(id).filter(entry -> counting.test(entry.part())),
         claim -> deduplication.notes(claim, counting));
   }
 
@@ -227,7 +228,7 @@ public final class LocalInserts {
   /**
    * A retry that overtakes its first attempt must not be acknowledged while the rows are hidden.
    */
-  private void revealWithRetry(List<PartName> holders) {
+  public void reveal(List<PartName> holders) {
     if (!holders.isEmpty()) {
       try (JointPublications.Publication joint = publications.begin()) {
         joint.add(table.uuid(), () -> table.publisher().reveal(holders));

@@ -34,6 +34,9 @@ import java.util.stream.Collectors;
  * programs it takes back a block that never was. Before it, such a line with {@code claim-1:} has
  * the id and the note of each of the block's claims.
  *
+ * <p>The targets of views know rows by the name of their source's part. A transaction gives that
+ * name only at its commit, so the claim {@code holder} has the block number that they have seen.
+ *
  * <p>A record is durable before its part is. When a table is opened, records of parts that are not
  * there are taken back: the power went between the two, or the part was dropped.
  *
@@ -45,6 +48,7 @@ public final class DeduplicationLog implements AutoCloseable {
   private static final Pattern FILE = Pattern.compile("deduplication_log_([1-9][0-9]{0,17})\\.txt");
   private static final String IDENTITY = "identity-1:";
   private static final String CLAIM = "claim-1:";
+  private static final String HOLDER = "holder";
   private static final Pattern CLAIM_LINE =
       Pattern.compile("2\t[^\t]+\t" + CLAIM + "(\\w+):([0-9]{1,18})");
   private static final int LIMIT_BYTES = 1 << 28;
@@ -78,6 +82,19 @@ public final class DeduplicationLog implements AutoCloseable {
     /** A block that has one id everywhere. */
     public Entry(String block, PartName part) {
       this(block, part, block, Map.of());
+    }
+
+    /** The same block, which views know by the number that its part has now. */
+    public Entry keepingHolder() {
+      Map<String, Long> all = new HashMap<>(notes);
+      all.put(HOLDER, part.minBlock());
+      return new Entry(block, part, former, Map.copyOf(all));
+    }
+
+    /** The name by which views know its part. */
+    public PartName holder() {
+      Long number = notes.get(HOLDER);
+      return number == null ? part : new PartName(part.partition(), number, number, 0);
     }
 
     /** The same block in another part. */
@@ -224,7 +241,11 @@ public final class DeduplicationLog implements AutoCloseable {
 
   /** The part that holds a block, if it is remembered. */
   public Optional<PartName> find(String block) {
-    return Optional.ofNullable(records.get(block)).map(Entry::part);
+    return entry(block).map(Entry::part);
+  }
+
+  public Optional<Entry> entry(String block) {
+    return Optional.ofNullable(records.get(block));
   }
 
   /** Remembers blocks; durable when this returns. After a failure they count as forgotten. */

@@ -6,6 +6,7 @@ import io.coppice.engine.background.PartReservations;
 import io.coppice.engine.insert.LocalInserts;
 import io.coppice.engine.insert.NewPart;
 import io.coppice.engine.insert.PlainCommit;
+import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Patches;
 import io.coppice.engine.table.PartitionCommands;
@@ -73,7 +74,16 @@ final class TableCommit implements AutoCloseable {
           new NewPart(
               writes.files.forCommit(part), part.name(), inserts::numbered, NewPart.Effect.ADDS));
     }
-    return inserts.planExclusive(parts, List.of(), this::requireNoConflict);
+    List<DeduplicationLog.Entry> ids = writes.ids.in(added);
+    return inserts.planExclusive(
+        parts,
+        ids,
+        () -> {
+          requireNoConflict();
+          if (!ids.isEmpty()) {
+            writes.ids.requireNew();
+          }
+        });
   }
 
   private NewPart replacement(Part holder, List<Part> sources) throws IOException {

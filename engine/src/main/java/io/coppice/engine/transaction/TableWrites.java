@@ -51,6 +51,7 @@ final class TableWrites {
   final TableContents snapshot;
   final PrivateParts files;
   final AddedRows added;
+  final AddedIds ids;
 
   /** The successors of the snapshot's parts that have changed; empty where no row is left. */
   final Map<Part, Optional<Part>> changed = new LinkedHashMap<>();
@@ -68,6 +69,7 @@ final class TableWrites {
     this.patches = Patches.among(held.storedParts());
     this.files = new PrivateParts(storage, schema);
     this.added = new AddedRows(storage, schema, files);
+    this.ids = new AddedIds(this);
   }
 
   EngineException conflict(String what) {
@@ -142,13 +144,17 @@ final class TableWrites {
       Optional<Part> part = successor(old).filter(one -> chosen.test(one.name()));
       if (part.isPresent()) {
         unchangedHolder(old); // the commit would find it too, after all the work
-        changed.put(old, rewrite.of(part.get(), settings()));
+        Optional<Part> next = rewrite.of(part.get(), settings());
+        changed.put(old, next);
+        ids.noteChanged(old.name(), next.isEmpty());
         files.discard(part.get());
       }
     }
     for (Part part : added.parts()) {
       if (chosen.test(part.name())) {
-        added.replace(part, rewrite.of(part, added.settings()));
+        Optional<Part> next = rewrite.of(part, added.settings());
+        added.replace(part, next);
+        ids.noteChangedOwn(part.name(), next.isEmpty());
         files.discard(part);
       }
     }

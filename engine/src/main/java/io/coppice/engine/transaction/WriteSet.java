@@ -29,9 +29,6 @@ import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UpdateRows;
-import io.coppice.parts.name.PartName;
-import io.coppice.parts.write.PartBuilder;
-import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -175,7 +172,7 @@ public final class WriteSet {
     throw TransactionErrors.unsupported(what.formatted(table.name().text()));
   }
 
-  private TableWrites writes(TableVersion table) {
+  TableWrites writes(TableVersion table) {
     MergeTreeStorage storage = plain(table);
     if (!replicas.isEmpty()) {
       throw mixed();
@@ -233,23 +230,6 @@ public final class WriteSet {
 
   private static List<TableEntry> entries(Routes routes, TableVersion table) {
     return routes.reached(table).stream().map(TableVersion::entry).toList();
-  }
-
-  /** See {@code AddedRows.gather}. */
-  public boolean gather(TableVersion table, PartBuilder insert, boolean folding)
-      throws IOException {
-    AddedRows added = writes(table).added;
-    boolean gatherable = added.gatherable(insert, folding).isPresent();
-    if (gatherable) {
-      added.gather(insert);
-    }
-    return gatherable;
-  }
-
-  /** Takes over the parts of an insert, and returns the names that they have until the commit. */
-  public List<PartName> add(TableVersion table, String temporary, List<WrittenPart> written)
-      throws IOException {
-    return writes(table).added.add(temporary, written, Optional.empty());
   }
 
   /** Whether a transaction can run a command. */

@@ -1,0 +1,186 @@
+package io.coppice.query.statement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.disk.sim.FaultyDisk;
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
+import java.io.IOException;
+import java.util.List;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Transactions on a plain table that deduplicates, and on its view. */
+class DeduplicatedTransactionsTest {
+  private static final Logger LOG = Logger.getLogger("io.coppice");
+  private static final String A = "INSERT INTO t VALUES (1), (2), (3)";
+  private static final String B = "INSERT INTO t VALUES (4)";
+  private static final String NAMED =
+      "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (1), (2), (3)";
+
+  private SimDisk sim = new SimDisk(Seeds.seed());
+  private FaultyDisk disk;
+  private Engine engine;
+  private Session own;
+
+  @BeforeEach
+  void create() throws IOException {
+    open();
+    run(
+        "CREATE TABLE t (k Int32) PARTITION BY k % 2 ORDER BY k SETTINGS non_replicated_deduplication_window = 100; CREATE MATERIALIZED VIEW w ORDER BY k AS SELECT k FROM t");
+  }
+
+  private void open() {
+    disk = new FaultyDisk(sim);
+    engine = Engine.open(EngineConfig.on(disk).withThreads(1).withBackgroundThreads(0));
+    own = new Session(engine);
+  }
+
+  private void restart() {
+    sim = sim.reboot();
+    engine.close();
+    open();
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+    LOG.setLevel(null);
+  }
+
+  private String run(String... statements) throws IOException {
+    String rows = "";
+    for (String sql : String.join("; ", statements).split("; ", -1)) {
+      rows = Texts.tsv(own, engine.allocator(), sql).strip();
+    }
+    return rows;
+  }
+
+  private String rows(String table) throws IOException {
+    return run("SELECT arraySort(groupArray(k)) FROM " + table);
+  }
+
+  private void requireBoth(String expected) throws IOException {
+    assertThat(List.of(rows("t"), rows("w"))).containsOnly(expected);
+  }
+
+  private void fails(ErrorCode code, String... statements) {
+    assertThatThrownBy(() -> run(statements))
+        .isInstanceOfSatisfying(
+            EngineException.class, e -> assertThat(e.code()).as(e.getMessage()).isEqualTo(code));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {A, NAMED})
+  void aRetryInOrOutsideATransactionAddsNothing(String insert) throws IOException {
+    run("BEGIN", insert, "ROLLBACK", "BEGIN", insert, B, "COMMIT");
+    for (int i = 0; i < 2; i++) {
+      run(insert, B, "BEGIN", insert, B, "COMMIT");
+      requireBoth("[1,2,3,4]");
+      run("OPTIMIZE TABLE t FINAL");
+      restart();
+    }
+  }
+
+  @Test
+  void aTransactionKnowsTheInsertsOfOthers() throws IOException {
+    run(A, "BEGIN", A);
+    requireBoth("[1,2,3]");
+    run("COMMIT");
+    requireBoth("[1,2,3]");
+  }
+
+  @Test
+  void aTokenCountsOnceAndEqualRowsTwice() throws IOException {
+    run("BEGIN", NAMED, NAMED, B, B, "COMMIT", B);
+    requireBoth("[1,2,3,4,4]");
+  }
+
+  @Test
+  void aMergedPartHasTheIdsOfAllItsInserts() throws IOException {
+    run("BEGIN");
+    for (int i = 0; i < 24; i++) {
+      run("INSERT INTO t VALUES (" + 2 * (i % 12) + ")", i == 11 ? "COMMIT" : "SELECT 1");
+    }
+    assertThat(engine.table("t").parts()).hasSize(1);
+    requireBoth("[0,2,4,6,8,10,12,14,16,18,20,22]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {A, NAMED})
+  void anIdThatComesBeforeTheCommitIsAConflict(String insert) throws IOException {
+    run("BEGIN", insert);
+    new Session(engine).update(insert);
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    run("BEGIN", insert, "COMMIT");
+    requireBoth("[1,2,3]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {B, "INSERT INTO t SETTINGS insert_deduplicate = 0 VALUES (4)"})
+  void aTransactionIsNotStoredInPartByAccident(String other) throws IOException {
+    fails(ErrorCode.DUPLICATE_DATA_PART, A, "BEGIN", other, A);
+    run("ROLLBACK", "SET coppice_allow_partial_transactions = 1", "BEGIN", other, A, "COMMIT");
+    requireBoth("[1,2,3,4]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TRUNCATE TABLE t", "DELETE FROM t WHERE 1"})
+  void droppedRowsCanBeLoadedAgain(String drop) throws IOException {
+    run(NAMED, B, "BEGIN", drop, NAMED, drop, "TRUNCATE TABLE w", NAMED, "COMMIT");
+    restart();
+    run(NAMED, B);
+    requireBoth("[1,2,3,4]");
+  }
+
+  @Test
+  void theIdsOfRowsThatItDropsItselfAreNotStored() throws IOException {
+    run("BEGIN", A, "ALTER TABLE t DROP PARTITION 0", "COMMIT", A);
+    assertThat(rows("t")).isEqualTo("[1,2,3]");
+  }
+
+  @Test
+  void deletedRowsAreNotLostAsDuplicates() throws IOException {
+    fails(ErrorCode.DUPLICATE_DATA_PART, NAMED, "BEGIN", "DELETE FROM t WHERE k = 1", NAMED);
+    run("ROLLBACK");
+    requireBoth("[1,2,3]");
+  }
+
+  /** An id moves from a dropped part to a new one, so it must be there whatever the outcome. */
+  @Test
+  void aPowerCutInAReloadLosesNoId() throws IOException {
+    LOG.setLevel(Level.OFF);
+    run("DROP TABLE w", B);
+    SimDisk before = sim.reboot();
+    String[] reload = {"BEGIN", "TRUNCATE TABLE t", B};
+    boolean crashed = true;
+    for (long step = 0; crashed; step++) {
+      sim = before;
+      restart();
+      run(reload);
+      disk.runAt(disk.operationCount() + step, sim::crash);
+      try {
+        run("COMMIT");
+      } catch (EngineException e) {
+        assertThat(sim.crashed()).as(e.toString()).isTrue();
+      }
+      crashed = sim.crashed();
+      disk.heal();
+      restart();
+      run(B);
+      assertThat(rows("t")).as("seed %d, step %d", Seeds.seed(), step).isEqualTo("[4]");
+    }
+  }
+}

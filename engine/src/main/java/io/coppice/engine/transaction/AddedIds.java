@@ -1,0 +1,201 @@
+package io.coppice.engine.transaction;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.TableInsert;
+import io.coppice.engine.insert.EarlierAttempts;
+import io.coppice.engine.insert.KnownIds;
+import io.coppice.engine.insert.LocalInserts;
+import io.coppice.engine.insert.PartIds;
+import io.coppice.engine.store.DeduplicationLog;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.sent.SplitClaim;
+import io.coppice.parts.set.Part;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The deduplication ids that a transaction will write into one plain table. An insert is compared
+ * with the ids that the table has now, without those of the parts that the transaction has dropped.
+ * Confined to one thread at a time.
+ */
+final class AddedIds {
+  private final LocalInserts table;
+  private final TableWrites writes;
+
+  /** In the order of their inserts. */
+  private final List<Added> added = new ArrayList<>();
+
+  /** The first entry of each id, and the notes of each claim. */
+  private final Map<String, DeduplicationLog.Entry> entries = new HashMap<>();
+
+  private final Map<String, Set<Long>> notes = new HashMap<>();
+  private final Blocks dropped = new Blocks();
+  private final Blocks changed = new Blocks();
+
+  /** A part of an insert, by the name that it had before any merge. */
+  private record Added(
+      PartName name, PartIds ids, List<SplitClaim> claims, List<DeduplicationLog.Entry> entries) {}
+
+  /** Finds among some parts one that has the first block of another. */
+  private static final class Blocks {
+    private final Map<String, NavigableMap<Long, PartName>> partitions = new HashMap<>();
+
+    void add(PartName part) {
+      NavigableMap<Long, PartName> parts =
+          partitions.computeIfAbsent(part.partition(), any -> new TreeMap<>());
+      parts.subMap(part.minBlock(), true, part.maxBlock(), true).clear();
+      parts.put(part.minBlock(), part);
+    }
+
+    Optional<PartName> covering(PartName part) {
+      return Optional.ofNullable(partitions.get(part.partition()))
+          .map(parts -> parts.floorEntry(part.minBlock()))
+          .map(Map.Entry::getValue)
+          .filter(found -> found.maxBlock() >= part.minBlock());
+    }
+  }
+
+  AddedIds(TableWrites writes) {
+    this.writes = writes;
+    this.table = writes.storage.localInserts();
+  }
+
+  /** Notes that the transaction has changed or dropped a part of the snapshot. */
+  void noteChanged(PartName part, boolean gone) {
+    (gone ? dropped : changed).add(part);
+  }
+
+  /** The same for an added part. */
+  void noteChangedOwn(PartName part, boolean gone) {
+    if (!gone) {
+      changed.add(part);
+      return;
+    }
+    Blocks blocks = new Blocks();
+    blocks.add(part);
+    if (added.removeIf(one -> blocks.covering(one.name()).isPresent())) {
+      entries.clear();
+      notes.clear();
+      added.forEach(this::index);
+    }
+  }
+
+  private void index(Added part) {
+    for (DeduplicationLog.Entry entry : part.entries()) {
+      entries.putIfAbsent(entry.block(), entry);
+      entry
+          .notes()
+          .forEach((claim, note) -> notes.computeIfAbsent(claim, any -> new HashSet<>()).add(note));
+    }
+  }
+
+  private boolean counts(PartName part) {
+    return dropped.covering(part).isEmpty();
+  }
+
+  /** A token that comes twice is a repeated statement. Equal rows are two inserts. */
+  private KnownIds seenBy(InsertScope insert, KnownIds stored) {
+    if (!insert.isNamed()) {
+      return stored;
+    }
+    return new KnownIds(
+        id -> stored.entries().apply(id).or(() -> Optional.ofNullable(entries.get(id))),
+        claim -> {
+          Set<Long> all = new TreeSet<>(stored.notes().apply(claim));
+          all.addAll(notes.getOrDefault(claim, Set.of()));
+          return all;
+        });
+  }
+
+  EarlierAttempts earlier(InsertScope insert, List<PartIds> ids) {
+    return table.withIds(this::counts, stored -> seenBy(insert, stored).earlier(ids));
+  }
+
+  /** Finds the new parts of an insert, and tells {@code repeats}. */
+  KnownIds.Sifted sift(
+      InsertScope insert,
+      List<PartName> written,
+      List<PartIds> ids,
+      List<SplitClaim> claims,
+      Repeats repeats) {
+    return table.withIds(
+        this::counts,
+        stored -> {
+          KnownIds known = seenBy(insert, stored);
+          KnownIds.Sifted sifted = known.sift(written, ids, claims);
+          List<PartName> holders = known.parts(ids);
+          if (!insert.allowsPartial()
+              && holders.stream().anyMatch(part -> changed.covering(part).isPresent())) {
+            throw EngineException.of(
+                ErrorCode.DUPLICATE_DATA_PART,
+                "table %s has had this insert, and the transaction has changed or deleted rows of its part. Deduplication would not store them again; set insert_deduplicate = 0 to do so",
+                writes.table.name().text());
+          }
+          table.reveal(holders);
+          repeats.note(insert, !stored.parts(ids).isEmpty(), !sifted.fresh().isEmpty());
+          return sifted;
+        });
+  }
+
+  /** Takes the ids of the new parts of an insert, which have got some private names. */
+  TableInsert.Committed add(KnownIds.Sifted sifted, List<PartName> names, List<SplitClaim> claims) {
+    List<PartIds> ids = sifted.ofFresh(sifted.ids());
+    List<PartName> holders = new ArrayList<>();
+    for (int i = 0; i < names.size(); i++) {
+      List<DeduplicationLog.Entry> own =
+          KnownIds.entriesOf(ids.get(i), names.get(i), claims)
+              .map(DeduplicationLog.Entry::keepingHolder)
+              .toList();
+      Added part = new Added(names.get(i), ids.get(i), claims, own);
+      added.add(part);
+      index(part);
+      holders.add(own.get(0).holder());
+    }
+    TableInsert.Committed known = sifted.named(holders);
+    return new TableInsert.Committed(
+        sifted.named(names).parts(), known.holders(), 0, known.holdersById());
+  }
+
+  /** All ids, each with the one of some parts that has its rows by now. */
+  List<DeduplicationLog.Entry> in(List<Part> parts) {
+    Blocks blocks = new Blocks();
+    parts.forEach(part -> blocks.add(part.name()));
+    Map<String, DeduplicationLog.Entry> all = new LinkedHashMap<>();
+    for (Added one : added) {
+      blocks
+          .covering(one.name())
+          .ifPresent(
+              part ->
+                  one.entries().forEach(entry -> all.putIfAbsent(entry.block(), entry.in(part))));
+    }
+    return List.copyOf(all.values());
+  }
+
+  /** Throws if the table has got one of the ids since its statement. */
+  void requireNew() {
+    if (!table.withIds(this::counts, known -> added.stream().allMatch(one -> isNew(one, known)))) {
+      throw writes.conflict("another insert has brought some of the same rows meanwhile");
+    }
+  }
+
+  private static boolean isNew(Added part, KnownIds known) {
+    try {
+      return !known
+          .sift(List.of(part.name()), List.of(part.ids()), part.claims())
+          .fresh()
+          .isEmpty();
+    } catch (EngineException overlaps) {
+      return false; // the retry gets this refusal at its statement
+    }
+  }
+}
