@@ -3,6 +3,7 @@ package io.coppice.query.view;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
@@ -16,8 +17,10 @@ import io.coppice.language.statement.TableName;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
@@ -128,6 +131,28 @@ class ViewCrashTest {
           disk.crash();
           requireAgreement(disk.reboot(), acknowledged, cut);
         });
+  }
+
+  /** Earlier releases have listed the parts without the names that they get. */
+  @Test
+  void aListOfAnEarlierReleaseIsCarriedOut() throws IOException {
+    AtomicInteger lists = new AtomicInteger();
+    sweep(
+        schema(0),
+        INSERTS.subList(0, 1),
+        Sweep.size(3, 1),
+        (disk, acknowledged, cut) -> {
+          disk.createDirectories("view_commits");
+          for (Disk.Entry file : disk.list("view_commits")) {
+            String path = "view_commits/" + file.name();
+            String text = new String(disk.readAll(path, 1 << 20), StandardCharsets.UTF_8);
+            String former = text.replaceAll(".*\ttmp_named_\t.*\n", "");
+            lists.addAndGet(former.equals(text) ? 0 : 1);
+            AtomicFile.write(disk, path, former.getBytes(StandardCharsets.UTF_8));
+          }
+          requireAgreement(disk, acknowledged, cut);
+        });
+    assertThat(lists).hasPositiveValue();
   }
 
   @Test
