@@ -24,7 +24,7 @@ class DeletionsTest {
       CachedStore DatabaseReplica DeduplicationLog DefinitionNames DirectoryOutput
       DirectoryStore DiskSpace DistributedInsert Downloads EmptyPart EngineBackupHost FetchBatch
       FileListExchange FileStore FileStream FirstStart FreedNames IncrementNotes CommitRecords
-      KeptParts LeavingWitness LinkedParts Links LocalDisk LocalFiles LostParts MergeExecutor
+      KeptParts LeavingWitness LinkedParts Links Listing LocalDisk LocalFiles LostParts MergeExecutor
       MergeTask MetadataFiles MutationChain MutationTask Mutations NewTables ObjectDisk
       OfflineInserts PartAdaptation PartBuilder PartCopier PartImport PartMove PartReceiver
       PartRegistry PendingAppend LocalInserts ProjectionList ProjectionTask Publishing Ranges
