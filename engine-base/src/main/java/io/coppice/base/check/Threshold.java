@@ -199,7 +199,7 @@ public enum Threshold {
   STATE_SORTED_VALUES(1 << 14, 0, 16),
 
   /** The distinct pairs of group and value are sealed in blocks of this size. */
-  STATE_OPEN_PAIRS(1 << 16, 4, 128),
+  STATE_OPEN_PAIRS(65_000, 4, 128), // from 2^16 longs on, G1 gives an array a region of its own
 
   /** A list of an exact quantile is sealed at this size, and not copied again. */
   STATE_OPEN_VALUES(1 << 12, 2, 32),

@@ -59,10 +59,10 @@ public final class DirectCopies {
   }
 
   /**
-   * How much input a decoder gets for so much room. What it leaves is copied again, so a small read
-   * gets little.
+   * How much input a decoder gets for so much room. What it leaves is copied again, and most input
+   * expands.
    */
   static int inputFor(ByteBuffer room) {
-    return Math.max(64, Math.min(PIECE_BYTES, room.remaining()));
+    return Math.max(64, Math.min(PIECE_BYTES, room.remaining()) / 4);
   }
 }

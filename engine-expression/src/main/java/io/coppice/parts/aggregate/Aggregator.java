@@ -211,6 +211,12 @@ public abstract class Aggregator implements AutoCloseable {
   /** Memory that the states take besides that of the allocator they were made with. */
   public abstract long heapBytes();
 
+  /** About how much more {@link #finish} takes, if the results hold the values that are kept. */
+  @Internal
+  public long resultBytes() {
+    return 0;
+  }
+
   /**
    * Notes added rows, and tells whether to add up the sizes of so many states again. That would
    * cost more than a small batch does.

@@ -151,6 +151,11 @@ final class GroupArrays extends Aggregator {
   }
 
   @Override
+  public long resultBytes() {
+    return heapBytes();
+  }
+
+  @Override
   public long heapBytes() {
     return 4L * groupOf.length + 4L * counts.length + store.heapBytes();
   }

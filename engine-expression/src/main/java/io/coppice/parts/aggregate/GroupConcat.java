@@ -87,6 +87,11 @@ final class GroupConcat extends Aggregator {
   }
 
   @Override
+  public long resultBytes() {
+    return heapBytes();
+  }
+
+  @Override
   public long heapBytes() {
     return pieces.heapBytes() + 4L * counts.length + values.heapBytes();
   }

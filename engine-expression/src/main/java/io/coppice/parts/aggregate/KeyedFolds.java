@@ -234,6 +234,11 @@ final class KeyedFolds extends Aggregator {
   }
 
   @Override
+  public long resultBytes() {
+    return heapBytes();
+  }
+
+  @Override
   public long heapBytes() {
     return maps.heapBytes();
   }
@@ -270,6 +275,7 @@ final class KeyedFolds extends Aggregator {
     lists[0] = Results.arrays(offsets, maps.decodeKeys(keys));
     for (int i = 0; i < next.length; i++) {
       DataType element = LeafTypes.element(type().bare().children().get(i + 1));
+      Heap.taking((floats[i] ? 16L : 8L) * (folds.end(i) - folds.start(i)));
       long[] bits = Arrays.copyOfRange(folds.array(i), folds.start(i), folds.end(i));
       lists[i + 1] =
           Results.arrays(

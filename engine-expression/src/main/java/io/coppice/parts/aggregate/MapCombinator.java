@@ -121,6 +121,11 @@ final class MapCombinator extends Aggregator {
   }
 
   @Override
+  public long resultBytes() {
+    return heapBytes();
+  }
+
+  @Override
   public long heapBytes() {
     return maps.heapBytes() + function.heapBytes();
   }

@@ -177,6 +177,11 @@ final class UniqueArrays extends Aggregator {
   }
 
   @Override
+  public long resultBytes() {
+    return heapBytes();
+  }
+
+  @Override
   public long heapBytes() {
     return numbers != null ? numbers.heapBytes() : strings.heapBytes();
   }

@@ -137,7 +137,9 @@ public final class DistinctRows extends ColumnRows {
   private void spill() throws IOException {
     partitions = new Partitions(columns(), BITS, resources);
     Chunk.Maker sorter = new Chunk.Maker(types, BITS);
-    seenKeys = seen.groups.keys();
+    Block copy = seen.groups.keys();
+    seen.close();
+    seenKeys = copy.countedBy(allocator);
     seenStarts = sorter.sort(seenKeys);
     seenOrder = sorter.order();
     long most = resources.threshold().bytes() / 2;
@@ -181,6 +183,7 @@ public final class DistinctRows extends ColumnRows {
   public void close() throws IOException {
     memory.close();
     dropTaken();
+    Optional.ofNullable(seenKeys).ifPresent(Block::close);
     seenKeys = null;
     Closing.all(partitions == null ? List.of(seen, from) : List.of(partitions, seen, from));
   }

@@ -28,6 +28,9 @@ public final class GroupStates implements BatchSink {
   /** States are compacted above this size at the latest. */
   private static final long MAX_LOOSE_BYTES = 256L << 20;
 
+  /** Smaller copies of states are counted only when they are there. */
+  private static final long MIN_RESERVED_COPY_BYTES = 1 << 20;
+
   /** The first runs of a scan show whether it has few groups. */
   private static final int TRIAL_RUNS = 2;
 
@@ -335,8 +338,27 @@ public final class GroupStates implements BatchSink {
   }
 
   private void compact() {
-    states.forEach(Aggregator::compact);
+    try (Reserved room = roomFor(stateBytes())) {
+      states.forEach(Aggregator::compact);
+    }
     compactedBytes = stateBytes();
+  }
+
+  /**
+   * Reserves a copy of states while it is made. The size may be too high, so it takes no more than
+   * is free.
+   */
+  private Reserved roomFor(long expectedBytes) {
+    Reserved room = new Reserved(allocator, "GROUP BY");
+    try {
+      if (expectedBytes >= MIN_RESERVED_COPY_BYTES) {
+        room.growTo(Math.min(expectedBytes, Reserved.headroom(allocator) / 2));
+      }
+      return room;
+    } catch (RuntimeException e) {
+      room.close();
+      throw e;
+    }
   }
 
   /** The memory that it holds, on the heap and off it. */
@@ -373,9 +395,15 @@ public final class GroupStates implements BatchSink {
     if (results == null) {
       List<DataType> types = new ArrayList<>(grouping.keyTypes());
       List<CompactColumn> columns = new ArrayList<>(keys(resultMemory).columns());
+      long expected = 0;
       for (Aggregator state : states) {
-        types.add(state.type());
-        columns.add(CompactColumn.ofLent(resultMemory.lendingTo(() -> state.finish(count()))));
+        expected += state.resultBytes();
+      }
+      try (Reserved room = roomFor(expected)) {
+        for (Aggregator state : states) {
+          types.add(state.type());
+          columns.add(CompactColumn.ofLent(resultMemory.lendingTo(() -> state.finish(count()))));
+        }
       }
       results = new Block(types, columns, count()).countedBy(allocator);
     }

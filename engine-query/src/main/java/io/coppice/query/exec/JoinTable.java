@@ -127,11 +127,11 @@ public final class JoinTable implements AutoCloseable {
         spilled.finish();
         return;
       }
-      reserved.growTo(indexBytes(all.rows()));
       all.add(Block.defaults(Batches.types(spec.stored())), 0, 1);
       block = all.join(spec.stored(), workers, allocator);
       rowBytes = block.rowBytes();
     }
+    reserved.growTo(indexBytes(rows()));
     if (spec.closest().isPresent()) {
       asof = new AsofIndex(spec, block, rows(), resources);
     } else if (!spec.keys().isEmpty()) {
