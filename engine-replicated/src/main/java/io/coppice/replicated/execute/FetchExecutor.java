@@ -289,6 +289,9 @@ final class FetchExecutor {
 
   /** Makes parts that have come the replica's, together with dropping what the entry drops. */
   void commit(QueueEntry entry, List<Downloads.Received> parts) throws IOException {
+    if (!parts.isEmpty() && replica.transactions().isPresent()) {
+      replica.transactions().get().requireRecorded();
+    }
     List<PartRegistry.Placed> placed = new ArrayList<>();
     try {
       List<Op> ops = new ArrayList<>();

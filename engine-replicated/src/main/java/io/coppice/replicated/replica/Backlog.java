@@ -28,6 +28,9 @@ final class Backlog {
     if (entries.size() < LONG || !replica.allCurrent() || replica.loader()) {
       return entries;
     }
+    if (replica.transactions().filter(member -> !member.isRecorded()).isPresent()) {
+      return entries; // only they list the transactions
+    }
     VirtualParts fetched = worthFetching(tenure, entries);
     Map<PartName, LogEntry> firsts = new HashMap<>();
     List<QueueEntry> kept = new ArrayList<>();

@@ -16,7 +16,6 @@ import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.transaction.LoggedTransaction;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -96,6 +95,7 @@ public final class LogPuller {
     }
     List<QueueEntry> entries = new ArrayList<>();
     queued.forEach((name, entry) -> entries.add(entry(name, entry.text())));
+    learnTransactions(entries); // a full disk may have left them unrecorded
     tenure.queue().add(entries);
   }
 
@@ -307,12 +307,8 @@ public final class LogPuller {
         entries.stream()
             .flatMap(entry -> LoggedTransaction.parse(LogEntry.entryIdIn(entry.text())).stream())
             .toList();
-    if (!logged.isEmpty() && replica.transactions().isPresent()) {
-      try {
-        replica.transactions().get().learn(logged, replica.nowSeconds());
-      } catch (IOException e) {
-        throw replica.typed(e);
-      }
+    if (!logged.isEmpty()) {
+      replica.transactions().ifPresent(member -> member.learn(logged, replica.nowSeconds()));
     }
   }
 

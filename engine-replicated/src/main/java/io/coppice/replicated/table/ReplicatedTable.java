@@ -45,6 +45,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -310,7 +312,13 @@ public final class ReplicatedTable {
               restarter.latest().orElseThrow().schema().follow();
               return tenure.queue().newest();
             });
-    long transactions = lastTransaction();
+    // A fetch may bring the awaited rows in one part with those of a later transaction.
+    AtomicLong lastWhenThrough = new AtomicLong(-1);
+    BooleanSupplier shown =
+        () -> {
+          lastWhenThrough.compareAndSet(-1, lastTransaction());
+          return showsTransactions(lastWhenThrough.get());
+        };
     // What the replica asks for by itself stands for an older entry, or for a part that broke.
     Predicate<QueueEntry> older =
         entry -> entry.storedUpTo(newest) || entry.entry().sourceReplica().isEmpty();
@@ -334,10 +342,10 @@ public final class ReplicatedTable {
         tenure ->
             restarter.checks().waiting() == 0
                 && tenure.log().isThrough(awaited)
-                && (mode == SyncMode.PULL || showsTransactions(transactions))
+                && (mode == SyncMode.PULL || shown.getAsBoolean())
                 && !tenure.ended())) {
       List<QueueInfo> left = queue();
-      if (left.isEmpty() && !readOnly() && !showsTransactions(transactions)) {
+      if (left.isEmpty() && !readOnly() && !shown.getAsBoolean()) {
         throw replica.error(
             ErrorCode.TIMEOUT_EXCEEDED,
             "after %d s it still waits for the tables that transactions have written with it %s; see their system.replication_queue",
@@ -593,8 +601,15 @@ public final class ReplicatedTable {
           // Parts that came since may wait for a quorum; what was made of earlier ones does not.
           return part ->
               quorums.required(part) == 0
-                  && !here.within(part.partition(), part.minBlock(), part.maxBlock()).isEmpty();
+                  && (!here.within(part.partition(), part.minBlock(), part.maxBlock()).isEmpty()
+                      || mayCompleteTransaction(part));
         });
+  }
+
+  /** Leaving out such a later part could tear a transaction, so its quorum is looked up. */
+  private boolean mayCompleteTransaction(PartName part) {
+    return replica.transactions().filter(PendingTransactions.Member::takesPart).isPresent()
+        && withoutPendingQuorum().test(part);
   }
 
   /** A hidden part may have had its quorum. */

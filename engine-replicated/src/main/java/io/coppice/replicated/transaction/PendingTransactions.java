@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -39,7 +40,7 @@ public final class PendingTransactions {
   private final PendingParts pending = new PendingParts();
 
   /** Whether the files may have lost something, so that every table begins behind. */
-  private final boolean damaged;
+  private volatile boolean damaged;
 
   @GuardedBy("this")
   private final Map<ReplicaKey, Member> members = new LinkedHashMap<>();
@@ -50,6 +51,9 @@ public final class PendingTransactions {
   /** The transactions that each file is still kept for. */
   @GuardedBy("this")
   private final Map<Long, List<Pending>> filed = new HashMap<>();
+
+  /** The files that are yet to be written, as on a full disk. It changes under the lock. */
+  private final Set<Long> unwritten = new ConcurrentSkipListSet<>();
 
   @GuardedBy("this")
   private long lastNumber;
@@ -75,9 +79,16 @@ public final class PendingTransactions {
   public PendingTransactions(Disk disk, Consumer<Runnable> publishing) throws IOException {
     this.files = new TransactionFiles(disk);
     this.publishing = publishing;
+    readFiles();
+  }
+
+  /** Reads the files anew, before any table is opened. Another process may be changing them. */
+  public synchronized void readFiles() throws IOException {
     TransactionFiles.Contents stored = files.read();
-    this.damaged = stored.damaged();
-    this.tables = stored.tables();
+    damaged = stored.damaged();
+    tables = stored.tables();
+    List.copyOf(pending.all()).forEach(pending::remove);
+    filed.clear();
     for (Map.Entry<Long, List<LoggedTransaction>> file : stored.pending().entrySet()) {
       List<Pending> own = new ArrayList<>();
       file.getValue().forEach(one -> own.add(new Pending(file.getKey(), one)));
@@ -103,9 +114,23 @@ public final class PendingTransactions {
 
   private void rewrite(long file, List<Pending> left) {
     try {
-      files.writePending(file, left.stream().flatMap(one -> one.logged().stream()).toList());
+      write(file, left);
     } catch (IOException e) {
       LOG.log(Level.DEBUG, "a list of pending transactions is left as it was", e);
+    }
+  }
+
+  private void write(long file, List<Pending> listed) throws IOException {
+    files.writePending(file, listed.stream().flatMap(one -> one.logged().stream()).toList());
+  }
+
+  private synchronized void writeUnwritten() throws IOException {
+    for (long file : List.copyOf(unwritten)) {
+      if (filed.containsKey(file)) {
+        track(tablesOf(filed.get(file)), false);
+        write(file, filed.get(file));
+      }
+      unwritten.remove(file);
     }
   }
 
@@ -218,14 +243,22 @@ public final class PendingTransactions {
     return keys;
   }
 
+  /**
+   * @param first runs while the tables stand still
+   */
   @GuardedBy("this")
-  private void add(long file, List<Pending> fresh, long nowSeconds) {
+  private void add(long file, List<Pending> fresh, long nowSeconds, Runnable first) {
     filed.put(file, new ArrayList<>(fresh));
     for (Pending one : fresh) {
       one.number = ++lastNumber;
       one.seconds = nowSeconds;
     }
-    publish(tablesOf(fresh), () -> fresh.forEach(pending::add));
+    publish(
+        tablesOf(fresh),
+        () -> {
+          first.run();
+          fresh.forEach(pending::add);
+        });
   }
 
   @GuardedBy("this")
@@ -370,6 +403,13 @@ public final class PendingTransactions {
       return waiting;
     }
 
+    /** Whether the table has taken part in a transaction. */
+    public boolean takesPart() {
+      synchronized (PendingTransactions.this) {
+        return tables.containsKey(key);
+      }
+    }
+
     /** Whether the table refuses reads. */
     public boolean isBehind() {
       return behind;
@@ -386,22 +426,39 @@ public final class PendingTransactions {
     }
 
     /**
-     * Records the transactions that the table's log lists, before any of their parts is fetched.
+     * Records the transactions that the table's log or queue lists. A full disk does not fail it,
+     * because the log may also have the drop that makes room. See {@link #requireRecorded}.
      */
-    public void learn(List<LoggedTransaction> logged, long nowSeconds) throws IOException {
+    public void learn(List<LoggedTransaction> logged, long nowSeconds) {
       List<Pending> fresh = new ArrayList<>();
       synchronized (PendingTransactions.this) {
         long file = ++lastNumber;
         for (LoggedTransaction one : logged) {
-          track(one.parts().keySet().stream().map(key::beside).toList(), false);
           unknown(one).ifPresent(left -> fresh.add(new Pending(file, left)));
         }
         if (!fresh.isEmpty()) {
-          files.writePending(file, fresh.stream().flatMap(one -> one.logged().stream()).toList());
-          add(file, fresh, nowSeconds);
+          unwritten.add(file);
+          add(file, fresh, nowSeconds, () -> {});
+        }
+        try {
+          writeUnwritten();
+        } catch (IOException e) {
+          LOG.log(Level.DEBUG, "the next fetch tries again to record a transaction", e);
         }
       }
       notifyChanged(tablesOf(fresh));
+    }
+
+    /** Whether the disk has all transactions that the server knows. */
+    public boolean isRecorded() {
+      return unwritten.isEmpty();
+    }
+
+    /** Runs before a fetched part gets its name, so that no start finds a part unawares. */
+    public void requireRecorded() throws IOException {
+      if (!isRecorded()) {
+        writeUnwritten();
+      }
     }
 
     /** A transaction without the parts that are visible; empty if that leaves nothing to do. */
@@ -437,7 +494,18 @@ public final class PendingTransactions {
       own.committing = true;
       files.writePending(own.file, List.of(byKeys));
       synchronized (PendingTransactions.this) {
-        add(own.file, List.of(own), nowSeconds);
+        // A merge may have passed over a reserved number. That fails the attempt, and hides no row.
+        Map<ReplicaKey, Member> open = members;
+        add(
+            own.file,
+            List.of(own),
+            nowSeconds,
+            () ->
+                own.parts.forEach(
+                    (table, names) ->
+                        names.removeIf(
+                            name ->
+                                open.containsKey(table) && open.get(table).readers.sees(name))));
       }
       return new Commit(own);
     }

@@ -13,7 +13,7 @@ public interface Readers {
   /** The active part that has the rows of a name, hidden or not. */
   Optional<PartName> holder(PartName part);
 
-  /** Whether a visible part has the rows of a name. */
+  /** Whether a visible part has a block of a name, whatever their levels. */
   boolean sees(PartName part);
 
   /**

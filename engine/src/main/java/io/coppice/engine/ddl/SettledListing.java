@@ -9,6 +9,7 @@ import io.coppice.engine.catalog.UnfinishedChange;
 import io.coppice.engine.disks.Disks;
 import io.coppice.engine.disks.Listing;
 import io.coppice.engine.insert.CommitRecords;
+import io.coppice.engine.runtime.IoAction;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
@@ -62,8 +63,12 @@ final class SettledListing {
     this.disk = disks.home().root();
   }
 
-  static Listing of(Disks disks, CommitRecords records, TimeSource time) throws IOException {
-    return new SettledListing(disks).settle(records, time);
+  /**
+   * @param readPending reads which replicated transactions are pending
+   */
+  static Listing of(Disks disks, CommitRecords records, IoAction readPending, TimeSource time)
+      throws IOException {
+    return new SettledListing(disks).settle(records, readPending, time);
   }
 
   /** Whether a directory has lost something since it was listed. */
@@ -82,13 +87,15 @@ final class SettledListing {
             || name.endsWith(AtomicFile.TEMPORARY_SUFFIX));
   }
 
-  private Listing settle(CommitRecords records, TimeSource time) throws IOException {
+  private Listing settle(CommitRecords records, IoAction readPending, TimeSource time)
+      throws IOException {
     readAgain(paths());
     long begun = time.monotonicNanos();
     Set<String> busy = new TreeSet<>();
     for (int attempt = 1; ; attempt++) {
       UnfinishedChange change = UnfinishedChange.of(disk, disks.otherRoots());
       Optional<Set<String>> inserts = records.halfCommitted();
+      readPending.run();
       Set<String> changed = readAgain(busy);
       if (changed.isEmpty()) {
         Set<String> others = paths();

@@ -112,7 +112,14 @@ public final class TableRegistry implements Tables {
     CommitRecords records =
         new CommitRecords(resources.disks(), config.durability() == Durability.DURABLE);
     if (config.readOnly()) {
-      resources.disks().list(SettledListing.of(resources.disks(), records, config.time()));
+      resources
+          .disks()
+          .list(
+              SettledListing.of(
+                  resources.disks(),
+                  records,
+                  resources.pendingTransactions()::readFiles,
+                  config.time()));
     }
     catalog =
         Catalog.load(
@@ -162,7 +169,9 @@ public final class TableRegistry implements Tables {
 
   /** Starts the background work of all tables, and waits until they are usable. */
   public void start() {
-    context.resources().pendingTransactions().start();
+    if (!context.resources().config().readOnly()) {
+      context.resources().pendingTransactions().start();
+    }
     lock.change("start tables", () -> open.named().forEach(ManagedStorage::start));
     abandoned.remove();
     sharedDrops.start();

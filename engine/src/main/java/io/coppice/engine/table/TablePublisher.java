@@ -67,7 +67,7 @@ public final class TablePublisher {
 
       @Override
       public boolean sees(PartName part) {
-        return WithheldParts.covering(withholding.shown().parts(), part).isPresent();
+        return WithheldParts.overlapping(withholding.shown().parts(), part).isPresent();
       }
 
       @Override

@@ -45,13 +45,18 @@ record WithheldParts(PartSet.Version shown, List<Part> hidden, List<Part> replac
 
   /** Among disjoint parts in order, the one that has the rows of a name. */
   static Optional<PartName> covering(List<Part> parts, PartName name) {
+    return overlapping(parts, name).filter(there -> there.covers(name));
+  }
+
+  /** Among disjoint parts in order, one that has a block of a name. */
+  static Optional<PartName> overlapping(List<Part> parts, PartName name) {
     int from = 0;
     int to = parts.size();
     while (from < to) {
       int middle = (from + to) >>> 1;
       PartName there = parts.get(middle).name();
       if (!there.disjoint(name)) {
-        return Optional.of(there).filter(any -> there.covers(name));
+        return Optional.of(there);
       }
       if (there.compareTo(name) < 0) {
         from = middle + 1;

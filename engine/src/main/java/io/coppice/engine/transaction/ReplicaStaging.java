@@ -170,6 +170,14 @@ public final class ReplicaStaging implements TableInsert.Commit {
     return new TableInsert.Committed(parts, holders.holders(), 0, holders.holdersById());
   }
 
+  /** Whether gathered inserts may be folded to nothing, which leaves no part for their ids. */
+  private boolean cancelsRows() {
+    return switch (table.definition().kind()) {
+      case SUMMING, COLLAPSING, VERSIONED_COLLAPSING -> true;
+      default -> false;
+    };
+  }
+
   /** Gathers a small insert with others, if it needs no id that comes from its own files. */
   @Override
   public InsertResult finishWithIds(
@@ -180,7 +188,8 @@ public final class ReplicaStaging implements TableInsert.Commit {
             .transaction()
             .write(all -> all.replica(table).added.gatherable(builder, settings.folding()));
     if (partition.isEmpty()
-        || (ids.isPresent() && !DedupIds.unifiedSuffices(replica, asked.version()))) {
+        || (ids.isPresent()
+            && (cancelsRows() || !DedupIds.unifiedSuffices(replica, asked.version())))) {
       return apart.run();
     }
     DedupIds.Ids own =

@@ -100,13 +100,17 @@ final class ReplicaWrites {
 
   /** Writes all that the commit needs; empty if there is nothing to commit. */
   Optional<InsertCommit> prepare() throws IOException {
-    List<Part> parts = added.finish().stream().filter(part -> TableWrites.rows(part) > 0).toList();
+    List<Part> parts = added.finish();
     List<DedupIds.Ids> idsOfParts = ids.of(parts.stream().map(Part::name).toList());
     List<NewPart> all = new ArrayList<>();
     Map<String, List<NewPart>> byProducer = new HashMap<>();
-    for (Part part : parts) {
+    for (int i = 0; i < parts.size(); i++) {
+      Part part = parts.get(i);
+      DedupIds.Ids own = idsOfParts.get(i);
+      if (TableWrites.rows(part) == 0 && own.written().isEmpty()) {
+        continue; // inserts that have cancelled each other keep their ids in an empty part
+      }
       String directory = files.forCommit(part);
-      DedupIds.Ids own = idsOfParts.get(all.size());
       NewPart fresh =
           new NewPart(
               directory,

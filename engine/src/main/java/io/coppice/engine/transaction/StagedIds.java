@@ -70,7 +70,7 @@ final class StagedIds {
   }
 
   /**
-   * The ids of each part. Rows that were folded to nothing leave theirs to a neighbour.
+   * The ids of each part.
    *
    * @param parts in the order of their blocks within each partition
    */
