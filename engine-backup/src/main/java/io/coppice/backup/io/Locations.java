@@ -407,7 +407,7 @@ public record Locations(
 
   private static InputStream decompressing(ArchiveKind kind, InputStream raw, String name) {
     try {
-      return kind.decompressing(new Unending(raw));
+      return kind.decompressing(new BufferedInputStream(raw, 1 << 16));
     } catch (IOException e) {
       throw ArchiveSource.damaged(name, e);
     }
@@ -418,18 +418,6 @@ public record Locations(
       return in.readNBytes(chunk, 0, chunk.length);
     } catch (IOException e) {
       throw ArchiveSource.damaged(name, e);
-    }
-  }
-
-  /** Makes gzip look for another member, which it does only if bytes are available. */
-  private static final class Unending extends BufferedInputStream {
-    Unending(InputStream in) {
-      super(in, 1 << 16);
-    }
-
-    @Override
-    public synchronized int available() {
-      return 1;
     }
   }
 }
