@@ -165,7 +165,7 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_allow_partial_transactions",
               false,
-              "A replica answers although it may have only a part of a transaction. A transaction stores its new inserts although the tables have its others.")
+              "A replica or a read-only engine answers although it may have only a part of a transaction. A transaction stores its new inserts although the tables have its others.")
           .with(SettingKey.Trait.OWN);
 
   private ChangeKeys() {}

@@ -154,7 +154,10 @@ final class SchemaTables {
     row.set("dependencies_table", fed.stream().map(TableName::table).toList());
     if (table instanceof ViewTable view) {
       row.set("as_select", Secrets.maskDefinition(oneLine(view.query().text(0))));
-      engine.findTable(view.name()).ifPresent(inner -> row.set("total_rows", inner.rowCount()));
+      engine
+          .findTable(view.name())
+          .filter(inner -> !inner.storage().state().inDoubt())
+          .ifPresent(inner -> row.set("total_rows", inner.rowCount()));
       view.target()
           .ifPresent(
               target ->

@@ -25,6 +25,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
@@ -32,12 +33,17 @@ import java.util.regex.Pattern;
  *
  * <p>It lists each directory before and after it reads the journal and the records of commits. If
  * both lists agree, those files tell of every commit that is half done. Directories that have
- * changed are listed again alone, because the shorter that takes the likelier it succeeds.
+ * changed are listed again alone, because the shorter that takes the likelier it succeeds. If they
+ * never agree, the tables whose lists differ the last time are in doubt.
  */
 final class SettledListing {
   private static final int MIN_ATTEMPTS = 10;
   private static final int MAX_ATTEMPTS = 1000;
   private static final Duration PATIENCE = Duration.ofSeconds(2);
+  static final String TOO_FAST =
+      "another process changed it faster than it could be opened; open the directory again";
+  private static final String UNFINISHED =
+      "an earlier release has not finished an insert; open the directory once for writing";
   private static final int LIMIT_BYTES = 256 << 20;
   private static final Pattern OF_UUID =
       Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
@@ -46,6 +52,9 @@ final class SettledListing {
   private final Disks disks;
   private final Disk disk;
   private final Map<String, Optional<Directory>> seen = new HashMap<>();
+
+  /** The directories that have had definitions. */
+  private final Set<String> ofCatalog = new HashSet<>();
 
   /**
    * @param definitions the texts of its files of SQL, by their paths
@@ -58,6 +67,11 @@ final class SettledListing {
     }
   }
 
+  /**
+   * @param doubts gives the reason why a table may have only a part of a commit
+   */
+  record Found(Listing listing, Function<UUID, Optional<String>> doubts) {}
+
   private SettledListing(Disks disks) {
     this.disks = disks;
     this.disk = disks.home().root();
@@ -66,7 +80,7 @@ final class SettledListing {
   /**
    * @param readPending reads which replicated transactions are pending
    */
-  static Listing of(Disks disks, CommitRecords records, IoAction readPending, TimeSource time)
+  static Found of(Disks disks, CommitRecords records, IoAction readPending, TimeSource time)
       throws IOException {
     return new SettledListing(disks).settle(records, readPending, time);
   }
@@ -87,38 +101,39 @@ final class SettledListing {
             || name.endsWith(AtomicFile.TEMPORARY_SUFFIX));
   }
 
-  private Listing settle(CommitRecords records, IoAction readPending, TimeSource time)
+  private Found settle(CommitRecords records, IoAction readPending, TimeSource time)
       throws IOException {
     readAgain(paths());
     long begun = time.monotonicNanos();
     Set<String> busy = new TreeSet<>();
     for (int attempt = 1; ; attempt++) {
+      boolean last =
+          attempt == MAX_ATTEMPTS
+              || (attempt >= MIN_ATTEMPTS && time.monotonicNanos() - begun > PATIENCE.toNanos());
       UnfinishedChange change = UnfinishedChange.of(disk, disks.otherRoots());
-      Optional<Set<String>> inserts = records.halfCommitted();
+      CommitRecords.HalfCommitted inserts = records.halfCommitted();
       readPending.run();
       Set<String> changed = readAgain(busy);
-      if (changed.isEmpty()) {
+      if (changed.isEmpty() || last) {
         Set<String> others = paths();
         others.addAll(seen.keySet());
         others.removeAll(busy);
-        changed = readAgain(others);
+        changed.addAll(readAgain(others));
         busy.addAll(changed);
       }
-      if (changed.isEmpty() && inserts.isPresent()) {
-        return listing(change, inserts.get());
-      }
-      if (attempt == MAX_ATTEMPTS
-          || (attempt >= MIN_ATTEMPTS && time.monotonicNanos() - begun > PATIENCE.toNanos())) {
-        LOG.log(
-            System.Logger.Level.WARNING,
-            "{0} is opened read-only, and may show only a part of a commit: {1}",
-            disk.describe(""),
-            changed.isEmpty()
-                ? "an earlier release has not finished an insert; open it once for writing"
-                : "another process changes it faster than it can be listed");
-        return listing(change, inserts.orElse(Set.of()));
+      if (last || (changed.isEmpty() && inserts.unnamed().isEmpty())) {
+        return new Found(listing(change, inserts.parts()), doubts(changed, inserts.unnamed()));
       }
     }
+  }
+
+  /** After a change of the catalog, any name may stand for the wrong table. */
+  private Function<UUID, Optional<String>> doubts(Set<String> changed, Set<UUID> unfinished) {
+    boolean all = changed.stream().anyMatch(ofCatalog::contains);
+    return table ->
+        all || changed.contains(Layout.store(table))
+            ? Optional.of(TOO_FAST)
+            : Optional.of(UNFINISHED).filter(any -> unfinished.contains(table));
   }
 
   /** The directories of the catalog, of databases and of tables. */
@@ -149,6 +164,7 @@ final class SettledListing {
       Optional<Directory> now = read(path);
       Optional<Directory> before = seen.getOrDefault(path, Optional.empty());
       seen.put(path, now);
+      now.filter(one -> !one.definitions().isEmpty()).ifPresent(any -> ofCatalog.add(path));
       if (!now.map(Directory::committed).equals(before.map(Directory::committed))) {
         changed.add(path);
       }

@@ -34,6 +34,7 @@ import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.table.TableMoves;
+import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.JointPublications;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MemoryStorage;
@@ -111,16 +112,16 @@ public final class TableRegistry implements Tables {
             new PartlessFactory(this::factory));
     CommitRecords records =
         new CommitRecords(resources.disks(), config.durability() == Durability.DURABLE);
-    if (config.readOnly()) {
-      resources
-          .disks()
-          .list(
-              SettledListing.of(
-                  resources.disks(),
-                  records,
-                  resources.pendingTransactions()::readFiles,
-                  config.time()));
-    }
+    Optional<SettledListing.Found> found =
+        config.readOnly()
+            ? Optional.of(
+                SettledListing.of(
+                    resources.disks(),
+                    records,
+                    resources.pendingTransactions()::readFiles,
+                    config.time()))
+            : Optional.empty();
+    found.ifPresent(settled -> resources.disks().list(settled.listing()));
     catalog =
         Catalog.load(
             resources.disks().listing().over(disk, ""),
@@ -165,6 +166,29 @@ public final class TableRegistry implements Tables {
     dropped = new DroppedTables(this, context, open, following, detaching);
     catalog.databases().forEach(open::openTables);
     publish();
+    found.ifPresent(this::noteDoubts);
+  }
+
+  private void noteDoubts(SettledListing.Found found) {
+    for (TableState table : states()) {
+      (hasLostPart(table)
+              ? Optional.of(SettledListing.TOO_FAST)
+              : found.doubts().apply(table.uuid()))
+          .ifPresent(table::doubt);
+    }
+  }
+
+  private List<TableState> states() {
+    return open().stream()
+        .flatMap(table -> table.table().stream())
+        .map(table -> table.storage().state())
+        .toList();
+  }
+
+  /** A part that another process deletes while it is opened looks broken. */
+  private boolean hasLostPart(TableState table) {
+    return !table.partSet().loadReport().broken().isEmpty()
+        && SettledListing.hasLost(context.resources().disks(), table.uuid());
   }
 
   /** Starts the background work of all tables, and waits until they are usable. */
@@ -178,14 +202,19 @@ public final class TableRegistry implements Tables {
     leaving.start();
   }
 
-  /** Whether a read-only engine lacks a table, because another process has deleted files of it. */
+  /**
+   * Whether a read-only engine lacks a table or a part, because another process has deleted files
+   * of it.
+   */
   public boolean wasOvertaken() throws IOException {
-    return lock.reading(
-        () ->
-            open.broken().keySet().stream()
-                .flatMap(name -> catalog.table(name).stream())
-                .anyMatch(
-                    table -> SettledListing.hasLost(context.resources().disks(), table.uuid())));
+    return states().stream().anyMatch(this::hasLostPart)
+        || lock.reading(
+            () ->
+                open.broken().keySet().stream()
+                    .flatMap(name -> catalog.table(name).stream())
+                    .anyMatch(
+                        table ->
+                            SettledListing.hasLost(context.resources().disks(), table.uuid())));
   }
 
   public SnapshotSource snapshots() {

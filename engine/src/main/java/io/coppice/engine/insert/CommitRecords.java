@@ -57,7 +57,9 @@ import java.util.stream.Stream;
  * <p>In version 1 each line is followed by one with the prefix {@code tmp_named_} and the name that
  * its part gets. Earlier releases find no such directory, and give the part a new number.
  *
- * <p>A file without its last line counts for nothing. Thread-safe.
+ * <p>A start carries out no file that lacks the line {@code end}. A notice is of version 3, has the
+ * line {@code notice} instead, and is not synced. It only tells read-only engines what to leave
+ * out. Thread-safe.
  */
 public final class CommitRecords {
   private static final String DIRECTORY = "view_commits";
@@ -66,6 +68,7 @@ public final class CommitRecords {
   private static final String HEAD_WITH_NAMES = "format version: 3\n";
   private static final String NAMED = "tmp_named_";
   private static final String END = "end\n";
+  private static final String NOTICE_END = "notice\n";
   private static final int LIMIT_BYTES = 1 << 28;
   private static final Pattern MUTATION = Pattern.compile("mutation_([0-9]{1,18})\\.txt");
   private static final System.Logger LOG = System.getLogger(CommitRecords.class.getName());
@@ -87,9 +90,12 @@ public final class CommitRecords {
   /**
    * Writes the record of some commits that are locked.
    *
+   * @param notice whether no start is to finish the commits
    * @param created gets its path as soon as the file exists
    */
-  void write(List<PlainCommit> commits, Consumer<String> created) throws IOException {
+  void write(List<PlainCommit> commits, boolean notice, Consumer<String> created)
+      throws IOException {
+    boolean synced = durable && !notice;
     if (!directoryMade) {
       disk.createDirectories(DIRECTORY);
       disk.syncDirectory("");
@@ -103,7 +109,7 @@ public final class CommitRecords {
             position.isPresent() ? HEAD_WITH_POSITION : numbered ? HEAD_WITH_NAMES : HEAD);
     for (PlainCommit insert : commits) {
       TableState table = insert.table();
-      if (durable) {
+      if (synced) {
         table.directory().syncDirectory("");
       }
       Iterator<PartName> names = insert.number().iterator();
@@ -123,10 +129,11 @@ public final class CommitRecords {
       text.append("\t" + names + "\n");
     }
     String path = DIRECTORY + "/" + table + "." + first.parts().get(0).prefix() + ".txt";
+    text.append(notice ? NOTICE_END : END);
     try (WritableFile file = disk.create(path)) {
       created.accept(path);
-      file.write(ByteBuffer.wrap(text.append(END).toString().getBytes(StandardCharsets.UTF_8)));
-      if (durable) {
+      file.write(ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8)));
+      if (synced) {
         file.sync();
         disk.syncDirectory(DIRECTORY);
       }
@@ -208,17 +215,18 @@ public final class CommitRecords {
         : List.of();
   }
 
-  private Content read(String path) throws IOException {
+  private Content read(String path, boolean withNotices) throws IOException {
     String text = new String(disk.readAll(path, LIMIT_BYTES), StandardCharsets.UTF_8);
     List<Listed> parts = new ArrayList<>();
-    if (!text.endsWith("\n" + END) || text.indexOf('\0') >= 0) {
+    String end = withNotices && text.endsWith(NOTICE_END) ? NOTICE_END : END;
+    if (!text.endsWith("\n" + end) || text.indexOf('\0') >= 0) {
       return new Content(parts, Optional.empty());
     }
     if (Stream.of(HEAD, HEAD_WITH_POSITION, HEAD_WITH_NAMES).noneMatch(text::startsWith)) {
       throw damaged(path);
     }
     List<String[]> lines =
-        text.substring(HEAD.length(), text.length() - END.length())
+        text.substring(HEAD.length(), text.length() - end.length())
             .lines()
             .map(line -> line.split("\t", -1))
             .toList();
@@ -276,15 +284,20 @@ public final class CommitRecords {
   }
 
   /**
-   * The paths of the parts whose commits have renamed only some, for a reader that cannot finish
-   * them. It is empty if an earlier release has left such a commit, since those store no names.
+   * The commits that have renamed only some of their parts.
+   *
+   * @param parts the new paths of their parts
+   * @param unnamed the tables of those that earlier releases have written, without the new names
    */
-  public Optional<Set<String>> halfCommitted() throws IOException {
-    Set<String> half = new HashSet<>();
+  public record HalfCommitted(Set<String> parts, Set<UUID> unnamed) {}
+
+  /** For a reader that cannot finish commits. */
+  public HalfCommitted halfCommitted() throws IOException {
+    HalfCommitted half = new HalfCommitted(new HashSet<>(), new HashSet<>());
     for (String path : paths()) {
       List<Listed> parts;
       try {
-        parts = read(path).parts();
+        parts = read(path, true).parts();
       } catch (NoSuchFileException ended) {
         continue;
       }
@@ -295,13 +308,14 @@ public final class CommitRecords {
       if (waiting > 0 && waiting < parts.size()) {
         for (Listed part : parts) {
           if (part.name().isEmpty()) {
-            return Optional.empty();
+            half.unnamed().add(part.table());
+          } else {
+            half.parts().add(Layout.store(part.table()) + "/" + part.name().get());
           }
-          half.add(Layout.store(part.table()) + "/" + part.name().get());
         }
       }
     }
-    return Optional.of(half);
+    return half;
   }
 
   /** Finishes the commits that a crash has interrupted, before any table is opened. */
@@ -310,7 +324,7 @@ public final class CommitRecords {
       return;
     }
     for (String path : paths()) {
-      Content content = read(path);
+      Content content = read(path, false);
       for (Listed part : content.parts()) {
         recover(part);
       }

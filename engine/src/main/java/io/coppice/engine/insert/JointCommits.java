@@ -84,6 +84,7 @@ public final class JointCommits {
     private final List<PlainCommit> commits;
 
     private Optional<String> record = Optional.empty();
+    private boolean notice;
     private boolean fulfilled;
 
     private Intent(List<PlainCommit> given) {
@@ -134,8 +135,9 @@ public final class JointCommits {
           commit.ids().get().record();
         }
       }
-      if (commits.stream().anyMatch(this::needsRecord)) {
-        records.write(commits, path -> record = Optional.of(path));
+      if (partCount() > 1 || commits.stream().anyMatch(commit -> commit.position().isPresent())) {
+        notice = commits.stream().allMatch(this::isFinishedByRetry);
+        records.write(commits, notice, path -> record = Optional.of(path));
       }
       for (PlainCommit commit : commits) {
         commit.place();
@@ -143,9 +145,9 @@ public final class JointCommits {
     }
 
     /** A crash may leave some parts that have ids, because the retry adds the rest. */
-    private boolean needsRecord(PlainCommit commit) {
-      return commit.position().isPresent()
-          || (partCount() > 1 && commit.ids().map(CommitIds::isGrouped).orElse(true));
+    private boolean isFinishedByRetry(PlainCommit commit) {
+      return commit.position().isEmpty()
+          && commit.ids().filter(ids -> !ids.isGrouped()).isPresent();
     }
 
     private void renameThrough(Catalog journal) throws IOException {
@@ -196,7 +198,7 @@ public final class JointCommits {
     }
 
     private void delete(String file) {
-      if (fulfilled) {
+      if (fulfilled || notice) {
         Cleanup.run("delete the record of a commit", () -> records.delete(file));
       } else {
         records.abandon(file);

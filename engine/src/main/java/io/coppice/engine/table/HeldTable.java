@@ -43,7 +43,7 @@ public final class HeldTable implements AutoCloseable {
       Runnable releasing,
       boolean restoring,
       boolean behind) {
-    this.behind = behind;
+    this.behind = behind || table.inDoubt();
     this.table = table;
     this.schema = schema;
     this.parts = parts;
@@ -72,7 +72,7 @@ public final class HeldTable implements AutoCloseable {
         behind);
   }
 
-  /** The same rows, also if a replica may lack a part of a transaction. It is not to be closed. */
+  /** The same rows, also if they may lack a part of a transaction. It is not to be closed. */
   public HeldTable allowingPartialTransactions() {
     return behind ? new HeldTable(this) : this;
   }
@@ -150,14 +150,14 @@ public final class HeldTable implements AutoCloseable {
 
   /**
    * Refuses a read of all rows while SYSTEM RESTORE REPLICA has taken some out, a part is not
-   * loaded, or a replica may lack a part of a transaction.
+   * loaded, or the table may lack a part of a transaction.
    */
   void requireComplete() {
     if (restoring) {
       throw table.restoreUnfinished();
     }
     if (behind) {
-      throw behind(table);
+      throw table.inDoubt() ? table.doubted() : behind(table);
     }
     if (unloaded.isPresent()) {
       throw table.unloaded(unloaded.get());

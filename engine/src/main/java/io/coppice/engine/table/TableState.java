@@ -23,6 +23,7 @@ import io.coppice.engine.store.RestoreFile;
 import io.coppice.engine.store.RestoreList;
 import io.coppice.engine.store.UnfinishedRestore;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
@@ -79,6 +80,7 @@ public final class TableState {
   private final List<Runnable> onRetire = new CopyOnWriteArrayList<>();
   private volatile Runnable closing = () -> {};
   private volatile IoAction beforeMerge = () -> {};
+  private volatile Optional<String> doubt = Optional.empty();
   private volatile ReplicaHooks hooks = new ReplicaHooks() {};
 
   /**
@@ -445,6 +447,9 @@ public final class TableState {
 
   /** The active parts for a read of all rows, held until the caller closes the snapshot. */
   public PartSnapshot completeSnapshot() {
+    if (inDoubt()) {
+      throw doubted();
+    }
     hooks
         .unloadedPart()
         .ifPresent(
@@ -458,6 +463,24 @@ public final class TableState {
       throw restoreUnfinished();
     }
     return snapshot;
+  }
+
+  /** Refuses reads from now on, because a read-only engine may have only a part of a commit. */
+  public void doubt(String why) {
+    doubt = Optional.of(why);
+  }
+
+  public boolean inDoubt() {
+    return doubt.isPresent();
+  }
+
+  EngineException doubted() {
+    return EngineException.of(
+        ErrorCode.UNFINISHED,
+        "can't read table %s: this read-only engine may have only a part of a commit, because %s, or set %s = 1",
+        name().text(),
+        doubt.orElseThrow(),
+        ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
   }
 
   EngineException unloaded(PartName part) {
