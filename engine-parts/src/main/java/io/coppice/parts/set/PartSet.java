@@ -127,6 +127,10 @@ public final class PartSet {
   private long change;
 
   private volatile long lastRemoval;
+
+  @GuardedBy("lock")
+  private long lastDrop;
+
   private volatile Predicate<Part> pinned = part -> false;
 
   /**
@@ -451,6 +455,16 @@ public final class PartSet {
   @Internal
   public long lastRemoval() {
     return lastRemoval;
+  }
+
+  /** As {@link #lastRemoval}, but a part {@linkplain Part#ofDrop of a drop} counts too. */
+  public long lastDrop() {
+    lock.lock();
+    try {
+      return Math.max(lastDrop, lastRemoval);
+    } finally {
+      lock.unlock();
+    }
   }
 
   /** Outdated parts that have had their lifetime, and whose replacements are checked. */
@@ -883,6 +897,9 @@ public final class PartSet {
       change++;
       for (Part part : prepared) {
         PartName name = part.name();
+        if (part.ofDrop()) {
+          lastDrop = change;
+        }
         // What nothing takes the place of is dropped: nobody waits for it or for what it was
         // before.
         boolean dropped = part.loaded().orElseThrow().rowCount() == 0;

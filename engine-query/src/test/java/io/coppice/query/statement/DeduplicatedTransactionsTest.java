@@ -10,10 +10,15 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.mergetree.MergeTreeStorage;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.PartitionId;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Map;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
@@ -143,6 +148,57 @@ class DeduplicatedTransactionsTest {
     restart();
     run(NAMED, B);
     requireBoth("[1,2,3,4]");
+  }
+
+  /**
+   * Regression: ids were forgotten a moment after the drop. An insert in between was lost, and a
+   * merge in between kept the ids for good.
+   */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theIdsOfDroppedRowsGoWithTheCommit(boolean merging) throws IOException {
+    run("CREATE TABLE u AS t; INSERT INTO t VALUES (1); INSERT INTO u VALUES (1); BEGIN");
+    run("TRUNCATE TABLE t; TRUNCATE TABLE u; INSERT INTO t VALUES (3); INSERT INTO u VALUES (3)");
+    String between = merging ? "OPTIMIZE TABLE %s FINAL" : "INSERT INTO %s VALUES (1)";
+    String later = engine.table("t").uuid().compareTo(engine.table("u").uuid()) > 0 ? "t" : "u";
+    afterTheCommit(between.formatted(later));
+    run("COMMIT");
+    if (merging) {
+      run("INSERT INTO " + later + " VALUES (1)");
+    }
+    assertThat(rows(later)).isEqualTo("[1,3]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theIdsGoWithTheFirstStepOfADropOutsideATransaction(boolean all) throws IOException {
+    run("INSERT INTO t VALUES (1)");
+    MergeTreeStorage table = (MergeTreeStorage) engine.table("t").storage();
+    if (all) {
+      table.dropAllParts(Map.of());
+    } else {
+      table.changeParts(
+          List.of(new Alter.DropPartition(new PartitionId.Part("1_1_1_0"), false)), Map.of());
+    }
+    assertThat(run("INSERT INTO t VALUES (1); SELECT k FROM t")).isEqualTo("1");
+  }
+
+  /** Runs a statement in another session when the first dropped part is deleted. */
+  private void afterTheCommit(String sql) {
+    long next = disk.operationCount() + 1;
+    disk.runAt(
+        next,
+        () -> {
+          if (!disk.operations().get((int) next - 1).contains("delete_tmp_")) {
+            afterTheCommit(sql);
+            return;
+          }
+          try {
+            new Session(engine).update(sql);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
   }
 
   @Test

@@ -44,6 +44,9 @@ public final class LocalInserts {
 
   private final DeduplicationLog deduplication;
 
+  /** The {@link PartSet#lastDrop} whose ids are forgotten. */
+  private volatile long followedDrop;
+
   /**
    * @param afterCommit runs after each attempt to commit
    */
@@ -205,6 +208,7 @@ public final class LocalInserts {
   }
 
   private KnownIds knownIds(Predicate<PartName> counting) {
+    followDrops();
     deduplication.window(remembered());
     return new KnownIds(
         id -> deduplication.entry(id).filter(entry -> counting.test(entry.part())),
@@ -266,10 +270,18 @@ public final class LocalInserts {
     return new PartName(name.partition(), block, block, name.level(), 0, name.days());
   }
 
+  /** A drop is visible before its statement forgets the ids. Others may come in between. */
+  private void followDrops() {
+    if (parts.lastDrop() != followedDrop && table.isOpen()) {
+      forgetDropped();
+    }
+  }
+
   /** Rows of parts that are not there any more may come again. */
   public void forgetDropped() {
     idsLock.lock();
     try {
+      long lastDrop = parts.lastDrop();
       List<Part> active = parts.active();
       Cleanup.run(
           "write the deduplication log",
@@ -282,6 +294,7 @@ public final class LocalInserts {
                                   part.loaded().orElseThrow().rowCount() > 0
                                       && (part.name().equals(name) || part.name().covers(name)))));
       table.skipBlocksUpTo(deduplication.lastUnsavedBlock());
+      followedDrop = lastDrop;
     } finally {
       idsLock.unlock();
     }
@@ -289,6 +302,7 @@ public final class LocalInserts {
 
   /** Makes it durable that blocks were forgotten, before a merge can cover their numbers. */
   public void saveForgotten() throws IOException {
+    followDrops();
     if (deduplication.hasUnsaved()) {
       idsLock.lock();
       try {
