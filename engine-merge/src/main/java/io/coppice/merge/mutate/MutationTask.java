@@ -72,6 +72,7 @@ public final class MutationTask implements AutoCloseable {
   private State state = State.NEW;
   private boolean untouched;
   private boolean copiesFrames;
+  private boolean matches;
   private Optional<Executor> syncing = Optional.empty();
   private volatile boolean cancelled;
   private volatile Cancellation ofStep = new Cancellation();
@@ -301,6 +302,13 @@ public final class MutationTask implements AutoCloseable {
     return this;
   }
 
+  /** Says that the part has a row that a command is about, so none is looked for. */
+  @Internal
+  public MutationTask knownToMatch() {
+    matches = true;
+    return this;
+  }
+
   /** Has the files of a Compact part synced side by side. Before the first step. */
   @Internal
   public MutationTask syncingOn(Executor executor) {
@@ -398,7 +406,7 @@ public final class MutationTask implements AutoCloseable {
     state = State.SEARCH;
     if (source.part().rowCount() == 0 || plan.isEmpty()) {
       leave();
-    } else if (plan.orElseThrow().touched().isEmpty()) {
+    } else if (matches || plan.orElseThrow().touched().isEmpty()) {
       beginRows();
     } else {
       search =

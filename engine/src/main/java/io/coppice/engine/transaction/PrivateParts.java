@@ -107,9 +107,14 @@ final class PrivateParts {
    * Writes a part anew.
    *
    * @param read the part with its patches, which it must not have beside commands
+   * @param matches whether the commands are known to find a row
    */
   Part mutate(
-      Part part, LoadedPart read, List<Alter.Command> commands, Map<String, Literal> settings)
+      Part part,
+      LoadedPart read,
+      List<Alter.Command> commands,
+      boolean matches,
+      Map<String, Literal> settings)
       throws IOException {
     String written;
     try (TableDisks.Reservation space =
@@ -125,6 +130,9 @@ final class PrivateParts {
                 surroundings(),
                 table.allocator())) {
       task.copyingFrames();
+      if (matches) {
+        task.knownToMatch();
+      }
       if (table.resources().config().threads() > 1) {
         task.syncingOn(table.resources().syncs());
       }

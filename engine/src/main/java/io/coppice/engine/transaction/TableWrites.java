@@ -186,7 +186,7 @@ final class TableWrites {
             return Optional.empty();
           }
           Part whole = asRead(part);
-          Part result = files.mutate(whole, read(whole), commands, settings);
+          Part result = files.mutate(whole, read(whole), commands, !random, settings);
           files.discard(whole);
           return Optional.of(result);
         });
@@ -270,7 +270,7 @@ final class TableWrites {
     }
     return Patches.of(part.name(), patches, Long.MAX_VALUE).isEmpty()
         ? part
-        : files.mutate(part, read(part), List.of(), settings());
+        : files.mutate(part, read(part), List.of(), false, settings());
   }
 
   /** Runs REPLACE PARTITION. */
