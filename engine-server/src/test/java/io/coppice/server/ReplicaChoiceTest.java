@@ -76,6 +76,27 @@ class ReplicaChoiceTest {
   }
 
   @Test
+  void aReplicaThatMayHaveHalfATransactionIsNotRead() throws IOException {
+    try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(directory.resolve("zookeeper"));
+        CoppiceServer fresh = replica("fresh", zookeeper)) {
+      Client asking = client(fresh);
+      asking.sql("CREATE TABLE u (k UInt8) ENGINE = ReplicatedMergeTree('/u', 'fresh') ORDER BY k");
+      asking.sql("CREATE MATERIALIZED VIEW v TO u AS SELECT k FROM t");
+      asking.sql("INSERT INTO t VALUES (1)", "implicit_transaction=1");
+      asking.sql("SYSTEM STOP REPLICATED SENDS");
+      try (CoppiceServer joining = replica("joining", zookeeper)) {
+        String count = "SELECT count() FROM remote('127.0.0.1:%s', default.t)";
+        String both =
+            count.formatted("{%d|%d}".formatted(NativeSql.port(joining), NativeSql.port(fresh)));
+        assertThat(asking.sql(both, "load_balancing=in_order")).isEqualTo("1\n");
+        refused(
+            ErrorCode.ALL_REPLICAS_ARE_STALE,
+            () -> asking.sql(count.formatted(NativeSql.port(joining))));
+      }
+    }
+  }
+
+  @Test
   void remoteSecureNeedsTlsAndATrustedCertificate() throws Exception {
     Path keys = directory.resolve("keys.p12");
     Keys.make(keys);

@@ -4,7 +4,9 @@ import static io.coppice.query.scan.ScanFixture.sorted;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Ensemble;
+import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.DdlConfig;
@@ -17,9 +19,12 @@ import io.coppice.engine.scan.TableScan;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.language.statement.BackupLocation;
 import io.coppice.query.ClusterDdl;
+import io.coppice.query.fixture.TestReplica;
+import io.coppice.replicated.exchange.SimPartTransport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,6 +92,41 @@ class ScanSourcesTest {
           .containsExactly("7|7", "7|7");
       assertThatThrownBy(() -> ScanCatalog.ofBackup(backup).databases())
           .hasMessageContaining("name one of them");
+    }
+  }
+
+  @Test
+  void theDirectoryOfAReplicaGivesWholeTransactions() throws IOException {
+    SimKeeper keeper = new SimKeeper(TimeSource.system());
+    SimPartTransport transport = new SimPartTransport(TimeSource.system(), new Random(1));
+    try (TestReplica a =
+            new TestReplica(
+                "a", EngineConfig.at(directory.resolve("a")), keeper.connect(), transport);
+        TestReplica b =
+            new TestReplica(
+                "b", EngineConfig.at(directory.resolve("b")), keeper.connect(), transport)) {
+      String create =
+          "CREATE TABLE %1$s (x Int32) ENGINE = ReplicatedMergeTree('/%1$s', '{replica}') ORDER BY x";
+      a.run(create.formatted("t"), create.formatted("u"), "INSERT INTO t VALUES (1)");
+      b.run(create.formatted("t"), create.formatted("u"));
+      b.run("SYSTEM SYNC REPLICA t", "SYSTEM STOP FETCHES u");
+      a.run("BEGIN", "INSERT INTO t VALUES (2)", "INSERT INTO u VALUES (2)", "COMMIT");
+      b.awaits("SELECT count() FROM system.parts WHERE table = 't'", "2");
+      ScanCatalog catalog = ScanCatalog.ofDirectory(directory.resolve("b"));
+      assertThat(rowCount(catalog.newScan("default", "t"))).isOne();
+      assertThat(rowCount(b.engine.table("t").newScan())).isOne();
+      b.run("DETACH TABLE u", "SYSTEM SYNC REPLICA t");
+      assertThat(rowCount(catalog.newScan("default", "t"))).isEqualTo(2);
+      a.run("SYSTEM STOP REPLICATED SENDS");
+      b.run("ATTACH TABLE u");
+      assertThatThrownBy(() -> rowCount(catalog.newScan("default", "u")))
+          .hasMessageContaining("is catching up");
+    }
+  }
+
+  private static long rowCount(TableScan scan) throws IOException {
+    try (ScanPlan plan = scan.plan()) {
+      return plan.exactRows().orElseThrow();
     }
   }
 

@@ -46,6 +46,7 @@ public final class ClaimZnodes {
 
   private final Replica replica;
   private final boolean gathered;
+  private boolean onlyChecks;
 
   /** Of {@code blocks}, before the expired claims were read. */
   private int blocksVersion;
@@ -65,6 +66,17 @@ public final class ClaimZnodes {
   public ClaimZnodes(Replica replica, boolean gathered) {
     this.replica = replica;
     this.gathered = gathered;
+  }
+
+  /** Makes {@link #take} refuse what it would, and leave no claim. */
+  public ClaimZnodes onlyChecking() {
+    onlyChecks = true;
+    return this;
+  }
+
+  /** Whether there is no claim to take. */
+  public boolean isEmpty() {
+    return waiting.isEmpty();
   }
 
   /** Adds a claim for rows of a partition. */
@@ -200,7 +212,7 @@ public final class ClaimZnodes {
     open.forEach(
         (path, wanted) ->
             ops.add(
-                wanted.claim().isRemembered()
+                wanted.claim().isRemembered() && !onlyChecks
                     ? Op.create(paths.of(path), wanted.text())
                     : Op.checkAbsent(paths.of(path))));
     rivals.keySet().forEach(path -> ops.add(Op.checkAbsent(paths.of(path))));

@@ -111,13 +111,12 @@ public final class JointCommit {
 
   private Void attempt(List<Tenure> tenures) throws IOException {
     tenures.forEach(Tenure::requireGoing); // so all have the same session
-    List<String> paths = tenures.stream().map(tenure -> tenure.paths().root()).toList();
     List<Op> checks = new ArrayList<>();
     for (Tenure tenure : tenures) {
       checks.addAll(tenure.guards().checks());
       tenures.forEach(other -> tenure.guards().requireSameShard(other.guards()));
     }
-    tenures.forEach(tenure -> tenure.guards().link(paths));
+    tenures.forEach(tenure -> tenure.guards().link(tenures.stream().map(Tenure::guards).toList()));
     // Beginning may wait, so no table holds a block number yet.
     List<CommitAttempt> attempts = new ArrayList<>();
     for (int i = 0; i < tables.size(); i++) {

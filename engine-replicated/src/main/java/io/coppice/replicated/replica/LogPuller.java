@@ -54,6 +54,7 @@ public final class LogPuller {
   private final Replica replica;
   private final Turn turn;
   private final QueueZnodes znodes;
+  private final UnrecordedTransactions unrecorded;
   private final LogPace pace;
   private final UnfinishedMutations kept;
   private final Duty pulling;
@@ -72,7 +73,8 @@ public final class LogPuller {
     this.tenure = tenure;
     this.replica = tenure.replica();
     this.turn = new Turn(replica.services().scheduler(), "pull the log");
-    this.znodes = new QueueZnodes(tenure);
+    this.unrecorded = new UnrecordedTransactions(tenure);
+    this.znodes = new QueueZnodes(tenure, unrecorded);
     this.kept = new UnfinishedMutations(replica);
     this.pace = new LogPace(replica.time());
     this.pulling = tenure.duty("pull the log", Lane.COORDINATION, this::pullUnlessStopped);
@@ -95,7 +97,9 @@ public final class LogPuller {
     }
     List<QueueEntry> entries = new ArrayList<>();
     queued.forEach((name, entry) -> entries.add(entry(name, entry.text())));
-    learnTransactions(entries); // a full disk may have left them unrecorded
+    // A full disk may have left them unrecorded.
+    learnTransactions(unrecorded.load());
+    learnTransactions(UnrecordedTransactions.in(entries));
     tenure.queue().add(entries);
   }
 
@@ -287,7 +291,7 @@ public final class LogPuller {
       tenure.end("the log was trimmed beyond its pointer");
       tenure.requireGoing();
     }
-    learnTransactions(read);
+    learnTransactions(UnrecordedTransactions.in(read));
     pace.note(read);
     List<QueueEntry> entries = Backlog.shortened(tenure, read);
     long next = SequentialName.number(names.get(names.size() - 1)) + 1;
@@ -302,11 +306,7 @@ public final class LogPuller {
   }
 
   /** Before the pointer moves and before any fetch, so that no crash can bring a part unawares. */
-  private void learnTransactions(List<QueueEntry> entries) {
-    List<LoggedTransaction> logged =
-        entries.stream()
-            .flatMap(entry -> LoggedTransaction.parse(LogEntry.entryIdIn(entry.text())).stream())
-            .toList();
+  private void learnTransactions(List<LoggedTransaction> logged) {
     if (!logged.isEmpty()) {
       replica.transactions().ifPresent(member -> member.learn(logged, replica.nowSeconds()));
     }

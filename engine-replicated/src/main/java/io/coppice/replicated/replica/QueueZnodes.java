@@ -26,11 +26,13 @@ final class QueueZnodes {
 
   private final Tenure tenure;
   private final TablePaths.OfReplica own;
+  private final UnrecordedTransactions unrecorded;
   private long pointer;
   private long oldestOpen = -1;
   private long newestDone;
 
-  QueueZnodes(Tenure tenure) {
+  QueueZnodes(Tenure tenure, UnrecordedTransactions unrecorded) {
+    this.unrecorded = unrecorded;
     this.tenure = tenure;
     this.own = tenure.replica().own();
   }
@@ -58,6 +60,7 @@ final class QueueZnodes {
    */
   void store(List<QueueEntry> arriving, long next) {
     ReplicationQueue.Changes changes = tenure.queue().changes();
+    unrecorded.keep(changes.done());
     List<QueueEntry> fresh = Stream.concat(changes.unstored().stream(), arriving.stream()).toList();
     List<Op> ops = new ArrayList<>();
     changes.done().stream()

@@ -23,6 +23,11 @@ public final class TransactionFollower implements PendingTransactions.Epoch {
   /** A table that is behind also waits for other tables, which do not wake it. */
   private static final Duration LOOK_AGAIN = Duration.ofSeconds(1);
 
+  /** A run looks at all pending transactions, so it rests a millisecond for so many. */
+  private static final int TRANSACTIONS_PER_MILLISECOND = 2;
+
+  private static final int SHORT_BACKLOG = 100;
+
   private final Tenure tenure;
   private final PendingTransactions.Member member;
   private final Duty duty;
@@ -53,8 +58,13 @@ public final class TransactionFollower implements PendingTransactions.Epoch {
   }
 
   private void wake() {
-    if (member.isWaiting() || member.isBehind()) {
-      duty.wake();
+    if (member.isWaiting() || member.isBehind() || member.hasNewAbsentTables()) {
+      int count = member.pendingCount();
+      if (count < SHORT_BACKLOG) {
+        duty.wake();
+      } else {
+        duty.wakeIn(Duration.ofMillis(count / TRANSACTIONS_PER_MILLISECOND));
+      }
     }
   }
 
@@ -84,6 +94,10 @@ public final class TransactionFollower implements PendingTransactions.Epoch {
     if (member.isBehind()) {
       duty.wakeIn(LOOK_AGAIN);
       catchUp();
+    }
+    if (member.hasNewAbsentTables()) {
+      tenure.session().sync();
+      member.forgetDropped(tenure.guards()::dropped);
     }
   }
 

@@ -5,21 +5,23 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
 import io.coppice.parts.name.FileNames;
 import io.coppice.replicated.log.LogEntry;
 import io.coppice.replicated.znode.ReplicaAddress;
 import io.coppice.replicated.znode.ReplicaMark;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 
 /**
  * What a table needs in ZooKeeper to take part in a transaction. All its replicas must show
  * transactions whole. The znode {@code temp/coppice_transactions} has an empty child for each table
- * that was ever written together with it, itself too, named by the escaped path.
+ * that was ever written together with it, itself too, named by the escaped path. A writer that adds
+ * one deletes those of dropped tables.
  *
  * <p>One epoch remembers both, so a steady writer reads nothing. Thread-safe.
  */
@@ -27,7 +29,10 @@ public final class TransactionGuards {
   private static final String LINKS = "temp/coppice_transactions";
 
   private final Tenure tenure;
-  private final Set<String> linked = ConcurrentHashMap.newKeySet();
+
+  /** By epoch, because a path may get a new table after its link was deleted. */
+  private final Set<TransactionGuards> linked = ConcurrentHashMap.newKeySet();
+
   private volatile Optional<Replicas> replicas = Optional.empty();
 
   /** The replicas that keep rows, and the operations that require them to be unchanged. */
@@ -39,9 +44,7 @@ public final class TransactionGuards {
 
   /** The paths of the tables that were written together with a table. 1 RTT. */
   public static List<String> links(Coordinator session, TablePaths table) {
-    return session.children(table.of(LINKS)).stream()
-        .flatMap(name -> FileNames.tryUnescape(name).stream())
-        .toList();
+    return pathsOf(session.children(table.of(LINKS)));
   }
 
   /** As {@link #links(Coordinator, TablePaths)}, for the table of an epoch. */
@@ -49,22 +52,58 @@ public final class TransactionGuards {
     return links(tenure.session(), tenure.paths());
   }
 
+  private static List<String> pathsOf(List<String> links) {
+    return links.stream().flatMap(name -> FileNames.tryUnescape(name).stream()).toList();
+  }
+
   /** Records that the table is about to be written together with some tables. */
-  public void link(Collection<String> paths) {
-    if (linked.containsAll(paths)) {
+  public void link(List<TransactionGuards> partners) {
+    if (linked.containsAll(partners)) {
       return;
     }
     String root = tenure.paths().of(LINKS);
-    List<List<Op>> creations = new ArrayList<>(List.of(List.of(Op.create(root, ""))));
-    paths.forEach(
-        path -> creations.add(List.of(Op.create(root + "/" + FileNames.escape(path), ""))));
+    List<String> paths = partners.stream().map(one -> one.tenure.paths().root()).toList();
+    // The new version stops a writer that has just found one of the paths without a table.
+    List<List<Op>> creations =
+        new ArrayList<>(List.of(List.of(Op.create(root, "")), List.of(Op.set(root, ""))));
+    paths.forEach(path -> creations.add(List.of(Op.create(linkTo(path), ""))));
     tenure.pipeline(creations).forEach(Znodes::answered); // refused if they are there
-    linked.addAll(links(tenure));
-    if (!linked.containsAll(paths)) {
+    Znode links = tenure.require(Read.children(root));
+    List<String> others = new ArrayList<>(pathsOf(links.children()));
+    if (!others.containsAll(paths)) {
       throw tenure
           .replica()
           .error(ErrorCode.KEEPER_EXCEPTION, "can't create the znodes below %s", root);
     }
+    linked.removeIf(one -> one.tenure.ended());
+    linked.addAll(partners);
+    others.removeAll(paths);
+    List<List<Op>> deletions =
+        dropped(others).stream()
+            .map(path -> List.of(Op.check(root, links.version()), Op.delete(linkTo(path))))
+            .toList();
+    if (!deletions.isEmpty()) {
+      tenure.pipeline(deletions).forEach(Znodes::answered); // else the next link tries again
+    }
+  }
+
+  private String linkTo(String path) {
+    return tenure.paths().of(LINKS) + "/" + FileNames.escape(path);
+  }
+
+  /** Those of some paths that have no table. 1 RTT. */
+  List<String> dropped(List<String> paths) {
+    if (paths.isEmpty()) {
+      return paths;
+    }
+    List<Optional<Znode>> found =
+        tenure
+            .session()
+            .read(paths.stream().map(path -> Read.data(new TablePaths(path).replicas())).toList());
+    return IntStream.range(0, paths.size())
+        .filter(i -> found.get(i).isEmpty())
+        .mapToObj(paths::get)
+        .toList();
   }
 
   /**

@@ -8,6 +8,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Znode;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.health.Membership;
@@ -21,6 +22,7 @@ import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.transaction.PendingTransactions.Member;
 import io.coppice.replicated.znode.TableSchema;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -83,7 +85,7 @@ public final class Restoration {
     }
   }
 
-  /** Says whether a part whose mutations fail is restored without them. */
+  /** Says whether it restores a part without its failing mutations, or a part of a transaction. */
   public void force(boolean now) {
     forced = now;
   }
@@ -128,6 +130,9 @@ public final class Restoration {
           try {
             if (outdated) {
               OutdatedZnodes.requireDeletable(replica, session, watermark.changedMillis());
+              if (joined(session)) {
+                requireWholeTransactions();
+              }
             }
             refusal = Optional.empty();
             resumed = phase != RestorePhase.NONE;
@@ -282,7 +287,19 @@ public final class Restoration {
           ErrorCode.NOT_IMPLEMENTED,
           "can't restore the table from this replica: it has patch parts, which refer to the old part names; restore a ClickHouse replica first");
     }
+    if (phase == RestorePhase.REQUESTED) {
+      requireWholeTransactions();
+    }
     return RestoreClaim.taking(replica.paths(), earlier, replica.name(), schemaVersion);
+  }
+
+  private void requireWholeTransactions() {
+    if (!forced && replica.transactions().filter(Member::mayBeTorn).isPresent()) {
+      throw replica.error(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "can't restore the table from this replica: it may have only a part of a transaction. Restore the transaction's tables on another replica first, or set %s = 1",
+          ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
+    }
   }
 
   /**
@@ -293,6 +310,11 @@ public final class Restoration {
   public void beforeRecovery(Tenure tenure) throws IOException {
     if (phase != RestorePhase.SAVED) {
       return;
+    }
+    // Other rows may get the names that a pending transaction hides.
+    Optional<Member> waiting = replica.transactions().filter(Member::isWaiting);
+    if (waiting.isPresent()) {
+      waiting.get().fallBehind(true);
     }
     PartRegistry registry = replica.registry();
     registry.load(tenure);

@@ -415,7 +415,10 @@ public final class ReplicatedTable {
     restore(false);
   }
 
-  /** As {@link #restore()}; if forced, a part whose unfinished mutations fail goes without them. */
+  /**
+   * As {@link #restore()}. If forced, a part whose unfinished mutations fail goes without them, and
+   * a part of a transaction goes without the rest.
+   */
   @Internal
   public void restore(boolean forced) {
     restarter.restoration().force(forced);

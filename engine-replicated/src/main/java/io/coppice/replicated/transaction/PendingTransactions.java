@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -20,9 +21,12 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 
 /**
  * The replicated transactions of which a server may have only some parts. It hides those parts, and
@@ -39,6 +43,8 @@ public final class PendingTransactions {
   private final Consumer<Runnable> publishing;
   private final PendingParts pending = new PendingParts();
 
+  private volatile int pendingCount;
+
   /** Whether the files may have lost something, so that every table begins behind. */
   private volatile boolean damaged;
 
@@ -54,6 +60,9 @@ public final class PendingTransactions {
 
   /** The files that are yet to be written, as on a full disk. It changes under the lock. */
   private final Set<Long> unwritten = new ConcurrentSkipListSet<>();
+
+  /** The absent tables that were listed since the last {@link Member#forgetDropped}. */
+  private final Set<ReplicaKey> newlyAbsent = ConcurrentHashMap.newKeySet();
 
   @GuardedBy("this")
   private long lastNumber;
@@ -176,16 +185,49 @@ public final class PendingTransactions {
     track(List.of(key), true);
   }
 
+  /**
+   * Forgets an earlier table at the path of a new one, before that is opened. The parts of the new
+   * table get the same names.
+   */
+  public synchronized void created(ReplicaKey key) throws IOException {
+    if (members.containsKey(key)) {
+      return;
+    }
+    publish(
+        List.of(),
+        () -> List.copyOf(pending.of(key).keySet()).forEach(part -> pending.drop(key, part)));
+    for (Map.Entry<Long, List<Pending>> file : filed.entrySet()) {
+      if (tablesOf(file.getValue()).contains(key)) {
+        write(file.getKey(), file.getValue());
+      }
+    }
+    unlist(List.of(key));
+  }
+
   /** Forgets a replica that was dropped. */
   public synchronized void forget(ReplicaKey key) {
-    Map<ReplicaKey, Table> next = new LinkedHashMap<>(tables);
     try {
-      if (!members.containsKey(key) && next.remove(key) != null) {
-        store(next);
+      if (!members.containsKey(key)) {
+        unlist(List.of(key));
       }
     } catch (IOException e) {
       LOG.log(Level.DEBUG, "a dropped table stays listed", e);
     }
+  }
+
+  @GuardedBy("this")
+  private void unlist(Collection<ReplicaKey> keys) throws IOException {
+    if (!Collections.disjoint(tables.keySet(), keys)) {
+      Map<ReplicaKey, Table> next = new LinkedHashMap<>(tables);
+      keys.forEach(next::remove);
+      store(next);
+    }
+  }
+
+  /** Whether a table is listed although it has not been open here since. */
+  @GuardedBy("this")
+  private boolean isAbsent(ReplicaKey key) {
+    return tables.containsKey(key) && tables.get(key).uuid().equals(Table.NO_UUID);
   }
 
   /** Notes durably that tables take part in transactions, and perhaps that they are behind. */
@@ -206,6 +248,11 @@ public final class PendingTransactions {
       Map<ReplicaKey, Table> next = new LinkedHashMap<>(tables);
       next.putAll(changed);
       store(next);
+      for (ReplicaKey key : changed.keySet()) {
+        if (isAbsent(key)) {
+          newlyAbsent.add(key);
+        }
+      }
       publish(changed.keySet(), () -> {});
     }
   }
@@ -229,6 +276,7 @@ public final class PendingTransactions {
     publishing.accept(
         () -> {
           change.run();
+          pendingCount = pending.all().size();
           for (ReplicaKey key : keys) {
             if (open.containsKey(key)) {
               open.get(key).show(states.containsKey(key) && states.get(key).behind());
@@ -403,6 +451,11 @@ public final class PendingTransactions {
       return waiting;
     }
 
+    /** How many transactions are pending in all tables of the server. */
+    public int pendingCount() {
+      return pendingCount;
+    }
+
     /** Whether the table has taken part in a transaction. */
     public boolean takesPart() {
       synchronized (PendingTransactions.this) {
@@ -413,6 +466,11 @@ public final class PendingTransactions {
     /** Whether the table refuses reads. */
     public boolean isBehind() {
       return behind;
+    }
+
+    /** Whether the server may have only a part of one of the table's transactions. */
+    public boolean mayBeTorn() {
+      return behind || !lacking(member -> member.readers::holder).isEmpty();
     }
 
     /** Whether a hidden part has more than one insert, and so perhaps rows that were shown. */
@@ -570,6 +628,10 @@ public final class PendingTransactions {
 
     /** The paths of the tables whose parts this one waits for. */
     public Set<String> awaitedTables() {
+      return lacking(member -> member::holder);
+    }
+
+    private Set<String> lacking(Function<Member, Function<PartName, Optional<PartName>>> holders) {
       Set<String> paths = new LinkedHashSet<>();
       synchronized (PendingTransactions.this) {
         Map<ReplicaKey, Member> open = members;
@@ -580,7 +642,8 @@ public final class PendingTransactions {
                     (other, parts) -> {
                       if (open.containsKey(other)
                           && parts.stream()
-                              .anyMatch(part -> open.get(other).holder(part).isEmpty())) {
+                              .map(holders.apply(open.get(other)))
+                              .anyMatch(Optional::isEmpty)) {
                         paths.add(other.path());
                       }
                     });
@@ -622,6 +685,39 @@ public final class PendingTransactions {
         track(open, false);
       }
       return open.stream().allMatch(other -> epochOf(other).filter(Epoch::pullLog).isPresent());
+    }
+
+    /** Whether the server's list of tables has got one that the server does not have. */
+    public boolean hasNewAbsentTables() {
+      return !newlyAbsent.isEmpty() && newlyAbsent.stream().anyMatch(key::isBeside);
+    }
+
+    /**
+     * Takes the tables off the server's list that it does not have, and that are dropped
+     * everywhere.
+     *
+     * @param dropped finds those among some paths. It runs without the lock
+     */
+    public void forgetDropped(UnaryOperator<List<String>> dropped) throws IOException {
+      List<String> paths = new ArrayList<>();
+      synchronized (PendingTransactions.this) {
+        newlyAbsent.removeIf(key::isBeside);
+        for (ReplicaKey other : tables.keySet()) {
+          if (key.isBeside(other) && isAbsent(other)) {
+            paths.add(other.path());
+          }
+        }
+      }
+      List<ReplicaKey> gone = dropped.apply(paths).stream().map(key::beside).toList();
+      synchronized (PendingTransactions.this) {
+        List<ReplicaKey> unused = new ArrayList<>();
+        for (ReplicaKey other : gone) {
+          if (isAbsent(other) && pending.of(other).isEmpty()) {
+            unused.add(other);
+          }
+        }
+        unlist(unused);
+      }
     }
 
     /** Lets the table answer reads again. */

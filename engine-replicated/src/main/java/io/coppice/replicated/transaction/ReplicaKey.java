@@ -20,6 +20,11 @@ public record ReplicaKey(String text) {
     return new ReplicaKey(text.substring(0, text.lastIndexOf(':') + 1) + FileNames.escape(path));
   }
 
+  /** Whether another replica has the same ZooKeeper and the same name. */
+  boolean isBeside(ReplicaKey other) {
+    return other.text.regionMatches(0, text, 0, text.lastIndexOf(':') + 1);
+  }
+
   /** The path of the table in ZooKeeper. */
   public String path() {
     return FileNames.unescape(text.substring(text.lastIndexOf(':') + 1));

@@ -1,11 +1,15 @@
 package io.coppice.simulation.story;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.Table;
+import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.Scan;
 import io.coppice.simulation.SimClient;
@@ -18,14 +22,18 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transactions on the replicated tables t and u, beside what else happens to a replica. */
@@ -208,5 +216,339 @@ class TransactionHazardsTest extends TwoReplicas {
     b.sql(inserts.get(0));
     world.check();
     assertThat(a.sql("SELECT sum(v) FROM sums")).containsExactly("0");
+  }
+
+  /** The replica b has the parts of t, and lacks that of u, when ZooKeeper loses all. */
+  private void loseZnodesBesideHalfATransaction() {
+    commit(a, 1);
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES u");
+    commit(a, 10);
+    seconds(10);
+    world.loseZnodes();
+    seconds(60);
+    b.sql("SYSTEM START FETCHES u");
+  }
+
+  @Test
+  void aReplicaWithHalfATransactionIsNotRestoredFirst() {
+    loseZnodesBesideHalfATransaction();
+    for (String table : List.of("t", "u")) {
+      assertThat(
+              refused(
+                  ErrorCode.CANNOT_RESTORE_TABLE, () -> b.sql("SYSTEM RESTORE REPLICA " + table)))
+          .contains("a part of a transaction", "coppice_allow_row_loss");
+    }
+    assertThat(b.sql(SUMS)).containsExactly("1\t1");
+    for (SimReplica machine : List.of(a, b)) {
+      machine.sql("SYSTEM RESTORE REPLICA t");
+      machine.sql("SYSTEM RESTORE REPLICA u");
+    }
+    allShow(11, 11);
+  }
+
+  @Test
+  void aForcedRestoreHidesNoRowsThatGetTheNamesOfATransaction() {
+    commit(a, 1);
+    insert(a, 100);
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES u");
+    commit(a, 10);
+    insert(a, 1000);
+    a.sql("ALTER TABLE t DROP PART '%s'".formatted(a.parts("t").get(1)));
+    seconds(10);
+    world.loseZnodes();
+    seconds(60);
+    try (SimClient client = b.connect()) {
+      client.sql("SET coppice_allow_row_loss = 1");
+      client.sql("SYSTEM RESTORE REPLICA t");
+      refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> rows(b));
+      client.sql("SYSTEM RESTORE REPLICA u");
+    }
+    b.sql("SYSTEM SYNC REPLICA t");
+    assertThat(b.sql(SUMS)).containsExactly("1011\t1");
+  }
+
+  @Test
+  void aReplicaThatIsBehindIsNotRestoredFirst() {
+    commit(a, 1);
+    world.settle();
+    a.sql("SYSTEM STOP REPLICATED SENDS");
+    ruin(b, b.parts("t").get(0));
+    seconds(30);
+    world.loseZnodes();
+    seconds(60);
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> b.sql("SYSTEM RESTORE REPLICA t"));
+  }
+
+  private static String inBlocksOf(int rows) {
+    return "INSERT INTO t SETTINGS insert_deduplication_token = 'k', max_insert_block_size = %1$d, min_insert_block_size_rows = %1$d VALUES (0, 1, 0), (0, 2, 0), (0, 4, 0)"
+        .formatted(rows);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void aRollbackForgetsTheBlockSizesOfAToken(int rows) {
+    try (SimClient client = a.connect()) {
+      client.sql("BEGIN");
+      client.sql(inBlocksOf(1));
+      client.sql("ROLLBACK");
+    }
+    b.sql(inBlocksOf(rows));
+    allShow(7, 0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void aCommitRemembersTheBlockSizesOfAToken(int rows) {
+    commit(a, List.of(inBlocksOf(1)));
+    refused(ErrorCode.DUPLICATE_DATA_PART, () -> b.sql(inBlocksOf(rows)));
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      refused(ErrorCode.DUPLICATE_DATA_PART, () -> client.sql(inBlocksOf(rows)));
+    }
+    commit(b, List.of(inBlocksOf(1)));
+    allShow(7, 0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void otherBlockSizesThatComeBeforeTheCommitFailIt(int rows) {
+    try (SimClient client = a.connect()) {
+      client.sql("BEGIN");
+      client.sql(inBlocksOf(1));
+      b.sql(inBlocksOf(rows));
+      refused(ErrorCode.DUPLICATE_DATA_PART, () -> client.sql("COMMIT"));
+    }
+    allShow(7, 0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void oneTransactionTakesNoTokenInTwoBlockSizes(int rows) {
+    refused(
+        ErrorCode.DUPLICATE_DATA_PART, () -> commit(a, List.of(inBlocksOf(rows), inBlocksOf(1))));
+    allShow(0, 0);
+  }
+
+  private static List<String> listedTables(SimReplica of) {
+    return of.call(
+        Duration.ofMinutes(1),
+        engine ->
+            new String(of.disk().readAll("coppice_transactions/tables.txt", 1 << 20), UTF_8)
+                .lines()
+                .skip(1)
+                .toList());
+  }
+
+  private void loadThrough(String staging, int x) {
+    a.sql(table(staging));
+    commit(
+        a,
+        Stream.of("t", staging)
+            .map(table -> "INSERT INTO %s VALUES (0, %d, 0)".formatted(table, x))
+            .toList());
+    a.sql("DROP TABLE %s SYNC".formatted(staging));
+  }
+
+  private List<String> links() {
+    return world.keeper().paths().stream()
+        .filter(path -> path.startsWith("/t/temp/coppice_transactions/"))
+        .toList();
+  }
+
+  @Test
+  void droppedPartnersAreForgottenAndKeepNoTableBehind() {
+    for (int x = 1; x <= 10; x++) {
+      loadThrough("staging" + x, x);
+      seconds(60);
+    }
+    assertThat(links()).hasSizeLessThanOrEqualTo(2);
+    world.running().forEach(one -> assertThat(listedTables(one)).hasSizeLessThanOrEqualTo(2));
+    ruin(b, b.parts("t").get(0));
+    world.add("c").sql(table("t"));
+    world.settle();
+    world.running().forEach(one -> assertThat(rows(one)).hasSize(10));
+  }
+
+  @Test
+  void aPartnerThatIsMadeAgainIsLinkedAgain() {
+    loadThrough("staging", 1);
+    b.sql(table("other"));
+    commit(b, List.of("INSERT INTO t VALUES (0, 2, 0)", "INSERT INTO other VALUES (0, 2, 0)"));
+    assertThat(links()).noneMatch(path -> path.endsWith("staging"));
+    loadThrough("staging", 3);
+    assertThat(links()).anyMatch(path -> path.endsWith("staging"));
+  }
+
+  @Test
+  void aTableAtThePathOfADroppedOneDoesNotWaitForItsTransactions() {
+    b.sql("SYSTEM STOP FETCHES t");
+    commit(a, 10);
+    seconds(10);
+    world.everywhere("DROP TABLE u SYNC");
+    seconds(10);
+    b.sql(table("u"));
+    b.sql("INSERT INTO u VALUES (0, 7, 0)");
+    assertThat(b.sql(SUMS)).containsExactly("0\t7");
+    b.crash();
+    a.sql("SYSTEM STOP REPLICATED SENDS");
+    b.start();
+    assertThat(b.sql(SUMS)).containsExactly("0\t7");
+  }
+
+  @Test
+  void aListOfPartsOutlivesTheDropOfItsEntryOnAFullDisk() {
+    b.disk().fill();
+    commit(a, List.of("INSERT INTO t VALUES (0, 1, 0), (1, 10, 0), (2, 100, 0)"));
+    seconds(10);
+    a.sql("ALTER TABLE t DROP PARTITION 0");
+    seconds(100);
+    b.crash();
+    b.disk().withCapacity(Long.MAX_VALUE);
+    a.sql("SYSTEM STOP REPLICATED SENDS");
+    b.start();
+    Table t = b.table("t");
+    Set<Long> counts = new TreeSet<>();
+    AtomicBoolean fetched = new AtomicBoolean();
+    world
+        .keeper()
+        .observe(
+            (session, ops, result) -> {
+              if (!fetched.get()) {
+                counts.add(t.rowCount());
+              }
+            });
+    a.sql("SYSTEM START REPLICATED SENDS");
+    world.settle();
+    fetched.set(true);
+    assertThat(counts).contains(0L).isSubsetOf(0L, 2L);
+    allShow(110, 0);
+    assertThat(world.keeper().paths()).noneMatch(path -> path.contains("/flags/"));
+  }
+
+  private static List<String> frozenParts(SimReplica of, String name) {
+    return of.call(
+        Duration.ofMinutes(1),
+        engine -> {
+          String uuid = engine.table("t").uuid().toString();
+          return of
+              .disk()
+              .list("shadow/%s/store/%s/%s".formatted(name, uuid.substring(0, 3), uuid))
+              .stream()
+              .map(Disk.Entry::name)
+              .filter(entry -> PartName.tryParse(entry).isPresent())
+              .toList();
+        });
+  }
+
+  @Test
+  void aFreezeHasWholeTransactions() {
+    commit(a, 1);
+    world.settle();
+    List<String> shown = b.parts("t");
+    b.sql("SYSTEM STOP FETCHES u");
+    commit(a, 10);
+    seconds(10);
+    b.sql("ALTER TABLE t FREEZE WITH NAME 'hiding'");
+    assertThat(frozenParts(b, "hiding")).containsExactlyInAnyOrderElementsOf(shown);
+    a.sql("SYSTEM STOP REPLICATED SENDS");
+    ruin(b, shown.get(0));
+    seconds(30);
+    String freeze = "ALTER TABLE t FREEZE WITH NAME 'behind'";
+    refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> b.sql(freeze));
+    b.sql(freeze + " SETTINGS coppice_allow_partial_transactions = 1");
+    assertThat(frozenParts(b, "behind")).containsExactly(shown.get(1));
+  }
+
+  @Test
+  void aRefusedCommitHidesNoLaterInsertAfterAPowerCut() {
+    IntStream.rangeClosed(1, 40).forEach(x -> insert(a, x));
+    commit(a, 100);
+    world.settle();
+    a.ensemble().beforeNext(COMMIT, () -> b.sql("INSERT INTO u VALUES (0, 1000, 0)"));
+    refused(ErrorCode.SERIALIZATION_ERROR, () -> commit(a, 1000));
+    insert(a, 5000);
+    world.keeper().setAvailable(false);
+    a.crash();
+    a.start();
+    assertThat(rows(a)).contains(5000).doesNotContain(1000);
+  }
+
+  /** Each counts the rows of t with its last statement. */
+  private static Stream<String> readers() {
+    String into = " ENGINE = MergeTree ORDER BY x ";
+    return Stream.of(
+        "SELECT count() FROM t",
+        "SELECT sum(c) FROM (SELECT count() AS c FROM t GROUP BY p)",
+        "SELECT count() FROM merge('default', '^t$')",
+        "CREATE DICTIONARY d (x Int32, v Int32) PRIMARY KEY x SOURCE(CLICKHOUSE(TABLE 't')) LAYOUT(COMPLEX_KEY_HASHED()) LIFETIME(0); SELECT count() FROM d",
+        "CREATE MATERIALIZED VIEW v" + into + "POPULATE AS SELECT x FROM t; SELECT count() FROM v",
+        "CREATE MATERIALIZED VIEW v REFRESH EVERY 1 DAY"
+            + into
+            + "AS SELECT x FROM t; SYSTEM WAIT VIEW v; SELECT count() FROM v");
+  }
+
+  private List<String> lastResult(String statements) {
+    return Stream.of(statements.split("; ", -1)).map(b::sql).reduce(List.of(), (one, next) -> next);
+  }
+
+  @ParameterizedTest
+  @MethodSource("readers")
+  void noReaderSeesAHiddenPart(String statements) {
+    commit(a, 1);
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES u");
+    commit(a, 10);
+    seconds(10);
+    assertThat(b.parts("t")).hasSize(4);
+    assertThat(lastResult(statements)).containsExactly("2");
+  }
+
+  @ParameterizedTest
+  @MethodSource("readers")
+  void noReaderReadsATableThatIsBehind(String statements) {
+    commit(a, 1);
+    world.settle();
+    a.sql("SYSTEM STOP REPLICATED SENDS");
+    ruin(b, b.parts("t").get(0));
+    seconds(30);
+    assertThatThrownBy(() -> lastResult(statements)).hasMessageContaining("is catching up");
+  }
+
+  @Test
+  void theQuorumOfOneInsertHoldsForAllTables() {
+    b.sql("SYSTEM STOP FETCHES u");
+    List<String> inserts =
+        List.of(
+            "INSERT INTO t SETTINGS insert_quorum = 2, insert_quorum_timeout = 20000 VALUES (0, 5, 0)",
+            "INSERT INTO u VALUES (0, 5, 0)");
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> commit(a, inserts));
+    b.sql("SYSTEM START FETCHES u");
+    commit(a, inserts);
+    allShow(5, 5);
+  }
+
+  @Test
+  void aTransactionWithoutItsQuorumStaysWhole() {
+    b.sql("SYSTEM STOP FETCHES u");
+    List<String> inserts =
+        List.of(
+            "SET insert_quorum = 2, insert_quorum_timeout = 20000",
+            "INSERT INTO t VALUES (0, 5, 0)",
+            "INSERT INTO u VALUES (0, 5, 0)");
+    String consistent = SUMS + " SETTINGS select_sequential_consistency = 1";
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> commit(a, inserts));
+    refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, () -> commit(a, inserts));
+    assertThat(a.sql(consistent)).containsExactly("5\t5");
+    refused(ErrorCode.REPLICA_IS_NOT_IN_QUORUM, () -> b.sql(consistent));
+    a.crash();
+    b.sql("SYSTEM START FETCHES u");
+    seconds(1000);
+    assertThat(b.sql(SUMS)).containsExactly("0\t0");
+    a.start();
+    world.settle();
+    commit(b, inserts);
+    allShow(5, 5);
   }
 }

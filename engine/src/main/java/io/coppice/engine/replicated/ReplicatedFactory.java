@@ -74,7 +74,9 @@ public final class ReplicatedFactory extends MergeTreeFactory {
     SharedTables.checkBucket(entry, replication, context.resources().disks());
     Replication.Place place = replication.place(entry);
     try {
-      if (!TransactionGuards.links(place.ensemble().session(), place.paths()).isEmpty()) {
+      if (TransactionGuards.links(place.ensemble().session(), place.paths()).isEmpty()) {
+        context.resources().pendingTransactions().created(replication.key(entry));
+      } else {
         context.resources().pendingTransactions().joined(replication.key(entry));
       }
     } catch (IOException e) {

@@ -555,7 +555,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   }
 
   /** Records how the rows of a token were split, and refuses another split. */
-  public void claim(
+  private void claim(
       ReplicaIds znodes,
       TableInsert.Blocks blocks,
       List<WrittenPart> written,

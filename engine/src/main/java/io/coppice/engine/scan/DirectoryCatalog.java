@@ -13,12 +13,14 @@ import io.coppice.engine.catalog.Links;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.ReplicaSchema;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.restore.RestorePhase;
+import io.coppice.replicated.transaction.StoredTransactions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -112,6 +114,10 @@ final class DirectoryCatalog extends ScanCatalog {
     ScanSource.Described table = described(entry.create());
     TableDirectories found = TableDirectories.list(root, entry);
     Disk directory = found.joined();
+    Optional<List<String>> shown =
+        replicated(table.create())
+            ? StoredTransactions.shown(disk, entry.uuid(), found.allNames())
+            : Optional.of(found.allNames());
     if (Catalog.changing(disk) || !found.equals(TableDirectories.list(root, entry))) {
       return Optional.empty();
     }
@@ -124,7 +130,7 @@ final class DirectoryCatalog extends ScanCatalog {
           plan(
               table,
               directory,
-              found.allNames(),
+              shown.orElseThrow(() -> behind(name)),
               changes,
               parts -> found.hold(parts, leasing),
               planner));
@@ -134,6 +140,14 @@ final class DirectoryCatalog extends ScanCatalog {
       }
       return Optional.empty();
     }
+  }
+
+  private static EngineException behind(TableName name) {
+    return EngineException.of(
+        ErrorCode.ALL_REPLICAS_ARE_STALE,
+        "can't read table %s from its directory: the replica is catching up, and may have only a part of a transaction; wait with SYSTEM SYNC REPLICA, or query it with %s = 1",
+        name.text(),
+        ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
   }
 
   private static BiFunction<PartName, LoadedPart, List<Alter.Command>> changes(

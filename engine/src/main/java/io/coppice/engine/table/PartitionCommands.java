@@ -362,14 +362,7 @@ public final class PartitionCommands {
       dropDetached(table, drop.partition(), settings);
     } else if (command instanceof Alter.FreezePartition freeze) {
       table.completeSnapshot().close(); // refused during a restore
-      table.exclusively(
-          () ->
-              freezing.freeze(
-                  table.uuid(),
-                  chosen(table, freeze.partition()),
-                  part -> origin(table, part),
-                  freeze.name(),
-                  this::rename));
+      table.exclusively(() -> freeze(table, freeze, settings));
     } else if (command instanceof Alter.UnfreezePartition unfreeze) {
       Predicate<PartName> meant =
           unfreeze.partition().map(p -> meant(table, p)).orElse(name -> true);
@@ -378,6 +371,27 @@ public final class PartitionCommands {
       return false;
     }
     return true;
+  }
+
+  /** A replica freezes the parts that its readers see, which have whole transactions. */
+  private void freeze(TableState table, Alter.FreezePartition freeze, Map<String, Literal> settings)
+      throws IOException {
+    if (table.present().history().isEmpty()) {
+      freeze(table, chosen(table, freeze.partition()), freeze);
+      return;
+    }
+    try (HeldTable held = table.publisher().hold(true)) {
+      if (!ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS.in(settings)) {
+        held.requireComplete();
+      }
+      Predicate<PartName> meant = freeze.partition().map(p -> meant(table, p)).orElse(any -> true);
+      freeze(table, withRows(held.storedParts(), meant), freeze);
+    }
+  }
+
+  private void freeze(TableState table, List<Part> parts, Alter.FreezePartition freeze)
+      throws IOException {
+    freezing.freeze(table.uuid(), parts, part -> origin(table, part), freeze.name(), this::rename);
   }
 
   /** Deletes a local backup of all tables. */
@@ -415,7 +429,11 @@ public final class PartitionCommands {
   }
 
   private static List<Part> withRows(TableState table, Predicate<PartName> meant) {
-    return table.partSet().active().stream()
+    return withRows(table.partSet().active(), meant);
+  }
+
+  private static List<Part> withRows(List<Part> parts, Predicate<PartName> meant) {
+    return parts.stream()
         .filter(p -> p.loaded().orElseThrow().rowCount() > 0 && meant.test(p.name()))
         .toList();
   }

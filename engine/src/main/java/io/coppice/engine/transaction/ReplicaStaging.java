@@ -17,6 +17,7 @@ import io.coppice.engine.view.TableVersion;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
+import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.ReplicatedInsert;
@@ -95,7 +96,12 @@ public final class ReplicaStaging implements TableInsert.Commit {
           PartHeader.of(storage.state().directory().within(PlainCommit.prefix(temporary) + name));
       own.set(i, znodes.of(ids.get(i), Optional.of(header.blockId(name.partition()))));
     }
-    storage.claim(znodes, blocks, written, asked);
+    List<String> partitions = written.stream().map(part -> part.name().partition()).toList();
+    ClaimZnodes claims = znodes.claims(blocks, partitions);
+    ClaimZnodes.take(
+        storage.protocol().tenures(),
+        asked,
+        List.of(znodes.claims(blocks, partitions).onlyChecking()));
     List<Map<String, String>> known = new ArrayList<>(find(own));
     boolean repeated = known.stream().anyMatch(found -> !found.isEmpty());
     Coordinator session = session();
@@ -104,6 +110,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
         .write(
             all -> {
               ReplicaWrites writes = all.replica(table);
+              writes.claim(blocks.allClaims(), claims);
               for (int i = 0; i < known.size(); i++) {
                 known.set(i, orStaged(known.get(i), writes, own.get(i)));
               }

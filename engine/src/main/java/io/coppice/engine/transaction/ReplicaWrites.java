@@ -5,8 +5,10 @@ import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.VersionStore;
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.insert.BlockNote;
+import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.NewPart;
@@ -38,6 +40,8 @@ final class ReplicaWrites {
 
   private final HeldTable held;
   private final long transaction;
+  private final Map<String, SplitClaim> splits = new HashMap<>();
+  private final List<ClaimZnodes> claims = new ArrayList<>();
   private ReplicatedInsert asked = ReplicatedInsert.DEFAULT;
   private long aliases;
 
@@ -69,6 +73,28 @@ final class ReplicaWrites {
 
   void requireSameDefinition() {
     TransactionErrors.requireSameDefinition(table, schema);
+  }
+
+  /**
+   * Refuses another split of a token's rows. The commit takes the znodes, so a rollback leaves
+   * none.
+   */
+  void claim(List<SplitClaim> ofInsert, ClaimZnodes znodes) {
+    for (SplitClaim claim : ofInsert) {
+      claim.check(splits.computeIfAbsent(claim.id(), any -> claim).note());
+    }
+    if (!znodes.isEmpty()) {
+      claims.add(znodes);
+    }
+  }
+
+  /** Takes the quorum of another table, which is useless while this table's parts are missing. */
+  void shareQuorum(ReplicaWrites other) {
+    int quorum = other.asked.quorum();
+    if (quorum == ReplicatedInsert.MAJORITY
+        || (quorum > 1 && quorum <= replica().shard().activity().size())) {
+      ask(other.asked);
+    }
   }
 
   /** The commit waits for the largest quorum that an insert has asked for. */
@@ -131,6 +157,7 @@ final class ReplicaWrites {
     if (all.isEmpty() && positions.changes().isEmpty()) {
       return Optional.empty();
     }
+    ClaimZnodes.take(storage.protocol().tenures(), asked, claims);
     InsertCommit commit = storage.commitOf(schema, asked).adding(all);
     for (PositionChange change : positions.changes()) {
       commit.advancing(

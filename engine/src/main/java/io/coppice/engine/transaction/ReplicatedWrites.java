@@ -116,6 +116,7 @@ final class ReplicatedWrites {
           used.add(writes);
         }
         writes.requireSameDefinition();
+        tables.values().forEach(writes::shareQuorum);
         writes.prepare().ifPresent(commits::add);
       }
       for (ReplicaWrites writes : tables.values()) {
