@@ -2,7 +2,6 @@ package io.coppice.backup.io;
 
 import io.coppice.backup.store.FileStore;
 import io.coppice.base.codec.Zlib;
-import io.coppice.base.error.EngineException;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -65,13 +64,18 @@ final class ArchiveOutput extends BackupOutput {
                   file.write(bytes);
                 }
               });
-      OutputStream out = kind.compressing(new BufferedOutputStream(written, BUFFER_BYTES), level);
-      streams =
-          Optional.of(
-              new Streams(
-                  file,
-                  written,
-                  kind == ArchiveKind.ZIP ? Zlib.zip(out, level < 0 ? 1 : level) : tar(out)));
+      try {
+        OutputStream out = kind.compressing(new BufferedOutputStream(written, BUFFER_BYTES), level);
+        streams =
+            Optional.of(
+                new Streams(
+                    file,
+                    written,
+                    kind == ArchiveKind.ZIP ? Zlib.zip(out, level < 0 ? 1 : level) : tar(out)));
+      } catch (IOException | RuntimeException | Error e) { // a compressor may lack heap
+        file.close();
+        throw e;
+      }
     }
     return streams.get().archive();
   }
@@ -159,7 +163,7 @@ final class ArchiveOutput extends BackupOutput {
       discarding = true;
       try (FileStore.Output file = streams.get().file()) {
         streams.get().archive().close(); // frees the compressor
-      } catch (IOException | EngineException e) {
+      } catch (IOException | RuntimeException e) { // a zip may have ended its deflater already
         System.getLogger(ArchiveOutput.class.getName())
             .log(System.Logger.Level.DEBUG, "an unfinished archive is discarded", e);
       }

@@ -139,6 +139,9 @@ public final class Zlib {
   private static final class CopyingInflater extends Inflater {
     private ByteBuffer pending = NOTHING;
 
+    /** Whether zlib may hold output, which the JDK notes only when it inflates into an array. */
+    private boolean filled;
+
     CopyingInflater(boolean bare) {
       super(bare);
     }
@@ -155,7 +158,7 @@ public final class Zlib {
 
     @Override
     public boolean needsInput() {
-      return !pending.hasRemaining();
+      return !pending.hasRemaining() && !filled;
     }
 
     @Override
@@ -171,7 +174,7 @@ public final class Zlib {
                 DirectCopies.PIECE_BYTES,
                 (source, target) -> {
                   super.setInput(source);
-                  super.inflate(target);
+                  filled = super.inflate(target) > 0 && !target.hasRemaining();
                 });
       } while (written == 0 && count > 0 && !needsInput() && !finished() && !needsDictionary());
       return written;
@@ -181,6 +184,7 @@ public final class Zlib {
     public void reset() {
       super.reset();
       pending = NOTHING;
+      filled = false;
     }
   }
 }
