@@ -327,6 +327,7 @@ public final class Heap {
    */
   public static void rethrowIfFull(EngineException e) {
     if (e.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED
+        || e.code() == ErrorCode.CANNOT_ALLOCATE_MEMORY
         || e.code() == ErrorCode.QUERY_WAS_CANCELLED
         || e.code() == ErrorCode.TIMEOUT_EXCEEDED) {
       throw e;

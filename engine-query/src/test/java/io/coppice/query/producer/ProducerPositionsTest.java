@@ -3,6 +3,7 @@ package io.coppice.query.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -13,6 +14,7 @@ import io.coppice.engine.ProducerMark;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.mergetree.PositionCopies;
 import io.coppice.engine.mergetree.TablePositions;
+import io.coppice.engine.runtime.IoAction;
 import io.coppice.language.statement.TableName;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.TestReplica;
@@ -22,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -32,6 +35,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A producer's position belongs to its source table, and agrees with the rows or is unknown. */
@@ -419,6 +423,51 @@ class ProducerPositionsTest {
     a.refuses(ErrorCode.ARGUMENT_OUT_OF_BOUND, send("t", 15, 20));
     a.run(send("t", 12, 20));
     hasOnce("t", 20);
+  }
+
+  /** Runs a step in which there is no memory to count rows, unless a certain class does that. */
+  private static void withoutCounting(ErrorCode lack, Class<?> spared, IoAction step)
+      throws IOException {
+    AtomicBoolean refused = new AtomicBoolean();
+    Heap.refuseWhen(
+        () -> {
+          List<StackTraceElement> callers = List.of(new Throwable().getStackTrace());
+          if (callers.stream().anyMatch(one -> one.getMethodName().equals("visibleRowCount"))
+              && callers.stream().noneMatch(one -> one.getClassName().equals(spared.getName()))) {
+            refused.set(true);
+            throw new EngineException(lack, "no memory is left");
+          }
+          return false;
+        });
+    try {
+      step.run();
+    } finally {
+      Heap.refuseWhen(null);
+    }
+    assertThat(refused).as("counting has asked for memory").isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"MEMORY_LIMIT_EXCEEDED", "CANNOT_ALLOCATE_MEMORY"})
+  void deletedRowsAreNotCountedForLackOfMemory(ErrorCode lack) throws IOException {
+    tables("t", "fresh");
+    a.run(send("t", 0, 12), "DELETE FROM t WHERE n = 3", COPY);
+    withoutCounting(lack, Void.class, () -> a.refuses(lack, "EXCHANGE TABLES t AND fresh"));
+    a.run("EXCHANGE TABLES t AND fresh");
+    assertThat(position("t")).isEqualTo("known 12");
+  }
+
+  /** Regression: the statement failed after it had attached the rows, so a retry doubled them. */
+  @Test
+  void anAttachSucceedsIfItsRowsCannotBeCountedAfterwards() throws IOException {
+    tables("t", "fresh");
+    a.run(send("t", 0, 12), "DELETE FROM t WHERE n = 3");
+    withoutCounting(
+        ErrorCode.MEMORY_LIMIT_EXCEEDED,
+        TablePositions.class,
+        () -> a.run("ALTER TABLE fresh ATTACH PARTITION ALL FROM t"));
+    hasOnce("fresh", 11);
+    assertThat(position("fresh")).isEqualTo("unknown 12");
   }
 
   @Test

@@ -157,18 +157,25 @@ public final class PositionCopies {
     try {
       statement.run();
     } catch (IOException | RuntimeException e) {
-      if (table.reader().visibleRowCount() == 0) {
-        afterStatement("take back the marks of producers", undo);
-      }
+      afterStatement(
+          "take back the marks of producers",
+          () -> {
+            if (table.reader().visibleRowCount() == 0) {
+              undo.run();
+            }
+          });
       throw e;
     }
-    PositionCopy copy =
-        new PositionCopy(
-            Position.unchanged(before.positions(), from.positions().held()),
-            before.sourceId(),
-            PositionCopy.Rows.ALL,
-            Optional.of(table.reader().visibleRowCount()));
     afterStatement(
-        "copy the marks of producers", () -> table.positions().edit(any -> true, copy::applyTo));
+        "copy the marks of producers",
+        () -> {
+          PositionCopy copy =
+              new PositionCopy(
+                  Position.unchanged(before.positions(), from.positions().held()),
+                  before.sourceId(),
+                  PositionCopy.Rows.ALL,
+                  Optional.of(table.reader().visibleRowCount()));
+          table.positions().edit(any -> true, copy::applyTo);
+        });
   }
 }
