@@ -154,7 +154,11 @@ final class LeafTypes {
       DataType inner =
           given(node, file.withoutNullable(), want.withoutNullable(), nullAsDefault, false);
       // One type's default need not convert to that of another, so a conversion gets the NULLs.
-      boolean keeps = want.holdsNull() || (nullAsDefault ? !inner.equals(want) : file.nullable());
+      boolean keeps =
+          want.holdsNull()
+              || (nullAsDefault
+                  ? !inner.equals(want)
+                  : file.nullable() || !sameDefault(inner, want));
       return keeps ? new NullableType(inner) : inner;
     }
     DataType bare = want.bare();
@@ -209,6 +213,14 @@ final class LeafTypes {
       return bare;
     }
     return file == PlainType.UINT32 && bare == PlainType.IPV4 ? bare : file;
+  }
+
+  /** Whether the default of one type surely converts to that of another. */
+  private static boolean sameDefault(DataType from, DataType to) {
+    return from.equals(to)
+        || (from.isNumber() && to.isNumber())
+        || (from.isDateOrDate32() && to.isDateOrDate32())
+        || (from.isInstant() && to.isInstant());
   }
 
   private static List<String> names(TupleType type) {

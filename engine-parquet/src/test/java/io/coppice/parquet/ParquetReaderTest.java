@@ -11,6 +11,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.compress.PageCompression;
 import io.coppice.parts.expression.ExactConversion;
+import io.coppice.parts.expression.RefusedValue;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.text.FormatSetting;
@@ -263,46 +264,46 @@ class ParquetReaderTest {
                   .getMeta_data()
                   .setPath_in_schema(List.of("g", "x"));
             });
-    for (Map.Entry<DataType, String> field :
-        Map.<DataType, String>of(
-                PlainType.INT32,
-                "[7, 0]",
-                PlainType.INT64,
-                "[7, 0]",
-                PlainType.STRING,
-                "[7, ]",
-                new DataType.NullableType(PlainType.INT32),
-                "[7, null]")
-            .entrySet()) {
-      DataType group =
-          new DataType.TupleType(List.of(new DataType.Element(Optional.of("x"), field.getKey())));
-      try (BufferAllocator allocator = new RootAllocator();
-          ParquetReader reader = ParquetReader.open(file, "x")) {
-        reader.read(Map.of("g", group), true, 2, allocator);
-        try (VectorSchemaRoot batch = reader.next().orElseThrow();
-            FieldVector converted =
-                ExactConversion.convert(
-                    batch.getVector(0),
-                    ArrowMapping.typeOf(batch.getVector(0).getField()),
-                    "g",
-                    group,
-                    false,
-                    true,
-                    Surroundings.system(),
-                    allocator)) {
-          FieldVector x = converted.getChildrenFromFields().get(0);
-          assertThat(
-                  IntStream.range(0, 2)
-                      .mapToObj(x::getObject)
-                      .map(
-                          value ->
-                              value instanceof byte[] bytes
-                                  ? new String(bytes, StandardCharsets.UTF_8)
-                                  : String.valueOf(value))
-                      .toList())
-              .as(group.text())
-              .hasToString(field.getValue());
-        }
+    for (boolean nullAsDefault : List.of(true, false)) {
+      assertThat(fieldOfGroup(file, PlainType.INT32, nullAsDefault)).isEqualTo("[7, 0]");
+      assertThat(fieldOfGroup(file, PlainType.INT64, nullAsDefault)).isEqualTo("[7, 0]");
+      assertThat(fieldOfGroup(file, new DataType.NullableType(PlainType.INT32), nullAsDefault))
+          .isEqualTo("[7, null]");
+    }
+    assertThat(fieldOfGroup(file, PlainType.STRING, true)).isEqualTo("[7, ]");
+    assertThatThrownBy(() -> fieldOfGroup(file, PlainType.STRING, false))
+        .isInstanceOf(RefusedValue.class)
+        .hasMessageContaining("NULL");
+  }
+
+  /** The two values of g.x in a declared type. */
+  private static String fieldOfGroup(Path file, DataType type, boolean nullAsDefault)
+      throws IOException {
+    DataType group = new DataType.TupleType(List.of(new DataType.Element(Optional.of("x"), type)));
+    try (BufferAllocator allocator = new RootAllocator();
+        ParquetReader reader = ParquetReader.open(file, "x")) {
+      reader.read(Map.of("g", group), nullAsDefault, 2, allocator);
+      try (VectorSchemaRoot batch = reader.next().orElseThrow();
+          FieldVector converted =
+              ExactConversion.convert(
+                  batch.getVector(0),
+                  ArrowMapping.typeOf(batch.getVector(0).getField()),
+                  "g",
+                  group,
+                  false,
+                  nullAsDefault,
+                  Surroundings.system(),
+                  allocator)) {
+        FieldVector x = converted.getChildrenFromFields().get(0);
+        return IntStream.range(0, 2)
+            .mapToObj(x::getObject)
+            .map(
+                value ->
+                    value instanceof byte[] bytes
+                        ? new String(bytes, StandardCharsets.UTF_8)
+                        : String.valueOf(value))
+            .toList()
+            .toString();
       }
     }
   }
