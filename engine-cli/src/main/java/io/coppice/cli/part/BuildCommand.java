@@ -363,13 +363,13 @@ public final class BuildCommand implements Callable<Integer> {
             .within(BatchReader.Options.DEFAULT.batchRows(), SEGMENT);
     InputStream in;
     try {
-      in = new BufferedInputStream(raw, 1 << 20);
-      in = FileCompression.of("auto", input).open(in);
+      in = FileCompression.of("auto", input).open(new BufferedInputStream(raw, 1 << 20));
     } catch (IOException e) {
       throw reading(e, name);
     }
-    try (BlockReader reader =
-        BlockReader.open(format, in, name, table, reading, limits(), allocator)) {
+    try (in;
+        BlockReader reader =
+            BlockReader.open(format, in, name, table, reading, limits(), allocator)) {
       for (Optional<BlockReader.Piece> next = next(reader, name);
           next.isPresent();
           next = next(reader, name)) {
