@@ -156,8 +156,8 @@ final class SchemaTables {
       row.set("as_select", Secrets.maskDefinition(oneLine(view.query().text(0))));
       engine
           .findTable(view.name())
-          .filter(inner -> !inner.storage().state().inDoubt())
-          .ifPresent(inner -> row.set("total_rows", inner.rowCount()));
+          .map(inner -> inner.storage().reader().knownRowCount())
+          .ifPresent(known -> known.ifPresent(rows -> row.set("total_rows", rows)));
       view.target()
           .ifPresent(
               target ->

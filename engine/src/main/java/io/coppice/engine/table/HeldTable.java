@@ -139,13 +139,16 @@ public final class HeldTable implements AutoCloseable {
 
   /** The rows that a scan would give; empty if only a scan can tell. */
   public OptionalLong rowCount() {
-    return restoring
-            || behind
-            || unloaded.isPresent()
+    return !isComplete()
             || parts().stream()
                 .anyMatch(part -> part.loaded().orElseThrow().holds(VirtualColumns.ROW_EXISTS))
         ? OptionalLong.empty()
         : OptionalLong.of(storedRows());
+  }
+
+  /** Whether {@link #requireComplete} returns. */
+  boolean isComplete() {
+    return !restoring && !behind && unloaded.isEmpty();
   }
 
   /**

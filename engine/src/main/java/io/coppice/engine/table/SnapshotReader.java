@@ -18,6 +18,7 @@ import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -163,6 +164,13 @@ public final class SnapshotReader {
     try (HeldTable held = table.publisher().hold(true)) {
       held.requireComplete();
       return held.storedRows();
+    }
+  }
+
+  /** As {@link #shownRowCount}; empty while the table refuses reads. */
+  public OptionalLong knownRowCount() {
+    try (HeldTable held = table.publisher().hold(true)) {
+      return held.isComplete() ? OptionalLong.of(held.storedRows()) : OptionalLong.empty();
     }
   }
 
