@@ -22,6 +22,7 @@ import io.coppice.query.ClusterDdl;
 import io.coppice.query.fixture.TestReplica;
 import io.coppice.replicated.exchange.SimPartTransport;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -122,6 +123,31 @@ class ScanSourcesTest {
       assertThatThrownBy(() -> rowCount(catalog.newScan("default", "u")))
           .hasMessageContaining("is catching up");
     }
+  }
+
+  @Test
+  void theDirectoryOfAReplicaRefusesWhatItCannotTell() throws IOException {
+    SimKeeper keeper = new SimKeeper(TimeSource.system());
+    SimPartTransport transport = new SimPartTransport(TimeSource.system(), new Random(1));
+    Path ofB = directory.resolve("b");
+    try (TestReplica a =
+            new TestReplica(
+                "a", EngineConfig.at(directory.resolve("a")), keeper.connect(), transport);
+        TestReplica b = new TestReplica("b", EngineConfig.at(ofB), keeper.connect(), transport)) {
+      String create =
+          "CREATE TABLE %1$s (x Int32) ENGINE = ReplicatedMergeTree('/%1$s', '{replica}') ORDER BY x";
+      a.run(create.formatted("t"), create.formatted("u"));
+      b.run(create.formatted("t"), create.formatted("u"), "DETACH TABLE u");
+      a.run("BEGIN", "INSERT INTO t VALUES (2)", "INSERT INTO u VALUES (2)", "COMMIT");
+      b.run("SYSTEM SYNC REPLICA t");
+    }
+    ScanCatalog catalog = ScanCatalog.ofDirectory(ofB);
+    assertThat(rowCount(catalog.newScan("default", "t"))).isOne();
+    assertThatThrownBy(() -> rowCount(catalog.newScan("default", "u")))
+        .hasMessageContaining("is catching up");
+    Files.write(ofB.resolve("coppice_transactions/tables.txt"), new byte[100]);
+    assertThatThrownBy(() -> rowCount(catalog.newScan("default", "t")))
+        .hasMessageContaining("is catching up");
   }
 
   private static long rowCount(TableScan scan) throws IOException {

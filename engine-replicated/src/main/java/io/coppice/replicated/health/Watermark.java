@@ -86,8 +86,7 @@ public final class Watermark {
       if (!directory.exists(FILE)) {
         return Optional.empty();
       }
-      Matcher lines =
-          TEXT.matcher(new String(directory.readAll(FILE, LIMIT_BYTES), StandardCharsets.UTF_8));
+      Matcher lines = lines(directory);
       if (lines.matches()) {
         return Optional.of(
                 new Mark(
@@ -103,6 +102,19 @@ public final class Watermark {
     return Optional.empty();
   }
 
+  /** The path of the replica that last had a table's directory; empty if no file tells it. */
+  public static Optional<String> replicaOf(Disk directory) {
+    try {
+      return Optional.of(lines(directory)).filter(Matcher::matches).map(lines -> lines.group(1));
+    } catch (IOException | EngineException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static Matcher lines(Disk directory) throws IOException {
+    return TEXT.matcher(new String(directory.readAll(FILE, LIMIT_BYTES), StandardCharsets.UTF_8));
+  }
+
   private Optional<Mark> seen() {
     Start now = start;
     return now.epoch()
@@ -116,6 +128,11 @@ public final class Watermark {
                                 mark.partsVersion() + epoch.partChangeCount(),
                                 Math.max(mark.changedMillis(), epoch.partChangeMillis()))))
         .or(now::mark);
+  }
+
+  /** When the znodes that the replica last worked with were created; 0 if that is unknown. */
+  public long createdMillis() {
+    return seen().map(Mark::createdMillis).orElse(0L);
   }
 
   /** When the replica last got or lost a part, as far as it knows. */

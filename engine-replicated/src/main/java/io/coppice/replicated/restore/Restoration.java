@@ -26,6 +26,7 @@ import io.coppice.replicated.transaction.PendingTransactions.Member;
 import io.coppice.replicated.znode.TableSchema;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -131,7 +132,7 @@ public final class Restoration {
             if (outdated) {
               OutdatedZnodes.requireDeletable(replica, session, watermark.changedMillis());
               if (joined(session)) {
-                requireWholeTransactions();
+                requireWholeTransactions(session);
               }
             }
             refusal = Optional.empty();
@@ -256,7 +257,7 @@ public final class Restoration {
   private List<Op> claiming(Coordinator session) {
     TablePaths paths = replica.paths();
     if (Membership.find(session, paths).isEmpty()) {
-      return claim(Optional.empty(), 0);
+      return claim(session, Optional.empty(), 0);
     }
 
     Optional<RestoreClaim> claim = RestoreClaim.read(session, paths);
@@ -278,23 +279,38 @@ public final class Restoration {
         ? List.of(
             open.map(one -> one.finishing(paths))
                 .orElseGet(() -> RestoreClaim.unchanged(paths, claim)))
-        : claim(claim, session.get(paths.metadata()).map(Znode::version).orElse(0));
+        : claim(session, claim, session.get(paths.metadata()).map(Znode::version).orElse(0));
   }
 
-  private List<Op> claim(Optional<RestoreClaim> earlier, int schemaVersion) {
+  private List<Op> claim(Coordinator session, Optional<RestoreClaim> earlier, int schemaVersion) {
     if (replica.parts().active().stream().anyMatch(part -> part.name().patch())) {
       throw replica.error(
           ErrorCode.NOT_IMPLEMENTED,
           "can't restore the table from this replica: it has patch parts, which refer to the old part names; restore a ClickHouse replica first");
     }
-    if (phase == RestorePhase.REQUESTED) {
-      requireWholeTransactions();
+    // Without rows it adds nothing to a table that another replica has restored.
+    if (phase == RestorePhase.REQUESTED
+        && (earlier.filter(RestoreClaim::finished).isEmpty() || hasRows())) {
+      requireWholeTransactions(session);
     }
-    return RestoreClaim.taking(replica.paths(), earlier, replica.name(), schemaVersion);
+    List<Op> ops =
+        new ArrayList<>(
+            RestoreClaim.taking(replica.paths(), earlier, replica.name(), schemaVersion));
+    ops.addAll(RestoredPartners.noting(replica, session));
+    return ops;
   }
 
-  private void requireWholeTransactions() {
-    if (!forced && replica.transactions().filter(Member::mayBeTorn).isPresent()) {
+  private boolean hasRows() {
+    return replica.parts().active().stream()
+        .anyMatch(part -> part.loaded().orElseThrow().rowCount() > 0);
+  }
+
+  private void requireWholeTransactions(Coordinator session) {
+    if (forced) {
+      return;
+    }
+    RestoredPartners.requireNoOtherSource(replica, session, watermark.createdMillis());
+    if (replica.transactions().filter(Member::mayBeTorn).isPresent()) {
       throw replica.error(
           ErrorCode.CANNOT_RESTORE_TABLE,
           "can't restore the table from this replica: it may have only a part of a transaction. Restore the transaction's tables on another replica first, or set %s = 1",
@@ -341,6 +357,9 @@ public final class Restoration {
     Coordinator session = tenure.session();
     if (phase == RestorePhase.SAVED) {
       Optional<RestoreClaim> claim = RestoreClaim.read(session, replica.paths());
+      if (claim.filter(one -> !one.replica().equals(replica.name())).isPresent()) {
+        RestoredPartners.fallBehind(replica, session);
+      }
       if (claim
           .filter(one -> !one.finished() && one.replica().equals(replica.name()))
           .isPresent()) {

@@ -165,19 +165,25 @@ public final class PendingTransactions {
     return member;
   }
 
-  /** Hides the parts of a table that is read without ZooKeeper. It writes nothing. */
-  public synchronized void openReadOnly(UUID uuid, Readers readers, boolean broken) {
-    tables.forEach(
-        (key, table) -> {
-          if (table.uuid().equals(uuid.toString())) {
-            Member member = new Member(key, table.uuid(), readers);
-            publishing.accept(
-                () -> {
-                  member.show(false);
-                  member.show(damaged || table.behind() || broken || member.hidesCover());
-                });
-          }
-        });
+  /**
+   * Hides the parts of a table that is read without ZooKeeper. It writes nothing.
+   *
+   * @param replicaPath in ZooKeeper, as the table's directory tells it
+   */
+  public synchronized void openReadOnly(
+      UUID uuid, Optional<String> replicaPath, Readers readers, boolean broken) {
+    Optional<ReplicaKey> key = TransactionFiles.find(tables, uuid, replicaPath);
+    if (key.isPresent()) {
+      Member member = new Member(key.get(), uuid.toString(), readers);
+      boolean behind = damaged || isBehind(key.get()) || broken;
+      publishing.accept(
+          () -> {
+            member.show(false);
+            member.show(behind || member.hidesCover());
+          });
+    } else if (damaged) {
+      publishing.accept(() -> readers.withhold(Optional.empty(), true));
+    }
   }
 
   /** Marks a new replica of a table that has taken part in transactions, before it is opened. */
@@ -463,6 +469,32 @@ public final class PendingTransactions {
       }
     }
 
+    /**
+     * The paths of the tables that may have been written together with this one. The server only
+     * knows which tables have taken part in any transaction.
+     */
+    public Set<String> possiblePartners() {
+      synchronized (PendingTransactions.this) {
+        return tables.containsKey(key) ? othersAmong(tables.keySet()) : Set.of();
+      }
+    }
+
+    /** The paths of the other tables that the server has or lists under this replica's name. */
+    public Set<String> otherTables() {
+      synchronized (PendingTransactions.this) {
+        Set<String> paths = othersAmong(tables.keySet());
+        paths.addAll(othersAmong(members.keySet()));
+        return paths;
+      }
+    }
+
+    private Set<String> othersAmong(Collection<ReplicaKey> keys) {
+      Set<String> paths = new LinkedHashSet<>();
+      keys.stream().filter(key::isBeside).forEach(other -> paths.add(other.path()));
+      paths.remove(key.path());
+      return paths;
+    }
+
     /** Whether the table refuses reads. */
     public boolean isBehind() {
       return behind;
@@ -664,6 +696,16 @@ public final class PendingTransactions {
           track(List.of(key), true);
         }
       }
+    }
+
+    /** Makes the table refuse reads, and those at some paths too. */
+    public void fallBehindWith(Collection<String> paths) throws IOException {
+      List<ReplicaKey> keys = new ArrayList<>(List.of(key));
+      paths.forEach(path -> keys.add(key.beside(path)));
+      synchronized (PendingTransactions.this) {
+        track(keys, true);
+      }
+      notifyChanged(keys);
     }
 
     /**

@@ -25,6 +25,12 @@ public record ReplicaKey(String text) {
     return other.text.regionMatches(0, text, 0, text.lastIndexOf(':') + 1);
   }
 
+  /** The path of the replica in ZooKeeper. */
+  String replicaPath() {
+    String name = text.substring(text.indexOf(':') + 1, text.lastIndexOf(':'));
+    return path() + "/replicas/" + FileNames.unescape(name);
+  }
+
   /** The path of the table in ZooKeeper. */
   public String path() {
     return FileNames.unescape(text.substring(text.lastIndexOf(':') + 1));

@@ -18,15 +18,17 @@ public final class StoredTransactions {
    * The entries of a table's directory without the parts of pending transactions. The result holds
    * if the directory has the same entries after the call.
    *
+   * @param replicaPath in ZooKeeper, as the table's directory tells it
    * @return empty if the rest may have only a part of a transaction, or lack other rows
    */
-  public static Optional<List<String>> shown(Disk root, UUID table, List<String> entries)
+  public static Optional<List<String>> shown(
+      Disk root, UUID table, Optional<String> replicaPath, List<String> entries)
       throws IOException {
     TransactionFiles.Contents stored = new TransactionFiles(root).read();
-    Optional<ReplicaKey> key =
-        stored.tables().keySet().stream()
-            .filter(one -> stored.tables().get(one).uuid().equals(table.toString()))
-            .findFirst();
+    if (stored.damaged()) {
+      return Optional.empty();
+    }
+    Optional<ReplicaKey> key = TransactionFiles.find(stored.tables(), table, replicaPath);
     if (key.isEmpty()) {
       return Optional.of(entries);
     }
@@ -39,8 +41,7 @@ public final class StoredTransactions {
             .flatMap(entry -> PartName.tryParse(entry).stream())
             .filter(part -> pending.withholds(key.get(), part))
             .toList();
-    if (stored.damaged()
-        || stored.tables().get(key.get()).behind()
+    if (stored.tables().get(key.get()).behind()
         || hidden.stream().anyMatch(part -> part.minBlock() != part.maxBlock())) {
       return Optional.empty();
     }

@@ -15,8 +15,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The directory {@code coppice_transactions} of a server, which its first replicated transaction
@@ -61,6 +63,25 @@ final class TransactionFiles {
 
   TransactionFiles(Disk disk) {
     this.disk = disk;
+  }
+
+  /**
+   * The line of a table that is read without ZooKeeper. A table that was detached during its first
+   * transaction is listed without its UUID.
+   *
+   * @param replicaPath in ZooKeeper, as the table's directory tells it
+   */
+  static Optional<ReplicaKey> find(
+      Map<ReplicaKey, Table> tables, UUID uuid, Optional<String> replicaPath) {
+    return Stream.concat(
+            withUuid(tables, uuid.toString()),
+            withUuid(tables, Table.NO_UUID)
+                .filter(key -> replicaPath.filter(key.replicaPath()::equals).isPresent()))
+        .findFirst();
+  }
+
+  private static Stream<ReplicaKey> withUuid(Map<ReplicaKey, Table> tables, String uuid) {
+    return tables.keySet().stream().filter(key -> tables.get(key).uuid().equals(uuid));
   }
 
   Contents read() throws IOException {

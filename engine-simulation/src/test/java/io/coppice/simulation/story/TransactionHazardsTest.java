@@ -4,8 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.Table;
@@ -33,6 +35,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -279,6 +282,183 @@ class TransactionHazardsTest extends TwoReplicas {
     world.loseZnodes();
     seconds(60);
     refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> b.sql("SYSTEM RESTORE REPLICA t"));
+  }
+
+  /** The replica b has never read of the transaction that adds 10 when ZooKeeper loses all. */
+  private void loseZnodesBeforeTheLogIsRead() {
+    world.settle();
+    b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    commit(a, 10);
+    world.loseZnodes();
+    seconds(60);
+    b.sql("SYSTEM START PULLING REPLICATION LOG");
+  }
+
+  private static void restore(SimReplica on, String... tables) {
+    Stream.of(tables).forEach(table -> on.sql("SYSTEM RESTORE REPLICA " + table));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void theTablesOfATransactionAreRestoredFromOneReplica(boolean first, boolean fromB) {
+    if (first) {
+      insert(a, 1);
+      a.sql("INSERT INTO u VALUES (0, 1, 0)");
+    } else {
+      commit(a, 1);
+    }
+    loseZnodesBeforeTheLogIsRead();
+    SimReplica source = fromB ? b : a;
+    SimReplica other = fromB ? a : b;
+    restore(source, "t");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(other, "u")))
+        .contains("/t was restored from replica " + source.name(), "coppice_allow_row_loss");
+    restore(other, "t");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(other, "u")))
+        .contains("/t was restored from replica " + source.name());
+    restore(source, "u");
+    other.sql("SYSTEM SYNC REPLICA t");
+    assertThat(other.sql("SELECT sum(x) FROM t")).containsExactly(fromB ? "1" : "11");
+    refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> other.sql("SELECT sum(x) FROM u"));
+    restore(other, "u");
+    assertThat(other.sql("SELECT sum(x) FROM t")).containsExactly(fromB ? "1" : "11");
+    world.settle();
+    world
+        .running()
+        .forEach(one -> assertThat(one.sql(SUMS)).containsExactly(fromB ? "1\t1" : "11\t11"));
+  }
+
+  @Test
+  void anOlderCopyOfZooKeeperIsReplacedFromOneReplica() {
+    ZnodeTree copy = world.keeper().copy();
+    commit(a, 1);
+    world.settle();
+    b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    commit(a, 10);
+    world.restoreZnodes(copy);
+    seconds(60);
+    b.sql("SYSTEM START PULLING REPLICATION LOG");
+    restore(a, "t");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "u")))
+        .contains("/t was restored from replica a");
+    assertThat(world.keeper().paths()).contains("/u/metadata");
+    restore(a, "u");
+    restore(b, "t");
+    refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> b.sql(SUMS));
+    restore(b, "u");
+    allShow(11, 11);
+  }
+
+  @Test
+  void otherTablesAndForcedOnesAreRestoredFromAnyReplica() {
+    world.everywhere(table("alone"));
+    a.sql("INSERT INTO alone VALUES (0, 1, 0)");
+    commit(a, 1);
+    loseZnodesBeforeTheLogIsRead();
+    restore(a, "t");
+    restore(b, "alone");
+    try (SimClient client = b.connect()) {
+      client.sql("SET coppice_allow_row_loss = 1");
+      client.sql("SYSTEM RESTORE REPLICA u");
+    }
+    assertThat(b.sql("SELECT (SELECT sum(x) FROM alone), (SELECT sum(x) FROM u)"))
+        .containsExactly("1\t1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"t", "u"})
+  void aPartnerWithoutRowsStopsNoRestore(String empty) {
+    commit(a, 1);
+    a.sql("TRUNCATE TABLE " + empty);
+    world.settle();
+    world.loseZnodes();
+    seconds(60);
+    for (String table : List.of("t", "u")) {
+      restore(a, table);
+      restore(b, table);
+    }
+    allShow(empty.equals("t") ? 0 : 1, empty.equals("u") ? 0 : 1);
+  }
+
+  @Test
+  void theRestoreAfterAnEarlierLossBindsNoLaterOne() {
+    commit(a, 1);
+    loseZnodesBeforeTheLogIsRead();
+    restore(a, "t", "u");
+    seconds(10);
+    restore(b, "t", "u");
+    world.settle();
+    world.running().forEach(SimReplica::stop);
+    wipe("/u");
+    a.start();
+    b.start();
+    seconds(60);
+    restore(b, "u");
+    restore(a, "u");
+    allShow(11, 11);
+  }
+
+  @Test
+  void aPartnerThatKeptItsZnodesAnswersAgainAfterARestore() {
+    commit(a, 1);
+    world.settle();
+    world.running().forEach(SimReplica::stop);
+    wipe("/u");
+    a.start();
+    b.start();
+    seconds(60);
+    restore(a, "u");
+    restore(b, "u");
+    seconds(2);
+    assertThat(b.sql(SUMS)).containsExactly("1\t1");
+  }
+
+  private static Engine withoutZooKeeper(SimReplica of) {
+    return Engine.open(EngineConfig.on(of.disk()).withThreads(1).withReadOnly(true));
+  }
+
+  @Test
+  void aTableThatWasDetachedDuringItsFirstTransactionIsBehindWithoutZooKeeper() {
+    world.everywhere(table("alone"));
+    b.sql("DETACH TABLE u");
+    commit(a, 10);
+    b.sql("SYSTEM SYNC REPLICA t");
+    try (Engine reader = withoutZooKeeper(b)) {
+      assertThat(reader.table("t").rowCount()).isEqualTo(2);
+      assertThat(reader.table("alone").rowCount()).isZero();
+      refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> reader.table("u").rowCount());
+    }
+  }
+
+  @Test
+  void aDamagedListOfTablesRefusesReadsWithoutZooKeeper() {
+    b.sql("SYSTEM STOP FETCHES u");
+    commit(a, 10);
+    seconds(10);
+    b.call(
+        Duration.ofMinutes(1),
+        engine -> {
+          AtomicFile.write(b.disk(), "coppice_transactions/tables.txt", new byte[100]);
+          return true;
+        });
+    try (Engine reader = withoutZooKeeper(b)) {
+      refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> reader.table("t").rowCount());
+    }
+  }
+
+  @Test
+  void theTablesAreListedWhileTheInnerTableOfAViewIsBehind() {
+    b.sql("SYSTEM STOP FETCHES");
+    String view =
+        "CREATE MATERIALIZED VIEW v ENGINE = ReplicatedMergeTree('/v', '{replica}') ORDER BY x AS SELECT x FROM t";
+    a.sql(view);
+    commit(a, 10);
+    a.sql("SYSTEM STOP REPLICATED SENDS");
+    b.sql(view);
+    refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> b.sql("SELECT x FROM v"));
+    String listed = "SELECT ifNull(toString(total_rows), '?') FROM system.tables WHERE name = 'v'";
+    assertThat(a.sql(listed)).containsExactly("2");
+    assertThat(b.sql(listed)).containsExactly("?");
   }
 
   private static String inBlocksOf(int rows) {

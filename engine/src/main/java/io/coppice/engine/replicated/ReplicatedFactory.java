@@ -16,6 +16,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.replicated.health.Membership;
+import io.coppice.replicated.health.Watermark;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TransactionGuards;
 import io.coppice.replicated.restore.RestorePhase;
@@ -117,6 +118,7 @@ public final class ReplicatedFactory extends MergeTreeFactory {
         .pendingTransactions()
         .openReadOnly(
             entry.uuid(),
+            Watermark.replicaOf(directory),
             table.publisher().readers(),
             !table.partSet().loadReport().broken().isEmpty());
     boolean halfRestored = RestorePhase.read(directory).hidesRows();

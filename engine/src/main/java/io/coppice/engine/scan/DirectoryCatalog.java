@@ -18,6 +18,7 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
+import io.coppice.replicated.health.Watermark;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.restore.RestorePhase;
 import io.coppice.replicated.transaction.StoredTransactions;
@@ -116,7 +117,8 @@ final class DirectoryCatalog extends ScanCatalog {
     Disk directory = found.joined();
     Optional<List<String>> shown =
         replicated(table.create())
-            ? StoredTransactions.shown(disk, entry.uuid(), found.allNames())
+            ? StoredTransactions.shown(
+                disk, entry.uuid(), Watermark.replicaOf(directory), found.allNames())
             : Optional.of(found.allNames());
     if (Catalog.changing(disk) || !found.equals(TableDirectories.list(root, entry))) {
       return Optional.empty();
