@@ -205,7 +205,7 @@ class DocumentsTest {
             .replaceAll("//.*", "")
             .replaceAll("(?ms)^(alias|columnName)\\b.*?;", ""); // keywords that may be names
     List<String> keywords = words(rules);
-    keywords.removeAll(List.of("ID", "ID_WORD", "NUMBER", "STRING"));
+    keywords.removeAll(List.of("ID", "ID_WORD", "MODIFIER", "NUMBER", "STRING"));
     assertThat(keywords)
         .hasSizeGreaterThan(100)
         .isSubsetOf(words(Files.readString(ROOT.resolve("docs/reference/statements.md"))));

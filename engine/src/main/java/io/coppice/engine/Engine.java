@@ -534,6 +534,12 @@ public final class Engine implements AutoCloseable {
     databases.drop(name, ifExists, settings);
   }
 
+  /** Drops a database unless it has a table, a view or a dictionary, attached or not. */
+  @Internal
+  public void dropEmptyDatabase(String name, boolean ifExists) {
+    databases.dropEmpty(name, ifExists);
+  }
+
   /** Gives a database another name. */
   public void renameDatabase(String from, String to) {
     databases.rename(from, to);

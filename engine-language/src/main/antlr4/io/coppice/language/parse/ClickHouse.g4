@@ -16,7 +16,7 @@ options {
 }
 
 // QueryWords tells them from names.
-tokens { RECURSIVE, ESCAPE }
+tokens { RECURSIVE, ESCAPE, MODIFIER, NATURAL }
 
 @parser::members {
   /** Whether the next word is a later one of a type's name, as in DOUBLE PRECISION. */
@@ -89,6 +89,7 @@ oneInsert: insert;
 
 statement
   : query
+  | rowsQuery
   | explain
   | createTable
   | createView
@@ -108,6 +109,12 @@ statement
 
 query: selectUnion outputClause*;
 
+rowsQuery: valueRows | TABLE tableName;
+
+valueRows: VALUES valueRow (',' valueRow)*;
+
+valueRow: '(' arguments ')';
+
 outputClause
   : INTO OUTFILE STRING how=(APPEND | TRUNCATE)? (COMPRESSION STRING (LEVEL NUMBER)?)?
                                                                                # outfileClause
@@ -119,12 +126,15 @@ selectUnion: selectOperand (unionWord selectOperand)*;
 
 unionWord: (UNION | INTERSECT | EXCEPT) (ALL | DISTINCT)?;
 
-selectOperand: select | '(' selectUnion ')';
+// Clauses behind the last operand's bracket apply to the whole union.
+selectOperand: select | '(' selectUnion ')' sortedBy? limitClause*;
+
+sortedBy: ORDER BY orderElement (',' orderElement)*;
 
 select
   : (WITH recursive=RECURSIVE? withElement (',' withElement)*)?
-    SELECT distinct? top? selectItem ({!commaBeforeFrom()}? ',' selectItem)* ','?
-    (FROM source sampling* commaJoin* join*)?
+    SELECT (MODIFIER | distinct)? top? selectItem ({!commaBeforeFrom()}? ',' selectItem)* ','?
+    (FROM (source sampling* | joinGroup) commaJoin* join*)?
     (PREWHERE expression)?
     (WHERE expression)?
     (GROUP BY (ALL | groupingSets | direction (',' direction)*))?
@@ -145,7 +155,7 @@ top: ID NUMBER (WITH TIES)?;
 columnAliases: '(' identifier (',' identifier)* ')';
 
 withElement
-  : identifier columnAliases? AS '(' selectUnion ')'                                          # withQuery
+  : identifier columnAliases? AS '(' (selectUnion | valueRows) ')'             # withQuery
   | expression (AS identifier)?                                                # withExpression
   ;
 
@@ -166,12 +176,16 @@ alias
   | RENAME | RESET | ROLLUP | SETTING | SHOW | SYNC | SYNTAX | SYSTEM | TABLE | TABLES | TEST
   | TIES | TIMESTAMP | TOTALS | TRUE | TRUNCATE | UNFREEZE | UPDATE | USE | UUID | VOLUME
   | TEMPORARY | VIEW | DICTIONARY | CODEC | STATISTICS | INTERPOLATE | STALENESS | STEP
+  | PLACING | REFERENCES | UNIQUE
   ;
 
 source
-  : (tableName | tableFunction | STRING | '(' (selectUnion | explain) ')')
-    ((AS identifier | alias) columnAliases?)?
+  : (tableName | tableFunction | STRING | '(' (selectUnion | valueRows | explain) ')')
+    ((AS identifier | alias | longWord=(ASC | DESC)) columnAliases?)?
   ;
+
+// Joins in brackets. Their first table has a name: a subquery could be told from a union only at its end.
+joinGroup: '(' (tableName (AS identifier | alias)? sampling* join+ | joinGroup join*) ')';
 
 // A comma behind ARRAY JOIN never begins a table. If it could, the parser would have to read a whole
 // item to tell, and again for each level of nesting.
@@ -183,7 +197,7 @@ join
 commaJoin: ',' source sampling*;
 
 // In any order; the tree builder knows which go together.
-joinWord: GLOBAL | INNER | LEFT | RIGHT | FULL | OUTER | CROSS | ALL | ANY | SEMI | ANTI | ASOF;
+joinWord: NATURAL | GLOBAL | INNER | LEFT | RIGHT | FULL | OUTER | CROSS | ALL | ANY | SEMI | ANTI | ASOF;
 
 joinCondition
   : ON expression
@@ -207,8 +221,10 @@ frameBound: value ID;
 
 over: OVER (alias | window);
 
-// The names are FILTER, and RESPECT or IGNORE.
-callSuffix: (filter=ID '(' WHERE expression ')')? (nulls=ID NULLS)? over?;
+// The names are WITHIN, FILTER, and RESPECT or IGNORE.
+callSuffix
+  : (within=ID GROUP '(' sortedBy ')')? (filter=ID '(' WHERE expression ')')? (nulls=ID NULLS)? over?
+  ;
 
 // Only a parameterized view has a database.
 tableFunction: (identifier '.')? (functionName | NULL) '(' (arguments moreOperands? | bareQuery)? ')';
@@ -242,7 +258,7 @@ interpolation: identifier (AS expression)?;
 limitClause
   : LIMIT expression ((',' | OFFSET) expression)? (BY arguments | WITH TIES)?
   | OFFSET expression rows=ID?
-  | FETCH (FIRST | next=ID) expression rows=ID (only=ID | WITH TIES)
+  | FETCH (FIRST | next=ID) expression? rows=ID (only=ID | WITH TIES)
   ;
 
 explain
@@ -338,7 +354,9 @@ tableName: (identifier '.')? identifier;
 databaseStatement
   : (CREATE | ATTACH) DATABASE (IF NOT EXISTS)? identifier (UUID STRING)? onCluster?
     (ENGINE '='? function)? (SETTINGS setting (',' setting)*)? (COMMENT STRING)? # createDatabase
-  | DROP DATABASE (IF EXISTS)? identifier onCluster? (SYNC | NO DELAY)?
+  | CREATE {nextIs("SCHEMA")}? ID (IF NOT EXISTS)? identifier                  # createSchema
+  | DROP {nextIs("SCHEMA")}? ID (IF EXISTS)? identifier behavior=ID?           # dropSchema
+  | DROP DATABASE (IF EXISTS)? (IF EMPTY)? identifier onCluster? (SYNC | NO DELAY)?
     (SETTINGS setting (',' setting)*)?                                         # dropDatabase
   | DETACH DATABASE (IF EXISTS)? identifier onCluster? PERMANENTLY?            # detachDatabase
   ;
@@ -355,11 +373,16 @@ tableStatement
     (SETTINGS setting (',' setting)*)? (FORMAT formatName)?                    # checkTable
   | OPTIMIZE TABLE tableName onCluster? (PARTITION partition)? FINAL?
     (DEDUPLICATE (BY arguments)?)? CLEANUP? (SETTINGS setting (',' setting)*)? # optimizeTable
-  | DELETE FROM tableName onCluster? (IN PARTITION partition)? WHERE expression
+  | DELETE FROM tableName tableAlias? onCluster? (IN PARTITION partition)? (WHERE expression)?
     (SETTINGS setting (',' setting)*)?                                         # deleteRows
-  | UPDATE tableName onCluster? SET columnUpdate (',' columnUpdate)* (IN PARTITION partition)?
-    WHERE expression (SETTINGS setting (',' setting)*)?                        # updateRows
+  | UPDATE tableName tableAlias? onCluster? SET columnUpdate (',' columnUpdate)*
+    (IN PARTITION partition)? (WHERE expression)? (SETTINGS setting (',' setting)*)?
+                                                                               # updateRows
+  | COMMENT ON (TABLE | VIEW | COLUMN) identifier ('.' identifier)* IS (STRING | NULL)
+                                                                               # commentOn
   ;
+
+tableAlias: AS identifier | alias;
 
 renameStatement
   : RENAME (TABLE | DICTIONARY)? renamePair (',' renamePair)* onCluster?                      # renameTables
@@ -370,17 +393,17 @@ renameStatement
 renamePair: (IF EXISTS)? tableName TO tableName;
 
 alter
-  : ALTER TABLE tableName onCluster? alterItem (',' alterItem)*
-    (SETTINGS setting (',' setting)*)?
-  | CREATE INDEX (IF NOT EXISTS)? identifier ON tableName onCluster? expression TYPE function
-    (GRANULARITY NUMBER)? (SETTINGS setting (',' setting)*)?
+  : ALTER TABLE tableName onCluster?
+    (alterItem (',' alterItem)* (SETTINGS setting (',' setting)*)? | RENAME TO identifier)
+  | CREATE UNIQUE? INDEX (IF NOT EXISTS)? identifier ON tableName onCluster? direction
+    (TYPE function)? (GRANULARITY NUMBER)? (SETTINGS setting (',' setting)*)?
   | DROP INDEX (IF EXISTS)? identifier ON tableName onCluster? (SETTINGS setting (',' setting)*)?
   ;
 
 alterItem: alterCommand | '(' alterCommand ')';
 
 alterCommand
-  : ADD COLUMN (IF NOT EXISTS)? columnSpec place?                              # addColumn
+  : ADD COLUMN? (IF NOT EXISTS)? columnSpec place?                             # addColumn
   | (MODIFY | ALTER) COLUMN (IF EXISTS)? columnName columnChange place?        # modifyColumn
   | kind=(DROP | CLEAR | MATERIALIZE) what=(COLUMN | INDEX | PROJECTION | CONSTRAINT | STATISTICS)
     (IF EXISTS)? columnName (',' columnName)* (IN PARTITION partition)?        # dropElement
@@ -426,7 +449,9 @@ columnChange
                                                                                # removeProperty
   | MODIFY SETTING setting (',' setting)*                                      # columnSetting
   | RESET SETTING identifier (',' identifier)*                                 # columnResetSetting
-  | TYPE? dataType? columnClause*                                              # changeColumn
+  | (SET DEFAULT expression | DROP DEFAULT)                                    # setDefault
+  | (SET | DROP) NOT NULL                                                      # setNotNull
+  | (SET data=ID TYPE | TYPE)? dataType? columnClause*                         # changeColumn
   ;
 
 partition: ALL | ID_WORD STRING | expression;
@@ -511,10 +536,20 @@ columnsModifier
 tableElement
   : INDEX identifier expression TYPE function (GRANULARITY NUMBER)?            # indexElement
   | CONSTRAINT identifier kind=(CHECK | ASSUME) expression                     # constraintElement
+  | CHECK '(' expression ')'                                                   # checkElement
   | PROJECTION identifier projectionBody                                       # projectionElement
-  | PRIMARY KEY expression                                                     # primaryKeyElement
+  | (CONSTRAINT identifier)? PRIMARY KEY expression                            # primaryKeyElement
+  | (CONSTRAINT identifier)? (UNIQUE columnAliases | foreign=ID KEY columnAliases references)
+    notEnforced?                                                               # keyElement
   | columnSpec                                                                 # columnElement
   ;
+
+// The names are CASCADE, RESTRICT and ACTION.
+references
+  : REFERENCES tableName columnAliases? (ON (DELETE | UPDATE) (NO? ID | SET (NULL | DEFAULT)))*
+  ;
+
+notEnforced: NOT ID;
 
 projectionBody
   : (parenthesizedSelect=parenthesized | INDEX projectionKey TYPE identifier) (WITH SETTINGS parenthesizedSettings=parenthesized)?
@@ -522,10 +557,10 @@ projectionBody
 
 projectionKey: expression (',' expression)*;
 
-columnName: (anyName | SELECT | WITH | CAST | SUBSTRING | TRIM | CODEC | STATISTICS | INTERVAL | CASE) ('.' identifier)*;
+columnName: (anyName | MODIFIER | SELECT | WITH | CAST | SUBSTRING | TRIM | CODEC | STATISTICS | INTERVAL | CASE) ('.' identifier)*;
 
 columnClause
-  : NOT? NULL                                                                  # nullClause
+  : (CONSTRAINT identifier)? NOT? NULL                                         # nullClause
   | kind=(DEFAULT | MATERIALIZED | ALIAS) expression                           # defaultClause
   | EPHEMERAL expression?                                                      # ephemeralClause
   | COMMENT STRING                                                             # commentClause
@@ -534,7 +569,9 @@ columnClause
   | TTL expression                                                             # columnTtlClause
   | COLLATE identifier                                                         # collateClause
   | SETTINGS '(' setting (',' setting)* ')'                                    # columnSettingsClause
-  | PRIMARY KEY                                                                # columnKeyClause
+  | (CONSTRAINT identifier)? PRIMARY KEY                                       # columnKeyClause
+  | (CONSTRAINT identifier)? CHECK '(' expression ')'                          # checkClause
+  | (CONSTRAINT identifier)? (UNIQUE | references) notEnforced?                # keyClause
   ;
 
 tableClause
@@ -572,10 +609,10 @@ columnUpdate: (identifier '.')* assignment;
 
 // Types, by extent
 
-dataType: typeName typeWord* parenthesized?;
+dataType: typeName typeWord* parenthesized? TIME_ZONE?;
 
 // Any other word behind it is an alias.
-castType: typeName ({continuesType()}? typeWord)* parenthesized?;
+castType: typeName ({continuesType()}? typeWord)* parenthesized? TIME_ZONE?;
 
 typeName: ID | QUOTED_ID | ARRAY | DATE | TIMESTAMP | SET | UUID;
 
@@ -597,7 +634,7 @@ lambdaParameters: expressionName | '(' expressionName (',' expressionName)* ')';
 
 value
   : value '::' castType                                                        # castValue
-  | value '[' expression ']'                                                   # elementValue
+  | value '[' (expression (',' expression)*)? ']'                              # elementValue
   | value '.' (NUMBER | identifier | '*' columnsModifier*)                     # memberValue
   | '-' value                                                                  # negateValue
   | '+' value                                                                  # plusValue
@@ -612,7 +649,7 @@ value
     | {_input.LA(2) != PARTITION || !_input.LT(3).getText().equals("(")}? GLOBAL? NOT? op=IN
     ) value                                                                    # comparisonValue
   | value ESCAPE STRING                                                        # escapeValue
-  | value NOT? BETWEEN value AND value                                         # betweenValue
+  | value NOT? BETWEEN MODIFIER? value AND value                               # betweenValue
   | value IS NOT? DISTINCT FROM value                                          # distinctValue
   | value IS NOT? (NULL | TRUE | FALSE | unknown=ID)                           # isNullValue
   | NOT value                                                                  # notValue
@@ -629,10 +666,12 @@ primary
   | EXTRACT '(' identifier FROM expression ')'                                 # extractPrimary
   | SUBSTRING '(' expression (FROM expression (FOR expression)? | (',' expression)*) ')'
                                                                                # substringPrimary
-  | TRIM '(' (kind=(BOTH | LEADING | TRAILING) expression FROM)? expression ')' # trimPrimary
+  | TRIM '(' (kind=(BOTH | LEADING | TRAILING) (FROM | expression FROM) expression
+             | expression (FROM expression)?) ')'                              # trimPrimary
   | INTERVAL value unit=ID                                                     # intervalPrimary
   | INTERVAL STRING                                                            # intervalTextPrimary
   | (DATE | TIMESTAMP) STRING                                                  # datePrimary
+  | {nextIs("TIME")}? ID STRING                                                # timePrimary
   | '(' (select (unionWord selectOperand)*) ')'                                # subqueryPrimary
   | (ALL | ANY | ID) '(' bareQuery ')'                                         # queryCallPrimary
   | '.' NUMBER                                                                 # fractionPrimary
@@ -641,14 +680,17 @@ primary
   | VIEW '(' bareQuery ')'                                                     # viewPrimary
   | EXISTS '(' selectUnion ')'                                                 # existsPrimary
   | COLUMNS '(' STRING ')' columnsModifier*                                    # matchingColumnsPrimary
-  | functionName '(' DISTINCT direction (',' direction)* ')' callSuffix        # distinctCallPrimary
-  | functionName '(' (arguments moreOperands?)? ')' ('(' DISTINCT? arguments? ')')? callSuffix
-                                                                               # callPrimary
+  | functionName '(' DISTINCT direction (',' direction)* sortedBy? ')' callSuffix
+                                                                               # distinctCallPrimary
+  | functionName '(' MODIFIER? (first=arguments (moreOperands | sortedBy | placing)?)? ')'
+    (parametric='(' DISTINCT? second=arguments? ')')? callSuffix               # callPrimary
   | compoundName                                                               # namePrimary
   | '*' columnsModifier*                                                       # asteriskPrimary
   ;
 
 arguments: direction (',' direction)*;
+
+placing: PLACING expression FROM expression (FOR expression)?;
 
 // The direction belongs to ORDER BY; the tree builder refuses it elsewhere.
 direction: expression (AS identifier)? (ASC | DESC)?;
@@ -688,6 +730,7 @@ anyName
   | TEMPORARY | VIEW | DICTIONARY
   | ANTI | ANY | ARRAY | ASOF | CROSS | INNER | JOIN | LEFT | OUTER | OVER | QUALIFY | RIGHT
   | SEMI | USING | WINDOW | INTERPOLATE | STALENESS | STEP
+  | NATURAL | PLACING | REFERENCES | UNIQUE
   ;
 
 // Words
@@ -819,12 +862,14 @@ PART: 'PART';
 PARTITION: 'PARTITION';
 PERMANENTLY: 'PERMANENTLY';
 PIPELINE: 'PIPELINE';
+PLACING: 'PLACING';
 PLAN: 'PLAN';
 PREWHERE: 'PREWHERE';
 PRIMARY: 'PRIMARY';
 PROJECTION: 'PROJECTION';
 QUALIFY: 'QUALIFY';
 RECOMPRESS: 'RECOMPRESS';
+REFERENCES: 'REFERENCES';
 REGEXP: 'REGEXP';
 REMOVE: 'REMOVE';
 RENAME: 'RENAME';
@@ -853,6 +898,7 @@ TEST: 'TEST';
 THEN: 'THEN';
 TIES: 'TIES';
 TIMESTAMP: 'TIMESTAMP';
+TIME_ZONE: 'WITH' 'OUT'? [ \t\r\n]+ 'TIME' [ \t\r\n]+ 'ZONE';
 TO: 'TO';
 TOTALS: 'TOTALS';
 TRAILING: 'TRAILING';
@@ -863,6 +909,7 @@ TTL: 'TTL';
 TYPE: 'TYPE';
 UNFREEZE: 'UNFREEZE';
 UNION: 'UNION';
+UNIQUE: 'UNIQUE';
 UPDATE: 'UPDATE';
 USE: 'USE';
 USING: 'USING';

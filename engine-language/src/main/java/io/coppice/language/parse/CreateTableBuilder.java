@@ -7,6 +7,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.expression.Literal.NullLiteral;
+import io.coppice.language.rewrite.StandardNames;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
@@ -21,6 +22,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import org.antlr.v4.runtime.ParserRuleContext;
+import org.antlr.v4.runtime.Token;
 import org.antlr.v4.runtime.tree.TerminalNode;
 
 /** The tree of one CREATE TABLE, gathered clause by clause. */
@@ -34,6 +38,10 @@ final class CreateTableBuilder {
   private final List<CreateTable.Projection> projections = new ArrayList<>();
   private final List<CreateTable.Constraint> constraints = new ArrayList<>();
   private final List<String> keyColumns = new ArrayList<>();
+
+  /** The CHECK constraints in a form that ClickHouse lacks. */
+  private final List<ParserRuleContext> checks = new ArrayList<>();
+
   private Optional<Definition> engine = Optional.empty();
   private Optional<Expression> partitionBy = Optional.empty();
   private Optional<Expression> primaryKey = Optional.empty();
@@ -116,6 +124,13 @@ final class CreateTableBuilder {
       List<ClickHouseParser.TableElementContext> elements,
       List<ClickHouseParser.TableClauseContext> clauses) {
     elements.forEach(this::element);
+    Set<String> declared = columns.stream().map(Column::name).collect(Collectors.toSet());
+    if (!attaching) {
+      columns.replaceAll(column -> StandardNames.replaced(column, declared::contains));
+    }
+    for (ParserRuleContext check : checks) {
+      addCheck(check);
+    }
     if (!keyColumns.isEmpty()) {
       once(primaryKey, "PRIMARY KEY");
       Expression[] names = keyColumns.stream().map(Identifier::of).toArray(Expression[]::new);
@@ -164,6 +179,11 @@ final class CreateTableBuilder {
               TreeBuilder.name(constraint.identifier()),
               constraint.kind.getType() == ClickHouseParser.ASSUME,
               expressions.expression(constraint.expression())));
+    } else if (node instanceof ClickHouseParser.CheckElementContext) {
+      checks.add(node);
+    } else if (node instanceof ClickHouseParser.KeyElementContext key) {
+      StandardForms.require(key.foreign, "FOREIGN", "FOREIGN KEY");
+      requireNotEnforced(key.getStart(), key.notEnforced());
     } else if (node instanceof ClickHouseParser.ProjectionElementContext projection) {
       projections.add(projection(projection.identifier(), projection.projectionBody()));
     } else {
@@ -172,6 +192,40 @@ final class CreateTableBuilder {
           Optional.of(
               expressions.expression(
                   ((ClickHouseParser.PrimaryKeyElementContext) node).expression()));
+    }
+  }
+
+  /** A standard CHECK accepts NULL, and ClickHouse's does not. */
+  private void addCheck(ParserRuleContext check) {
+    ClickHouseParser.IdentifierContext given =
+        check.getRuleContext(ClickHouseParser.IdentifierContext.class, 0);
+    Set<String> taken =
+        constraints.stream().map(CreateTable.Constraint::name).collect(Collectors.toSet());
+    int number = 1;
+    while (taken.contains("check_" + number)) {
+      number++;
+    }
+    Expression condition =
+        expressions.expression(check.getRuleContext(ClickHouseParser.ExpressionContext.class, 0));
+    constraints.add(
+        new CreateTable.Constraint(
+            given == null ? "check_" + number : TreeBuilder.name(given),
+            false,
+            FunctionCall.of("ifNull", condition, Literal.IntegerLiteral.of(1))));
+  }
+
+  /** Nothing would check such a constraint. One that says so is left out of the definition. */
+  private static void requireNotEnforced(Token at, ClickHouseParser.NotEnforcedContext words) {
+    if (words == null) {
+      throw UnservedWords.error("UNIQUE or a foreign key without NOT ENFORCED", at);
+    }
+    StandardForms.require(words.getStop(), "ENFORCED", "NOT ENFORCED");
+  }
+
+  /** An ALTER of a column changes nothing else of its table. */
+  private void refuseChecks() {
+    if (!checks.isEmpty()) {
+      throw UnservedWords.error("CHECK outside of ADD CONSTRAINT", checks.get(0).getStart());
     }
   }
 
@@ -192,15 +246,20 @@ final class CreateTableBuilder {
   }
 
   private CreateTable.Index index(ClickHouseParser.IndexElementContext index) {
-    return index(index.identifier(), index.expression(), index.function(), index.NUMBER());
+    return index(
+        index.identifier(),
+        expressions.expression(index.expression()),
+        index.function(),
+        index.NUMBER());
   }
 
+  /** Without a {@code kind}, it is the index that any column can have. */
   CreateTable.Index index(
       ClickHouseParser.IdentifierContext name,
-      ClickHouseParser.ExpressionContext expression,
+      Expression expression,
       ClickHouseParser.FunctionContext kind,
       TerminalNode number) {
-    Definition type = definition(kind);
+    Definition type = kind == null ? new Definition("minmax", List.of()) : definition(kind);
     int granularity =
         List.of("text", "vector_similarity").contains(type.name()) ? WHOLE_PART_GRANULARITY : 1;
     // A text index is of the whole part, whatever it says.
@@ -213,13 +272,14 @@ final class CreateTableBuilder {
                   () -> SyntaxErrors.error(number.getSymbol(), "a granularity of 1 to 2147483647"))
               .intValue();
     }
-    return new CreateTable.Index(
-        TreeBuilder.name(name), expressions.expression(expression), type, granularity);
+    return new CreateTable.Index(TreeBuilder.name(name), expression, type, granularity);
   }
 
   /** A column that is defined here, and so has a type or a default. */
   Column column(ClickHouseParser.ColumnSpecContext node) {
-    return clauses(node).column(name(node));
+    Column column = clauses(node).column(name(node));
+    refuseChecks();
+    return column;
   }
 
   private static String name(ClickHouseParser.ColumnSpecContext node) {
@@ -244,8 +304,24 @@ final class CreateTableBuilder {
     if (node.getChildCount() == 0) {
       throw SyntaxErrors.error(node.getStart(), "what is to change of column '" + name + "'");
     }
+    StandardForms.require(node.data, "DATA", "SET DATA TYPE");
+    if (node.dataType() != null
+        && node.dataType().getStop().getType() == ClickHouseParser.SET
+        && !node.columnClause().isEmpty()) { // which would make SET the column's new type
+      throw SyntaxErrors.error(node.getStop(), "SET DEFAULT or SET DATA TYPE alone");
+    }
     ColumnClauses clauses = clauses(name, node.dataType(), node.columnClause());
+    refuseChecks();
     return new Alter.ModifyColumn(clauses.column(name), ifExists, place, clauses.nullability);
+  }
+
+  /** {@code ALTER COLUMN name SET DEFAULT value}. */
+  Alter.ModifyColumn defaultOf(String name, Expression value, boolean ifExists) {
+    ColumnClauses clauses = new ColumnClauses();
+    clauses.defaults =
+        Optional.of(new Column.Default(Column.DefaultKind.DEFAULT, Optional.of(value)));
+    return new Alter.ModifyColumn(
+        clauses.column(name), ifExists, Optional.empty(), Optional.empty());
   }
 
   private ColumnClauses clauses(
@@ -313,6 +389,14 @@ final class CreateTableBuilder {
     }
 
     void add(String column, ClickHouseParser.ColumnClauseContext node) {
+      if (node instanceof ClickHouseParser.CheckClauseContext) {
+        checks.add(node);
+        return;
+      }
+      if (node instanceof ClickHouseParser.KeyClauseContext key) {
+        requireNotEnforced(key.getStart(), key.notEnforced());
+        return;
+      }
       boolean isDefault =
           node instanceof ClickHouseParser.DefaultClauseContext
               || node instanceof ClickHouseParser.EphemeralClauseContext;
@@ -424,6 +508,7 @@ final class CreateTableBuilder {
       }
       if (value.primary() instanceof ClickHouseParser.CallPrimaryContext call
           && call.arguments().size() == 1
+          && call.sortedBy() == null
           && call.moreOperands() == null
           && call.functionName().getText().equals("tuple")) {
         return call.arguments(0).direction();

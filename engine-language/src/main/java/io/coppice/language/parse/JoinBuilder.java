@@ -21,10 +21,34 @@ final class JoinBuilder {
     this.queries = queries;
   }
 
+  /** The innermost brackets around the first table of FROM; null if there are none. */
+  static ClickHouseParser.JoinGroupContext innermost(ClickHouseParser.SelectContext select) {
+    ClickHouseParser.JoinGroupContext group = select.joinGroup();
+    while (group != null && group.joinGroup() != null) {
+      group = group.joinGroup();
+    }
+    return group;
+  }
+
+  /** Joins go from left to right, so brackets around the first ones change nothing. */
   List<Join> joins(ClickHouseParser.SelectContext select) {
     List<Join> joins = new ArrayList<>();
-    ClickHouseParser.SourceContext before = addCommas(select.source(), select.commaJoin(), joins);
-    for (ClickHouseParser.JoinContext node : select.join()) {
+    ParserRuleContext around = innermost(select);
+    while (around instanceof ClickHouseParser.JoinGroupContext group) {
+      add(group.alias(), group.join(), joins);
+      around = group.getParent();
+    }
+    ClickHouseParser.AliasContext first = select.source() == null ? null : select.source().alias();
+    add(addCommas(first, select.commaJoin(), joins), select.join(), joins);
+    return joins;
+  }
+
+  private void add(
+      ClickHouseParser.AliasContext first,
+      List<ClickHouseParser.JoinContext> nodes,
+      List<Join> joins) {
+    ClickHouseParser.AliasContext before = first;
+    for (ClickHouseParser.JoinContext node : nodes) {
       requireRoom(joins, node);
       if (node instanceof ClickHouseParser.ArrayJoinContext arrays) {
         joins.add(
@@ -35,10 +59,9 @@ final class JoinBuilder {
         ClickHouseParser.TableJoinContext join = (ClickHouseParser.TableJoinContext) node;
         refuseKindAsAlias(before);
         joins.add(table(join));
-        before = addCommas(join.source(), join.commaJoin(), joins);
+        before = addCommas(join.source().alias(), join.commaJoin(), joins);
       }
     }
-    return joins;
   }
 
   private static void requireRoom(List<Join> joins, ParserRuleContext next) {
@@ -47,9 +70,9 @@ final class JoinBuilder {
     }
   }
 
-  /** Adds the tables that are listed behind a first one, and returns the last of all. */
-  private ClickHouseParser.SourceContext addCommas(
-      ClickHouseParser.SourceContext first,
+  /** Adds the tables that are listed behind a first one, and returns the last one's alias. */
+  private ClickHouseParser.AliasContext addCommas(
+      ClickHouseParser.AliasContext first,
       List<ClickHouseParser.CommaJoinContext> commas,
       List<Join> joins) {
     for (ClickHouseParser.CommaJoinContext comma : commas) {
@@ -65,14 +88,15 @@ final class JoinBuilder {
               Optional.empty(),
               List.of()));
     }
-    return commas.isEmpty() ? first : commas.get(commas.size() - 1).source();
+    return commas.isEmpty() ? first : commas.get(commas.size() - 1).source().alias();
   }
 
   /** The grammar takes the first word of these joins for the alias of the table before. */
-  private static void refuseKindAsAlias(ClickHouseParser.SourceContext before) {
-    String alias = before.alias() == null ? "" : before.alias().getText().toUpperCase(Locale.ROOT);
+  private static void refuseKindAsAlias(ClickHouseParser.AliasContext before) {
+    String alias = before == null ? "" : before.getText().toUpperCase(Locale.ROOT);
     if (alias.equals("PASTE") || alias.equals("NATURAL")) {
-      throw UnservedWords.error(alias + " JOIN", before.alias().getStart());
+      throw UnservedWords.error(
+          alias + " JOIN" + (alias.equals("PASTE") ? "" : " of this kind"), before.getStart());
     }
   }
 
@@ -80,6 +104,7 @@ final class JoinBuilder {
     Join.Kind kind = null;
     Join.Strictness strictness = null;
     boolean global = false;
+    boolean natural = false;
     for (ClickHouseParser.JoinWordContext word : node.joinWord()) {
       String text = word.getText().toUpperCase(Locale.ROOT);
       boolean fits;
@@ -87,6 +112,10 @@ final class JoinBuilder {
         case "GLOBAL" -> {
           fits = !global;
           global = true;
+        }
+        case "NATURAL" -> {
+          fits = !natural;
+          natural = true;
         }
         case "OUTER" ->
             fits = kind == Join.Kind.LEFT || kind == Join.Kind.RIGHT || kind == Join.Kind.FULL;
@@ -108,7 +137,12 @@ final class JoinBuilder {
     boolean sided = kind == Join.Kind.LEFT || kind == Join.Kind.RIGHT;
     require(sided || !filters, node.getStart(), "LEFT or RIGHT with SEMI and ANTI");
     ClickHouseParser.JoinConditionContext condition = node.joinCondition();
-    if (kind == Join.Kind.CROSS) {
+    if (natural) {
+      require(
+          kind != Join.Kind.CROSS && strictness == null && condition == null,
+          node.getStart(),
+          "NATURAL JOIN without CROSS, ANY, ALL, ON and USING");
+    } else if (kind == Join.Kind.CROSS) {
       require(
           strictness == null && condition == null,
           node.getStart(),

@@ -9,31 +9,37 @@ import java.util.Optional;
 /** The ORDER BY of a SELECT, with WITH FILL and INTERPOLATE. */
 final class OrderByBuilder {
   private final TreeBuilder expressions;
-  private final ClickHouseParser.SelectContext select;
+  private final List<ClickHouseParser.OrderElementContext> nodes;
 
-  OrderByBuilder(TreeBuilder expressions, ClickHouseParser.SelectContext select) {
+  /** Null if there is none. */
+  private final ClickHouseParser.InterpolateContext interpolate;
+
+  OrderByBuilder(
+      TreeBuilder expressions,
+      List<ClickHouseParser.OrderElementContext> nodes,
+      ClickHouseParser.InterpolateContext interpolate) {
     this.expressions = expressions;
-    this.select = select;
+    this.nodes = nodes;
+    this.interpolate = interpolate;
   }
 
   /** Whether it is ORDER BY ALL. */
   boolean byAll() {
-    if (select.orderElement().size() != 1) {
+    if (nodes.size() != 1) {
       return false;
     }
-    ClickHouseParser.ExpressionContext only = select.orderElement(0).direction().expression();
+    ClickHouseParser.ExpressionContext only = nodes.get(0).direction().expression();
     return only.getStart().getType() == ClickHouseParser.ALL
         && only.getStart().getTokenIndex() == only.getStop().getTokenIndex();
   }
 
   List<Select.OrderElement> elements() {
-    List<ClickHouseParser.OrderElementContext> nodes = select.orderElement();
     int lastFilled = nodes.size() - 1;
     while (lastFilled >= 0 && nodes.get(lastFilled).fill() == null) {
       lastFilled--;
     }
-    if (select.interpolate() != null && lastFilled < 0) {
-      throw SyntaxErrors.error(select.interpolate().getStart(), "WITH FILL before INTERPOLATE");
+    if (interpolate != null && lastFilled < 0) {
+      throw SyntaxErrors.error(interpolate.getStart(), "WITH FILL before INTERPOLATE");
     }
     if (byAll() && lastFilled >= 0) {
       throw UnservedWords.error("ORDER BY ALL WITH FILL", nodes.get(0).getStart());
@@ -69,7 +75,7 @@ final class OrderByBuilder {
         expression(node.to),
         expression(node.step),
         expression(node.staleness),
-        Optional.ofNullable(last ? select.interpolate() : null)
+        Optional.ofNullable(last ? interpolate : null)
             .map(all -> all.interpolation().stream().map(this::interpolation).toList()));
   }
 

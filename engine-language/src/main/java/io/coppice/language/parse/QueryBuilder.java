@@ -74,15 +74,12 @@ final class QueryBuilder {
   }
 
   Query.Body union(ClickHouseParser.SelectUnionContext node) {
-    return union(node.selectOperand(), node.unionWord());
+    return union(null, node.selectOperand(), node.unionWord());
   }
 
   /** What stands in brackets within an expression. */
   Query.Body subquery(ClickHouseParser.SubqueryPrimaryContext node) {
-    List<Query.Body> operands = new ArrayList<>();
-    operands.add(select(node.select()));
-    node.selectOperand().forEach(o -> operands.add(operand(o)));
-    return joined(operands, node.unionWord());
+    return union(select(node.select()), node.selectOperand(), node.unionWord());
   }
 
   /** A union whose first operand was read as the only one of some arguments. */
@@ -94,30 +91,88 @@ final class QueryBuilder {
     if (arguments.size() > 1 || !(first instanceof Expression.Subquery query) || query.exists()) {
       throw SyntaxErrors.error(more.getStart(), "a closing bracket");
     }
-    List<Query.Body> operands = new ArrayList<>(List.of((Query.Body) query.body()));
-    more.selectOperand().forEach(o -> operands.add(operand(o)));
-    return joined(operands, more.unionWord());
+    return union((Query.Body) query.body(), more.selectOperand(), more.unionWord());
   }
 
   /** What stands in the brackets of a call. */
   Query.Body bare(ClickHouseParser.BareQueryContext node) {
-    List<Query.Body> operands = new ArrayList<>(List.of(select(node.select())));
-    node.selectOperand().forEach(o -> operands.add(operand(o)));
-    return joined(operands, node.unionWord());
+    return union(select(node.select()), node.selectOperand(), node.unionWord());
   }
 
+  /**
+   * @param first an operand before those of {@code nodes}, or null
+   */
   private Query.Body union(
+      Query.Body first,
       List<ClickHouseParser.SelectOperandContext> nodes,
       List<ClickHouseParser.UnionWordContext> words) {
-    return joined(nodes.stream().map(this::operand).toList(), words);
+    List<Query.Body> operands = new ArrayList<>(Stream.ofNullable(first).toList());
+    ClickHouseParser.SelectOperandContext ordered = null;
+    for (ClickHouseParser.SelectOperandContext node : nodes) {
+      if (ordered != null) {
+        throw SyntaxErrors.error(ordered.getStop(), "ORDER BY and LIMIT within the brackets");
+      }
+      ordered = node.sortedBy() == null && node.limitClause().isEmpty() ? null : node;
+      operands.add(operand(node));
+    }
+    Query.Body whole =
+        operands.size() == 1
+            ? operands.get(0)
+            : new Query.Union(operands, words.stream().map(QueryBuilder::operator).toList());
+    return ordered == null ? whole : sorted(whole, ordered);
   }
 
-  private static Query.Body joined(
-      List<Query.Body> operands, List<ClickHouseParser.UnionWordContext> words) {
-    if (operands.size() == 1) {
-      return operands.get(0);
-    }
-    return new Query.Union(operands, words.stream().map(QueryBuilder::operator).toList());
+  /** A result with the ORDER BY and LIMIT that follow its last bracket. */
+  private Select sorted(Query.Body result, ClickHouseParser.SelectOperandContext last) {
+    Limits limits = new Limits();
+    last.limitClause().forEach(limits::add);
+    OrderByBuilder order =
+        new OrderByBuilder(
+            expressions,
+            last.sortedBy() == null ? List.of() : last.sortedBy().orderElement(),
+            null);
+    return new Select(
+        List.of(),
+        false,
+        List.of(new Expression.Asterisk()),
+        Optional.of(new Select.Source.Subquery(result, Optional.empty())),
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        List.of(),
+        false,
+        false,
+        Optional.empty(),
+        order.elements(),
+        order.byAll(),
+        Optional.ofNullable(limits.by),
+        Optional.ofNullable(limits.limit),
+        Optional.ofNullable(limits.offset),
+        limits.ties,
+        Map.of());
+  }
+
+  /** {@code VALUES} or {@code TABLE name} as a query. */
+  Query.Body rows(ClickHouseParser.RowsQueryContext node) {
+    return node.valueRows() != null
+        ? rows(node.valueRows())
+        : all(new Select.Source.Table(tableName(node.tableName()), Optional.empty()));
+  }
+
+  /** Each row is a tuple, because the table function takes a first string for its structure. */
+  private Query.Body rows(ClickHouseParser.ValueRowsContext node) {
+    Expression[] rows =
+        node.valueRow().stream()
+            .map(row -> expressions.arguments(row.arguments()))
+            .map(values -> new Expression.FunctionCall("tuple", List.of(), values, false))
+            .toArray(Expression[]::new);
+    return all(
+        new Select.Source.Function(Expression.FunctionCall.of("values", rows), Optional.empty()));
+  }
+
+  private static Select all(Select.Source source) {
+    return Select.of(List.of(new Expression.Asterisk()), source);
   }
 
   private static Query.Operator operator(ClickHouseParser.UnionWordContext node) {
@@ -150,15 +205,22 @@ final class QueryBuilder {
     if (node.top() != null) {
       limits.top(node.top());
     }
-    OrderByBuilder order = new OrderByBuilder(expressions, node);
+    OrderByBuilder order = new OrderByBuilder(expressions, node.orderElement(), node.interpolate());
+    ClickHouseParser.JoinGroupContext group = JoinBuilder.innermost(node);
+    List<ClickHouseParser.SamplingContext> sampling =
+        group == null ? node.sampling() : group.sampling();
     GroupByBuilder groups = new GroupByBuilder(expressions, node);
     return new Select(
         node.withElement().stream().flatMap(one -> with(one, node.recursive != null)).toList(),
         node.distinct() != null && node.distinct().ON() == null,
         node.selectItem().stream().map(this::item).toList(),
-        Optional.ofNullable(node.source()).map(this::source),
-        isFinal(node.sampling()),
-        sample(node.sampling()),
+        group == null
+            ? Optional.ofNullable(node.source()).map(this::source)
+            : Optional.of(
+                new Select.Source.Table(
+                    tableName(group.tableName()), alias(group.identifier(), group.alias()))),
+        isFinal(sampling),
+        sample(sampling),
         clauses.after(node.PREWHERE()),
         clauses.after(node.WHERE()),
         groups.keys(),
@@ -237,7 +299,7 @@ final class QueryBuilder {
       StandardForms.require(node.only, "ONLY", "ONLY or WITH TIES");
       if (node.FETCH() != null) {
         once(limit != null, node.getStart());
-        limit = numbers.get(0);
+        limit = numbers.isEmpty() ? Literal.IntegerLiteral.of(1) : numbers.get(0);
         ties = node.TIES() != null;
         return;
       }
@@ -268,7 +330,7 @@ final class QueryBuilder {
       return Stream.of(
           new Select.With.Table(
               TreeBuilder.name(query.identifier()),
-              union(query.selectUnion()),
+              query.valueRows() != null ? rows(query.valueRows()) : union(query.selectUnion()),
               names(query.columnAliases()),
               recursive));
     }
@@ -300,11 +362,24 @@ final class QueryBuilder {
     return Optional.ofNullable(alias).map(a -> TreeBuilder.named(a.getStart()));
   }
 
+  private static Optional<String> alias(
+      ClickHouseParser.IdentifierContext behindAs, ClickHouseParser.AliasContext bare) {
+    return behindAs != null ? Optional.of(TreeBuilder.name(behindAs)) : bareAlias(bare);
+  }
+
   Select.Source source(ClickHouseParser.SourceContext node) {
+    StandardForms.require(node.longWord, "(A|DE)SCENDING", "an alias that is no keyword");
     Optional<String> alias =
-        node.identifier() != null
-            ? Optional.of(TreeBuilder.name(node.identifier()))
-            : bareAlias(node.alias());
+        node.longWord != null
+            ? Optional.of(node.longWord.getText())
+            : alias(node.identifier(), node.alias());
+    Optional<Query.Body> rows =
+        node.valueRows() != null
+            ? Optional.of(rows(node.valueRows()))
+            : Optional.ofNullable(node.tableFunction()).flatMap(this::unnested);
+    if (rows.isPresent()) {
+      return new Select.Source.Subquery(rows.get(), alias, names(node.columnAliases()));
+    }
     if (node.columnAliases() != null && node.selectUnion() == null) {
       throw UnservedWords.error(
           "names for the columns of a table", node.columnAliases().getStart());
@@ -321,6 +396,24 @@ final class QueryBuilder {
     return node.tableFunction() != null
         ? new Select.Source.Function(function(node.tableFunction()), alias)
         : new Select.Source.Subquery(union(node.selectUnion()), alias, names(node.columnAliases()));
+  }
+
+  /** {@code UNNEST(array)} as a query. A view of that name gets {@code name = value}. */
+  private Optional<Query.Body> unnested(ClickHouseParser.TableFunctionContext node) {
+    if (node.identifier() != null || !node.getStart().getText().equalsIgnoreCase("UNNEST")) {
+      return Optional.empty();
+    }
+    List<Expression> arguments = function(node).arguments();
+    if (arguments.size() != 1
+        || arguments.get(0) instanceof Expression.FunctionCall call
+            && call.name().equals("equals")) {
+      return Optional.empty();
+    }
+    Expression element = Expression.FunctionCall.of("arrayJoin", arguments.get(0));
+    return Optional.of(
+        Select.of(
+            List.of(new Expression.Aliased(element, "unnest")),
+            new Select.Source.Table(TableName.of("system", "one"), Optional.empty())));
   }
 
   /** A path in the place of a table stands for {@code file(path)}. */
@@ -351,8 +444,7 @@ final class QueryBuilder {
             new Literal.StringLiteral(node.kind == null ? "EXPLAIN" : "EXPLAIN " + explain.kind()),
             new Literal.StringLiteral(options),
             new Expression.Subquery(query.body(), false));
-    return Select.of(
-        List.of(new Expression.Asterisk()), new Select.Source.Function(call, Optional.empty()));
+    return all(new Select.Source.Function(call, Optional.empty()));
   }
 
   Expression.FunctionCall function(ClickHouseParser.TableFunctionContext node) {

@@ -3,6 +3,7 @@ package io.coppice.language.parse;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import java.util.Locale;
 import java.util.Set;
 import org.antlr.v4.runtime.CharStream;
 import org.antlr.v4.runtime.Token;
@@ -18,6 +19,8 @@ import org.antlr.v4.runtime.WritableToken;
  *
  * <p>Likewise a word of a join or a window becomes a name before what ends an item or a table. It
  * is then an alias without AS. INTERVAL becomes one before what is no amount.
+ *
+ * <p>ALL, SYMMETRIC and NATURAL become keywords only before what no name could be followed by.
  */
 final class QueryWords implements TokenSource {
   private static final int TOKEN_BYTES = 64;
@@ -75,10 +78,32 @@ final class QueryWords implements TokenSource {
           ClickHouseLexer.THEN,
           ClickHouseLexer.WHEN);
 
+  private static final Set<Integer> INFIX_WORDS =
+      Set.of(
+          ClickHouseLexer.DIV,
+          ClickHouseLexer.EXCEPT,
+          ClickHouseLexer.FOR,
+          ClickHouseLexer.GLOBAL,
+          ClickHouseLexer.ILIKE,
+          ClickHouseLexer.INTERSECT,
+          ClickHouseLexer.MOD,
+          ClickHouseLexer.REGEXP);
+
+  private static final Set<Integer> BEHIND_NATURAL =
+      Set.of(
+          ClickHouseLexer.JOIN,
+          ClickHouseLexer.INNER,
+          ClickHouseLexer.LEFT,
+          ClickHouseLexer.RIGHT,
+          ClickHouseLexer.FULL);
+
   private final ClickHouseLexer lexer;
   private Token ahead;
   private boolean behindDot;
-  private boolean behindWith;
+  private int previous;
+
+  /** Whether the last token begins the items of a SELECT or the arguments of a call. */
+  private boolean beforeItems;
 
   /** Whether the next word may be the name in COMMENT COLUMN, which a string follows. */
   private boolean beforeColumn;
@@ -114,7 +139,7 @@ final class QueryWords implements TokenSource {
       if (!mayBeginExpression(ahead)) {
         ((WritableToken) token).setType(ClickHouseLexer.ID);
       }
-    } else if (behindWith
+    } else if (previous == ClickHouseLexer.WITH
         && type == ClickHouseLexer.ID
         && token.getText().equalsIgnoreCase("RECURSIVE")) {
       ahead = lexer.nextToken();
@@ -125,6 +150,17 @@ final class QueryWords implements TokenSource {
       ahead = lexer.nextToken();
       if (ahead.getType() == ClickHouseLexer.STRING && !member && !beforeColumn) {
         ((WritableToken) token).setType(ClickHouseParser.ESCAPE);
+      }
+    } else if (type == ClickHouseLexer.ALL && beforeItems
+        || previous == ClickHouseLexer.BETWEEN && token.getText().matches("(?i)A?SYMMETRIC")) {
+      ahead = lexer.nextToken();
+      if (modifies(token, ahead)) {
+        ((WritableToken) token).setType(ClickHouseParser.MODIFIER);
+      }
+    } else if (type == ClickHouseLexer.ID && token.getText().equalsIgnoreCase("NATURAL")) {
+      ahead = lexer.nextToken();
+      if (BEHIND_NATURAL.contains(ahead.getType())) {
+        ((WritableToken) token).setType(ClickHouseParser.NATURAL);
       }
     } else if (type == ClickHouseLexer.INTERVAL) {
       ahead = lexer.nextToken();
@@ -138,9 +174,22 @@ final class QueryWords implements TokenSource {
         ((WritableToken) token).setType(ClickHouseLexer.ID);
       }
     }
-    behindWith = type == ClickHouseLexer.WITH;
+    beforeItems =
+        token.getType() == ClickHouseLexer.SELECT
+            || previous == ClickHouseLexer.ID && token.getText().equals("(");
+    previous = type;
     beforeColumn = type == ClickHouseLexer.COLUMN || type == ClickHouseLexer.EXISTS;
     return token;
+  }
+
+  /** Before a sign that may also be an operator, only the word in capitals is a keyword. */
+  private static boolean modifies(Token word, Token next) {
+    if (Set.of("+", "-", "*", "[").contains(next.getText())) {
+      return word.getText().equals(word.getText().toUpperCase(Locale.ROOT));
+    }
+    return !continuesExpression(next)
+        && !BEHIND_ALIAS.contains(next.getType())
+        && !INFIX_WORDS.contains(next.getType());
   }
 
   /** Whether a token behind the word FROM shows that the word is no name of a column. */

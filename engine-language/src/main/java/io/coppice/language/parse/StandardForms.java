@@ -19,6 +19,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.antlr.v4.runtime.ParserRuleContext;
 import org.antlr.v4.runtime.Token;
@@ -28,6 +30,7 @@ import org.antlr.v4.runtime.tree.TerminalNode;
 final class StandardForms {
   private static final int MAX_NESTED_QUANTIFIERS = 6;
 
+  private static final Pattern TIMESTAMP = Pattern.compile("(?i)TIMESTAMP(?:\\(([0-9])\\))?");
   private static final Set<String> FIRST_OR_LAST =
       Set.of("any", "anylast", "any_value", "first_value", "last_value");
 
@@ -78,6 +81,31 @@ final class StandardForms {
 
   private static Expression with(String function, Expression first, long second) {
     return FunctionCall.of(function, first, Literal.IntegerLiteral.of(second));
+  }
+
+  /** {@code TIME 'text'}, with as many digits of a second as it has. */
+  static Expression time(String text) {
+    int digits = text.contains(".") ? text.length() - text.indexOf('.') - 1 : 0;
+    return FunctionCall.of(
+        "CAST",
+        new Literal.StringLiteral(text),
+        new Literal.StringLiteral(digits == 0 ? "Time" : "Time64(" + digits + ")"));
+  }
+
+  /**
+   * The type for TIMESTAMP WITH or WITHOUT TIME ZONE. One without is in UTC, which has every time
+   * of every day.
+   */
+  static String timestamp(ParserRuleContext type, TerminalNode zone) {
+    String written = type.getText().substring(0, type.getText().length() - zone.getText().length());
+    Matcher precision = TIMESTAMP.matcher(written);
+    if (!precision.matches()) {
+      throw UnservedWords.error(written + " " + zone.getText(), type.getStart());
+    }
+    boolean local = zone.getText().toUpperCase(Locale.ROOT).startsWith("WITHOUT");
+    return "DateTime64("
+        + Objects.requireNonNullElse(precision.group(1), "6")
+        + (local ? ", 'UTC')" : ")");
   }
 
   /** A LIKE with ESCAPE. A literal pattern gets backslashes instead, so that indexes can use it. */

@@ -68,6 +68,9 @@ final class StatementBuilder {
     if (node.query() != null) {
       return queries.query(node.query());
     }
+    if (node.rowsQuery() != null) {
+      return Query.of(queries.rows(node.rowsQuery()));
+    }
     if (node.explain() != null) {
       return explain(node.explain());
     }
@@ -223,6 +226,24 @@ final class StatementBuilder {
                   : Optional.of(TreeBuilder.string(create.STRING(strings).getSymbol())),
               expressions.settings(create.setting())));
     }
+    if (node instanceof ClickHouseParser.CreateSchemaContext create) {
+      word(create.ID(), "SCHEMA");
+      return new CreateDatabase(
+          false,
+          create.EXISTS() != null,
+          TreeBuilder.name(create.identifier()),
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          Map.of());
+    }
+    if (node instanceof ClickHouseParser.DropSchemaContext drop) {
+      word(drop.ID(0), "SCHEMA");
+      boolean ifEmpty =
+          drop.behavior == null || word(drop.ID(1), "CASCADE", "RESTRICT").equals("RESTRICT");
+      return new Drop(
+          true, List.of(database(drop.identifier())), drop.EXISTS() != null, ifEmpty, false);
+    }
     if (node instanceof ClickHouseParser.DropDatabaseContext drop) {
       return on(
           drop.onCluster(),
@@ -230,7 +251,7 @@ final class StatementBuilder {
               true,
               List.of(database(drop.identifier())),
               drop.EXISTS() != null,
-              false,
+              drop.EMPTY() != null,
               drop.SYNC() != null || drop.DELAY() != null,
               expressions.settings(drop.setting())));
     }
@@ -310,15 +331,20 @@ final class StatementBuilder {
               optimize.CLEANUP() != null,
               expressions.settings(optimize.setting())));
     }
+    if (node instanceof ClickHouseParser.CommentOnContext comment) {
+      return comment(comment);
+    }
     if (node instanceof ClickHouseParser.UpdateRowsContext update) {
+      RowChangeBuilder rows =
+          new RowChangeBuilder(expressions, update.tableName(), update.tableAlias());
       return on(
           update.onCluster(),
           new UpdateRows(
               QueryBuilder.tableName(update.tableName()),
               new Alter.Update(
-                  assignments(unqualified(update)),
+                  update.columnUpdate().stream().map(rows::assignment).toList(),
                   optionalPartition(update.partition(), null),
-                  expressions.expression(update.expression())),
+                  rows.condition(update.expression())),
               expressions.settings(update.setting())));
     }
     ClickHouseParser.DeleteRowsContext delete = (ClickHouseParser.DeleteRowsContext) node;
@@ -327,24 +353,27 @@ final class StatementBuilder {
         new DeleteRows(
             QueryBuilder.tableName(delete.tableName()),
             optionalPartition(delete.partition(), null),
-            expressions.expression(delete.expression()),
+            new RowChangeBuilder(expressions, delete.tableName(), delete.tableAlias())
+                .condition(delete.expression()),
             expressions.settings(delete.setting())));
   }
 
-  /** The assignments of an UPDATE. Generators of SQL write the table's name before each column. */
-  private static List<ClickHouseParser.AssignmentContext> unqualified(
-      ClickHouseParser.UpdateRowsContext update) {
-    List<String> table = update.tableName().identifier().stream().map(TreeBuilder::name).toList();
-    for (ClickHouseParser.ColumnUpdateContext column : update.columnUpdate()) {
-      List<String> before = column.identifier().stream().map(TreeBuilder::name).toList();
-      if (!before.equals(table.subList(Math.max(0, table.size() - before.size()), table.size()))) {
-        throw SyntaxErrors.error(
-            column.getStart(), "a column of the table; a name with a dot needs quotes");
-      }
+  /** COMMENT ON is another spelling of an ALTER. */
+  private static Statement comment(ClickHouseParser.CommentOnContext node) {
+    List<String> names = names(node.identifier());
+    int parts = names.size() - (node.COLUMN() == null ? 0 : 1);
+    if (parts < 1 || parts > 2) {
+      throw SyntaxErrors.error(
+          node.identifier(0).getStart(), node.COLUMN() == null ? "a table" : "table.column");
     }
-    return update.columnUpdate().stream()
-        .map(ClickHouseParser.ColumnUpdateContext::assignment)
-        .toList();
+    String text = node.STRING() == null ? "" : TreeBuilder.string(node.STRING().getSymbol());
+    return new Alter(
+        parts == 1 ? TableName.of(names.get(0)) : TableName.of(names.get(0), names.get(1)),
+        List.of(
+            node.COLUMN() == null
+                ? new Alter.ModifyComment(text)
+                : new Alter.CommentColumn(names.get(parts), false, text)),
+        Map.of());
   }
 
   private Statement rename(ClickHouseParser.RenameStatementContext node) {
@@ -382,6 +411,11 @@ final class StatementBuilder {
   // ALTER
 
   private Statement alter(ClickHouseParser.AlterContext node) {
+    if (node.RENAME() != null) {
+      TableName from = QueryBuilder.tableName(node.tableName());
+      TableName to = new TableName(from.database(), TreeBuilder.name(node.identifier()));
+      return on(node.onCluster(), new Rename(false, List.of(new Rename.Pair(from, to, false))));
+    }
     return on(
         node.onCluster(),
         new Alter(
@@ -398,16 +432,17 @@ final class StatementBuilder {
     if (node.getStart().getType() == ClickHouseParser.DROP) {
       return new Alter.DropElement(Alter.Element.INDEX, TreeBuilder.name(name), conditional);
     }
-    CreateTable.Index index =
-        new CreateTableBuilder(expressions)
-            .index(
-                name,
-                node.getChild(ClickHouseParser.ExpressionContext.class, 0),
-                node.getChild(ClickHouseParser.FunctionContext.class, 0),
-                node.getToken(ClickHouseParser.NUMBER, 0));
+    if (node.UNIQUE() != null) {
+      throw UnservedWords.error("a UNIQUE index", node.UNIQUE().getSymbol());
+    }
+    // A skip index has no order, so ASC and DESC change nothing.
+    CreateTableBuilder definitions = new CreateTableBuilder(expressions);
+    Expression key = definitions.sortingKey(node.direction()).expression().bare();
+    if (node.function() == null && key.keyElements().size() == 1) {
+      key = key.keyElements().get(0);
+    }
     return new Alter.AddIndex(
-        new CreateTable.Index(
-            index.name(), index.expression().bare(), index.type(), index.granularity()),
+        definitions.index(name, key, node.function(), node.NUMBER()),
         conditional,
         Optional.empty());
   }
@@ -471,7 +506,10 @@ final class StatementBuilder {
     if (node instanceof ClickHouseParser.AddIndexContext index) {
       return new Alter.AddIndex(
           definitions.index(
-              index.identifier(), index.expression(), index.function(), index.NUMBER()),
+              index.identifier(),
+              expressions.expression(index.expression()),
+              index.function(),
+              index.NUMBER()),
           index.EXISTS() != null,
           place(index.place()));
     }
@@ -640,6 +678,16 @@ final class StatementBuilder {
     }
     if (node.place() != null) {
       throw SyntaxErrors.error(node.place().getStart(), "no place; it belongs to a new type");
+    }
+    if (change instanceof ClickHouseParser.SetDefaultContext value) {
+      return value.expression() == null
+          ? new Alter.RemoveProperty(name, ifExists, Alter.Property.DEFAULT)
+          : new CreateTableBuilder(expressions)
+              .defaultOf(name, expressions.expression(value.expression()), ifExists);
+    }
+    if (change instanceof ClickHouseParser.SetNotNullContext) {
+      throw UnservedWords.error(
+          "SET or DROP NOT NULL, instead of the column's new type", change.getStart());
     }
     if (change instanceof ClickHouseParser.RemovePropertyContext remove) {
       return new Alter.RemoveProperty(

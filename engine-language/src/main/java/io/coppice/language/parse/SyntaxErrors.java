@@ -98,6 +98,8 @@ final class SyntaxErrors extends BaseErrorListener {
 
   private static boolean keyword(int type) {
     return (type >= ClickHouseParser.ADD && type <= ClickHouseParser.WITH)
-        || type == ClickHouseParser.QUOTED_ID;
+        || type == ClickHouseParser.QUOTED_ID
+        || type == ClickHouseParser.NATURAL
+        || type == ClickHouseParser.MODIFIER;
   }
 }

@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.StandardNames;
 import io.coppice.language.statement.Query;
 import io.coppice.language.type.DataType;
 import java.util.ArrayList;
@@ -224,6 +225,6 @@ public final class Template {
     return new Cell(
         node.getText(),
         single ? indexes.getOrDefault(node.getStart(), -1) : -1,
-        values -> builder(values).withoutDirection(node));
+        values -> StandardNames.replaced(builder(values).withoutDirection(node), name -> false));
   }
 }

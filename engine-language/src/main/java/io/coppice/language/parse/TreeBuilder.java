@@ -18,6 +18,7 @@ import io.coppice.language.expression.Literal.IntegerLiteral;
 import io.coppice.language.expression.Literal.NullLiteral;
 import io.coppice.language.expression.Literal.StringLiteral;
 import io.coppice.language.expression.QueryParameter;
+import io.coppice.language.expression.Window;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.text.Quoted;
@@ -36,6 +37,7 @@ import java.util.function.Function;
 import org.antlr.v4.runtime.ParserRuleContext;
 import org.antlr.v4.runtime.Token;
 import org.antlr.v4.runtime.tree.ParseTree;
+import org.antlr.v4.runtime.tree.TerminalNode;
 
 /**
  * ANTLR's tree to ours. Left-leaning chains of operators, which the parser builds without
@@ -179,7 +181,16 @@ final class TreeBuilder {
   private Expression between(Expression operand, ClickHouseParser.BetweenValueContext between) {
     Expression low = value(between.value(1));
     Expression high = value(between.value(2));
-    return between.NOT() == null
+    boolean inside = between.NOT() == null;
+    Expression range = between(operand, low, high, inside);
+    return between.MODIFIER() != null && between.MODIFIER().getText().equalsIgnoreCase("SYMMETRIC")
+        ? FunctionCall.operator(inside ? "or" : "and", range, between(operand, high, low, inside))
+        : range;
+  }
+
+  private static Expression between(
+      Expression operand, Expression low, Expression high, boolean inside) {
+    return inside
         ? FunctionCall.operator(
             "and",
             FunctionCall.operator("greaterOrEquals", operand, low),
@@ -324,7 +335,14 @@ final class TreeBuilder {
       return castOf(left, cast, "");
     }
     if (node instanceof ClickHouseParser.ElementValueContext element) {
-      return FunctionCall.operator("arrayElement", left, logical(element.expression()));
+      List<Expression> inside = element.expression().stream().map(this::logical).toList();
+      if (inside.size() == 1) { // ARRAY[x] too, because a column may have that name
+        return FunctionCall.operator("arrayElement", left, inside.get(0));
+      }
+      if (!(left instanceof Identifier word && word.name().equalsIgnoreCase("ARRAY"))) {
+        throw SyntaxErrors.error(element.getStop(), "one index before it");
+      }
+      return new FunctionCall("array", List.of(), inside, true);
     }
     if (node instanceof ClickHouseParser.MemberValueContext member) {
       return member(left, member);
@@ -516,16 +534,18 @@ final class TreeBuilder {
           false);
     }
     if (node instanceof ClickHouseParser.TrimPrimaryContext trim) {
-      if (trim.kind == null) {
-        return FunctionCall.of("trimBoth", logical(trim.expression(0)));
-      }
       String function =
-          switch (trim.kind.getType()) {
+          switch (trim.kind == null ? ClickHouseParser.BOTH : trim.kind.getType()) {
             case ClickHouseParser.BOTH -> "trimBoth";
             case ClickHouseParser.LEADING -> "trimLeft";
             default -> "trimRight";
           };
-      return FunctionCall.of(function, logical(trim.expression(1)), logical(trim.expression(0)));
+      return trim.expression().size() == 1
+          ? FunctionCall.of(function, logical(trim.expression(0)))
+          : FunctionCall.of(function, logical(trim.expression(1)), logical(trim.expression(0)));
+    }
+    if (node instanceof ClickHouseParser.TimePrimaryContext time) {
+      return StandardForms.time(string(time.STRING().getSymbol()));
     }
     if (node instanceof ClickHouseParser.IntervalPrimaryContext interval) {
       return FunctionCall.of("toInterval" + unit(interval.unit).text(), value(interval.value()));
@@ -545,7 +565,14 @@ final class TreeBuilder {
       return new FunctionCall("array", List.of(), arguments(array.arguments()), true);
     }
     if (node instanceof ClickHouseParser.CallPrimaryContext call) {
-      return suffixed(call(call), call.callSuffix());
+      if (call.sortedBy() == null && call.callSuffix().within == null) {
+        return suffixed(call(call), call.callSuffix());
+      }
+      if (call.parametric != null) {
+        throw UnservedWords.error("an order for a function with parameters", call.parametric);
+      }
+      return ordered(
+          call.getStart(), arguments(call.first), false, call.sortedBy(), call.callSuffix());
     }
     if (node instanceof ClickHouseParser.NamePrimaryContext name) {
       return named(name);
@@ -557,14 +584,13 @@ final class TreeBuilder {
       return new Subquery(new QueryBuilder(this).union(exists.selectUnion()), true);
     }
     if (node instanceof ClickHouseParser.DistinctCallPrimaryContext call) {
+      List<Expression> arguments = call.direction().stream().map(this::withoutDirection).toList();
+      if (call.sortedBy() != null || call.callSuffix().within != null) {
+        return ordered(call.getStart(), arguments, true, call.sortedBy(), call.callSuffix());
+      }
       // As ClickHouse's parser has it: count(DISTINCT x) is countDistinct(x).
-      FunctionCall distinct =
-          new FunctionCall(
-              named(call.functionName().getStart()) + "Distinct",
-              List.of(),
-              call.direction().stream().map(this::withoutDirection).toList(),
-              false);
-      return suffixed(distinct, call.callSuffix());
+      String function = named(call.functionName().getStart()) + "Distinct";
+      return suffixed(new FunctionCall(function, List.of(), arguments, false), call.callSuffix());
     }
     if (node instanceof ClickHouseParser.QueryCallPrimaryContext call) {
       return FunctionCall.of(
@@ -602,6 +628,24 @@ final class TreeBuilder {
     Optional<Expression> filter = Optional.ofNullable(suffix.expression()).map(this::logical);
     return new WindowBuilder(this)
         .over(StandardForms.aggregate(call, suffix, filter), suffix.over());
+  }
+
+  /** A call with WITHIN GROUP, or with an ORDER BY {@code inside} its brackets. */
+  private Expression ordered(
+      Token name,
+      List<Expression> arguments,
+      boolean distinct,
+      ClickHouseParser.SortedByContext inside,
+      ClickHouseParser.CallSuffixContext suffix) {
+    StandardForms.require(suffix.within, "WITHIN", "WITHIN GROUP");
+    if (inside != null && suffix.within != null) {
+      throw SyntaxErrors.error(suffix.within, "ORDER BY once");
+    }
+    List<Window.Order> order =
+        (inside != null ? inside : suffix.sortedBy())
+            .orderElement().stream().map(new WindowBuilder(this)::order).toList();
+    return new OrderedAggregates(name, arguments, distinct, order, call -> suffixed(call, suffix))
+        .expression(inside == null);
   }
 
   private Columns columns(
@@ -726,24 +770,19 @@ final class TreeBuilder {
   private Expression call(ClickHouseParser.CallPrimaryContext node) {
     String name = named(node.functionName().getStart());
     String lower = name.toLowerCase(Locale.ROOT);
-    // Two pairs of brackets: parameters, then arguments. The first pair may be empty.
-    int childCount = node.getChildCount() - 1;
-    boolean parametric = childCount - node.arguments().size() > 3;
-    List<Expression> first = new ArrayList<>();
-    List<Expression> second = new ArrayList<>();
-    boolean behind = false;
-    int brackets = 0;
-    for (int i = 1; i < childCount; i++) {
-      if (node.getChild(i) instanceof ClickHouseParser.ArgumentsContext list) {
-        (behind ? second : first).addAll(arguments(list));
-      } else if (node.getChild(i).getText().equals(")")) {
-        brackets++;
-        behind = brackets == 1;
+    List<Expression> first = arguments(node.first);
+    if (node.placing() != null) {
+      if (!lower.equals("overlay") || first.size() != 1 || node.parametric != null) {
+        throw SyntaxErrors.error(node.placing().getStart(), "PLACING in OVERLAY only");
       }
+      List<Expression> all = new ArrayList<>(first);
+      node.placing().expression().forEach(one -> all.add(logical(one)));
+      return new FunctionCall("overlay", List.of(), all, false);
     }
-    if (parametric) {
+    // Two pairs of brackets: parameters, then arguments. The first pair may be empty.
+    if (node.parametric != null) {
       String function = node.DISTINCT() == null ? name : name + "Distinct";
-      return new FunctionCall(function, first, second, false);
+      return new FunctionCall(function, first, arguments(node.second), false);
     }
     return rewritten(name, lower, first);
   }
@@ -922,7 +961,8 @@ final class TreeBuilder {
   }
 
   DataType type(ParserRuleContext node) {
-    return TypeParser.parse(source(node));
+    TerminalNode zone = node.getToken(ClickHouseParser.TIME_ZONE, 0);
+    return TypeParser.parse(zone == null ? source(node) : StandardForms.timestamp(node, zone));
   }
 
   private StringLiteral typeLiteral(ParserRuleContext node) {

@@ -69,7 +69,7 @@ final class UnservedWords {
     }
     String next = word(i + 1);
     switch (word(i)) {
-      case "PASTE", "NATURAL":
+      case "PASTE":
         return given(next.equals("JOIN") || word(i + 2).equals("JOIN"), word(i) + " JOIN");
 
       default:

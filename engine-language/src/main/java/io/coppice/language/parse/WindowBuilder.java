@@ -49,7 +49,7 @@ final class WindowBuilder {
         Optional.ofNullable(node.frame()).map(this::frame));
   }
 
-  private Window.Order order(ClickHouseParser.OrderElementContext node) {
+  Window.Order order(ClickHouseParser.OrderElementContext node) {
     if (node.COLLATE() != null) {
       throw UnservedWords.error("COLLATE", node.COLLATE().getSymbol());
     }

@@ -60,9 +60,15 @@ public sealed interface Join {
       return new Table(kind, strictness, global, source, finalRead, sample, on.map(change), using);
     }
 
+    /** Whether it is NATURAL: it has no condition, and uses the names that both sides have. */
+    public boolean natural() {
+      return kind != Kind.CROSS && kind != Kind.COMMA && on.isEmpty() && using.isEmpty();
+    }
+
     /** The words up to JOIN, as {@code GLOBAL ANY LEFT JOIN}. */
     public String words() {
       return (global ? "GLOBAL " : "")
+          + (natural() ? "NATURAL " : "")
           + strictness.map(one -> one + " ").orElse("")
           + switch (kind) {
             case FULL -> "FULL OUTER";

@@ -8,6 +8,7 @@ import io.coppice.expression.parse.TextCursor;
 import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.rewrite.StandardNames;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -233,7 +234,8 @@ public final class ValuesReader extends RowReader {
     ExpressionCompiler compiler = ExpressionCompiler.of(Map.of()).in(options.surroundings());
     Expression parsed =
         CorrectedCalls.ofValue(
-            InsertingUser.bound(Parser.expression(text), compiler),
+            InsertingUser.bound(
+                StandardNames.replaced(Parser.expression(text), name -> false), compiler),
             options.surroundings().settings());
     TypedExpression value =
         compiler.compile(

@@ -1,10 +1,13 @@
 package io.coppice.query.analyze;
 
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Subquery;
 import io.coppice.language.statement.Select;
 import io.coppice.query.clause.AggregatePlan;
+import io.coppice.query.clause.ArrayExpansions;
 import io.coppice.query.clause.WindowAnalyzer;
 import io.coppice.query.context.Context;
 import io.coppice.query.plan.Expressions;
@@ -24,7 +27,12 @@ final class Correlations {
   private final QueryPlanner planner;
   private final Analysis analysis;
   private final Relation scope;
-  private final Map<SubqueryScope, CorrelatedSubquery> all = new LinkedHashMap<>();
+  private final Map<Use, CorrelatedSubquery> all = new LinkedHashMap<>();
+
+  /**
+   * @param sought the value before IN, if the subquery stands behind that
+   */
+  record Use(SubqueryScope place, Optional<Expression> sought) {}
 
   /** Counts unfinished subqueries too: one may use the alias of another. */
   private int begun;
@@ -37,12 +45,12 @@ final class Correlations {
   }
 
   /** The column of a subquery that has been added. */
-  Optional<Expression> known(SubqueryScope place) {
-    return Optional.ofNullable(all.get(place)).map(CorrelatedSubquery::column);
+  Optional<Expression> known(Use use) {
+    return Optional.ofNullable(all.get(use)).map(CorrelatedSubquery::column);
   }
 
-  /** Adds a subquery, and returns its column. */
-  Expression add(Subquery subquery, SubqueryScope place, NameResolver outer) throws IOException {
+  /** Adds a subquery, and returns its column. Behind IN, that says whether it has the value. */
+  Expression add(Subquery subquery, Use use, NameResolver outer) throws IOException {
     if (!(subquery.body() instanceof Select select)) {
       throw OuterNames.refused("with UNION, INTERSECT or EXCEPT");
     }
@@ -72,14 +80,37 @@ final class Correlations {
                     });
     QueryPlanner inner =
         planner
-            .hiding(place.hidden())
+            .hiding(use.place().hidden())
             .with(select.with())
             .inside(outer.refusing("in FROM or two levels down"));
     CorrelatedSubquery.Body body =
         new SelectAnalyzer(context, inner, select, analysis)
-            .correlated(collecting, subquery.exists());
-    all.put(place, new CorrelatedSubquery(context, name, body, values, scope.types()));
-    return all.get(place).column();
+            .correlated(collecting, subquery.exists(), use.sought().isPresent());
+    if (use.sought().isPresent()) {
+      body = seeking(body, use.sought().get(), values);
+    }
+    all.put(use, new CorrelatedSubquery(context, name, body, values, scope.types()));
+    return all.get(use).column();
+  }
+
+  /** IN is an EXISTS with one more condition. */
+  private static CorrelatedSubquery.Body seeking(
+      CorrelatedSubquery.Body body, Expression sought, Map<Expression, Expression> values) {
+    Expression item = body.item().orElseThrow();
+    if (AggregatePlan.in(item)
+        || AggregatePlan.in(sought)
+        || WindowAnalyzer.in(sought)
+        || ArrayExpansions.in(sought)
+        || !Effects.isRepeatable(sought)) {
+      throw OuterNames.refused("behind IN with an aggregate, a window or a random value");
+    }
+    Identifier standIn = Identifier.of("sought\uD800");
+    values.put(standIn, sought);
+    return new CorrelatedSubquery.Body(
+        body.rows(),
+        PlanNode.Filter.both(body.where(), Optional.of(FunctionCall.of("equals", item, standIn))),
+        Optional.empty(),
+        false);
   }
 
   boolean isEmpty() {

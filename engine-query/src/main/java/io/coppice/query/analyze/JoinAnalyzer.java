@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -106,7 +107,9 @@ final class JoinAnalyzer {
     return forShards;
   }
 
-  private void table(Join.Table join) throws IOException {
+  private void table(Join.Table written) throws IOException {
+    Relation relation = tables.relation(written.source());
+    Join.Table join = written.natural() ? natural(written, relation) : written;
     boolean cross = join.kind() == Join.Kind.CROSS || join.kind() == Join.Kind.COMMA;
     Join.Kind kind = cross ? Join.Kind.INNER : join.kind();
     Join.Strictness strictness = cross ? Join.Strictness.ALL : strictness(join);
@@ -114,7 +117,6 @@ final class JoinAnalyzer {
     for (String name : join.using()) {
       leftKeys.put(name, scope.leftmost(name).orElseThrow(() -> lacking(name, "left")));
     }
-    Relation relation = tables.relation(join.source());
     Map<String, String> columns = scope.add(relation);
     forShards.table(columns);
     PlanNode right =
@@ -161,6 +163,33 @@ final class JoinAnalyzer {
     given.addAll(side(right, kind == Join.Kind.LEFT || kind == Join.Kind.FULL));
     scope.retype(given);
     plan = new PlanNode.Join(plan, right, kind, strictness, conditions, filled, given);
+  }
+
+  /**
+   * A NATURAL join with the names that {@code *} shows on both sides. Without any, all rows pair.
+   */
+  private Join.Table natural(Join.Table join, Relation right) {
+    List<String> own = right.visible().stream().map(OutputColumn::name).toList();
+    List<String> common =
+        scope.expand(Optional.empty(), Set.of()).stream()
+            .map(Map.Entry::getKey)
+            .filter(own::contains)
+            .toList();
+    if (Set.copyOf(common).size() < common.size()) {
+      throw EngineException.of(
+          ErrorCode.AMBIGUOUS_IDENTIFIER,
+          "NATURAL JOIN: the left side has one of the columns %s twice",
+          String.join(", ", new LinkedHashSet<>(common)));
+    }
+    return new Join.Table(
+        join.kind(),
+        Optional.of(Join.Strictness.ALL),
+        join.global(),
+        join.source(),
+        join.finalRead(),
+        join.sample(),
+        common.isEmpty() ? Optional.of(Literal.IntegerLiteral.of(1)) : Optional.empty(),
+        common);
   }
 
   /** Binds the searches of ON here, because shards may get a side as rows without an index. */

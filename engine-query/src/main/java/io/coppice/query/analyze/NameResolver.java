@@ -18,6 +18,7 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.rewrite.QueryRewriter;
+import io.coppice.language.rewrite.StandardNames;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
@@ -98,6 +99,9 @@ public final class NameResolver {
   /** The aliases that stand for the values of WITH. */
   private final Set<String> withNames = new HashSet<>();
 
+  /** Whether the arguments of an aggregate function are being resolved. */
+  private boolean inAggregate;
+
   private OuterNames outer = OuterNames.NONE;
   private Optional<Correlations> correlations = Optional.empty();
 
@@ -135,7 +139,7 @@ public final class NameResolver {
     return RandomAliases.inLambdaOf(call) ? RandomAliases.unmarked(corrected) : corrected;
   }
 
-  private static boolean isConstant(Expression resolved) {
+  static boolean isConstant(Expression resolved) {
     return !Trees.hasColumns(resolved)
         && Effects.isRepeatable(resolved)
         && !AggregatePlan.in(resolved)
@@ -262,7 +266,8 @@ public final class NameResolver {
 
   private Expression subquery(Subquery subquery) {
     subqueries.dependOnStatement();
-    Optional<Expression> known = correlations.flatMap(all -> all.known(subqueries.scope()));
+    Correlations.Use use = new Correlations.Use(subqueries.scope(), Optional.empty());
+    Optional<Expression> known = correlations.flatMap(all -> all.known(use));
     if (known.isPresent()) {
       return known.get();
     }
@@ -273,10 +278,27 @@ public final class NameResolver {
         throw e; // the query is planned again, to run on this server
       }
     }
+    return correlated(subquery, use);
+  }
+
+  /** Whether a correlated subquery has a value among its rows. */
+  private Expression correlatedIn(Expression value, Subquery subquery) {
+    Set<String> names = new HashSet<>();
+    value.collectNames(names);
+    if (bound.values().stream().anyMatch(name -> ExpressionRewriter.hides(name, names))) {
+      throw OuterNames.refused("with the parameter of a lambda");
+    }
+    Correlations.Use use = new Correlations.Use(subqueries.scope(), Optional.of(value));
+    return correlations
+        .flatMap(all -> all.known(use))
+        .orElseGet(() -> correlated(Memberships.members(subquery), use));
+  }
+
+  private Expression correlated(Subquery subquery, Correlations.Use use) {
     try {
       return correlations
           .orElseThrow(() -> OuterNames.refused("in this clause"))
-          .add(subquery, subqueries.scope(), this);
+          .add(subquery, use, this);
     } catch (IOException e) {
       throw Subqueries.failed(e);
     }
@@ -508,6 +530,10 @@ public final class NameResolver {
     if (expression instanceof Aliased aliased) {
       return resolveItem(aliased);
     }
+    Optional<Expression> standard = StandardNames.call(expression, this::isName);
+    if (standard.isPresent()) {
+      return resolve(standard.get());
+    }
     if (expression instanceof Identifier identifier) {
       Expression value = identifier(identifier);
       return bound.isEmpty() ? value : RandomAliases.marked(value);
@@ -521,7 +547,8 @@ public final class NameResolver {
       if (ofSession.isPresent() || !ExpressionCompiler.deterministic(call.name())) {
         subqueries.dependOnStatement();
       }
-      return ofSession.orElseGet(() -> corrected(withNeededConstants(call(call))));
+      return ofSession.orElseGet(
+          () -> corrected(memberships().in(withNeededConstants(call(call)))));
     }
     if (expression instanceof Subquery subquery) {
       return scoped(subquery, () -> subquery(subquery));
@@ -530,14 +557,29 @@ public final class NameResolver {
       return lambda(lambda);
     }
     if (expression instanceof Expression.Over over) {
+      FunctionCall function = StandardCalls.of(over.function()).orElse(over.function());
       return new Expression.Over(
-          withArguments(over.function()),
+          withArguments(function, AggregateFunctions.known(function.name())),
           WindowAnalyzer.complete(over.window(), windows).withExpressions(this::resolve));
     }
     throw EngineException.of(
         ErrorCode.NOT_IMPLEMENTED,
         "%s stands for several columns, which is supported only as an item of SELECT",
         expression.text());
+  }
+
+  /** Whether this SELECT or one around it gives a name a meaning. */
+  private boolean isName(Identifier name) {
+    return bound.containsKey(name.name())
+        || knows(name)
+        || nested(name.parts()).isPresent()
+        || outer.resolve(name, false).filter(value -> !value.equals(name)).isPresent();
+  }
+
+  private Memberships memberships() {
+    return new Memberships(
+        part -> ResultTypes.of(Trees.withEmptySets(part), subqueries.compiler(source.types())),
+        source.types().keySet());
   }
 
   /**
@@ -646,7 +688,18 @@ public final class NameResolver {
       collect(body.get()); // the aliases by which its subqueries read arguments
       return resolve(body.get());
     }
+    Optional<FunctionCall> standard = StandardCalls.of(call);
+    if (standard.isPresent()) {
+      return resolve(standard.get());
+    }
     List<Expression> arguments = call.arguments();
+    Optional<Expression> quantified =
+        Memberships.quantified(call)
+            .flatMap(
+                array -> memberships().compared(call, resolve(arguments.get(0)), resolve(array)));
+    if (quantified.isPresent()) {
+      return quantified.get();
+    }
     if (Functions.has(call.name(), Trait.LOOKUP) && !arguments.isEmpty()) {
       boolean named =
           arguments.get(0).bare() instanceof Identifier name && !aliases.containsKey(name.name());
@@ -655,7 +708,18 @@ public final class NameResolver {
     }
     if (Functions.has(call.name(), Trait.TAKES_SET) && arguments.size() == 2) {
       Expression left = resolve(arguments.get(0));
-      Optional<Expression> set = set(arguments.get(1), left);
+      Optional<Expression> set;
+      try {
+        set = set(arguments.get(1), left);
+      } catch (OuterNames.Correlated e) {
+        if (!(arguments.get(1).bare() instanceof Subquery rows)
+            || !Memberships.isIn(call)
+            || subqueries.isRewritten()) {
+          throw OuterNames.refused("behind IN");
+        }
+        return memberships()
+            .result(call.name(), left, scoped(rows, () -> correlatedIn(left, rows)));
+      }
       if (set.isPresent()) {
         return FunctionCall.of(call.name(), left, set.get());
       }
@@ -688,8 +752,18 @@ public final class NameResolver {
   }
 
   private FunctionCall withArguments(FunctionCall call) {
-    List<Expression> arguments = call.arguments();
+    boolean before = inAggregate;
     boolean aggregates = AggregateFunctions.known(call.name());
+    inAggregate |= aggregates;
+    try {
+      return withArguments(call, aggregates);
+    } finally {
+      inAggregate = before;
+    }
+  }
+
+  private FunctionCall withArguments(FunctionCall call, boolean aggregates) {
+    List<Expression> arguments = call.arguments();
     boolean counts = aggregates && call.name().matches("(?i)count(?!Distinct).*");
     List<Expression> resolved = new ArrayList<>();
     for (Expression argument : arguments) {
@@ -738,14 +812,9 @@ public final class NameResolver {
   private Optional<Expression> set(Expression right, Expression left) {
     if (right.bare() instanceof Subquery subquery && !subquery.exists()) {
       subqueries.dependOnStatement();
-      try {
-        return Optional.of(
-            scoped(
-                subquery,
-                () -> subqueries.set(subquery, subqueries.subject(left, source.types()))));
-      } catch (OuterNames.Correlated e) {
-        throw OuterNames.refused("behind IN");
-      }
+      return Optional.of(
+          scoped(
+              subquery, () -> subqueries.set(subquery, subqueries.subject(left, source.types()))));
     }
     if (right.bare() instanceof Identifier identifier
         && !bound.containsKey(identifier.parts().get(0))
@@ -849,7 +918,9 @@ public final class NameResolver {
     }
     if (aliases.containsKey(name)
         && !within.contains(name)
-        && !(QueryKeys.PREFER_COLUMN_NAME_TO_ALIAS.in(subqueries.settings())
+        && !((QueryKeys.PREFER_COLUMN_NAME_TO_ALIAS.in(subqueries.settings())
+                // Aggregate functions cannot be nested, so only the column can be meant.
+                || inAggregate && AggregatePlan.in(aliases.get(name)))
             && column(identifier).isPresent())) {
       within.push(name);
       try {

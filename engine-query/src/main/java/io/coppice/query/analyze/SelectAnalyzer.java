@@ -305,8 +305,10 @@ final class SelectAnalyzer {
    * Resolves the SELECT as a correlated subquery.
    *
    * @param exists whether only its having rows matters
+   * @param asSet whether it stands behind IN, where DISTINCT changes nothing
    */
-  CorrelatedSubquery.Body correlated(OuterNames outer, boolean exists) throws IOException {
+  CorrelatedSubquery.Body correlated(OuterNames outer, boolean exists, boolean asSet)
+      throws IOException {
     Relation from = from();
     subqueries = analysis.own(new Subqueries(context, planner).over(from));
     scope = select.joins().isEmpty() ? from : new JoinedRelation(from);
@@ -345,7 +347,7 @@ final class SelectAnalyzer {
                 || !keys.isEmpty()
                 || select.subtotals().isPresent()
                 || aggregates && !AggregatePlan.in(items.get(0))
-                || select.distinct() && !aggregates
+                || select.distinct() && !aggregates && !asSet
                 || !select.orderBy().isEmpty() && select.limit().isPresent())) {
       throw OuterNames.refused(
           exists && aggregates && keys.isEmpty()

@@ -202,8 +202,8 @@ final class CatalogStatements {
       return;
     }
     if (drop.ifEmpty()) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED, "DROP DATABASE … IF EMPTY is not supported");
+      drop.names().forEach(name -> engine.dropEmptyDatabase(name.table(), drop.ifExists()));
+      return;
     }
     List<String> databases = drop.names().stream().map(TableName::table).toList();
     engine

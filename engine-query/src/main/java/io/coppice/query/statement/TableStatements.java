@@ -3,6 +3,7 @@ package io.coppice.query.statement;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Transaction;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.rewrite.StandardNames;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.OptimizeTable;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** The statements that change one table in place: ALTER, DELETE, UPDATE, TRUNCATE and OPTIMIZE. */
 final class TableStatements {
@@ -30,7 +32,11 @@ final class TableStatements {
   /** With {@code counts}, this and the next methods report the rows of a DELETE or UPDATE. */
   StatementResult alter(Alter alter, boolean counts) throws IOException {
     new Safeguards(context).check(alter);
-    List<Alter.Command> commands = alter.commands().stream().map(this::checked).toList();
+    List<Alter.Command> commands =
+        alter.commands().stream()
+            .map(this::checked)
+            .map(one -> withStandardNames(one, alter))
+            .toList();
     Alter resolved =
         MutationResolver.of(context, new Alter(full(alter.table()), commands, context.settings()));
     boolean ofRows =
@@ -52,6 +58,26 @@ final class TableStatements {
     }
     uncounted.accept(statement);
     return StatementResult.DONE;
+  }
+
+  /** A default such as CURRENT_TIMESTAMP is stored as a call, unless it names a column. */
+  private Alter.Command withStandardNames(Alter.Command command, Alter alter) {
+    Predicate<String> isColumn =
+        name ->
+            context.table(full(alter.table())).columns().stream()
+                    .anyMatch(one -> one.name().equals(name))
+                || alter.commands().stream()
+                    .anyMatch(
+                        one ->
+                            one instanceof Alter.AddColumn add && add.column().name().equals(name));
+    if (command instanceof Alter.AddColumn add) {
+      return new Alter.AddColumn(
+          StandardNames.replaced(add.column(), isColumn), add.ifNotExists(), add.place());
+    }
+    return command instanceof Alter.ModifyColumn c
+        ? new Alter.ModifyColumn(
+            StandardNames.replaced(c.column(), isColumn), c.ifExists(), c.place(), c.nullability())
+        : command;
   }
 
   /** Refuses a command that is wrong as written, and gives its other table a database. */

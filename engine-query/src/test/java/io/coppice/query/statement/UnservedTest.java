@@ -21,7 +21,6 @@ class UnservedTest {
   void whatIsNotServedIsNamedAndNotTheWordBehindIt() throws IOException {
     String[][] statements = {
       {"SELECT * FROM numbers(3) a PASTE JOIN numbers(3) b", "PASTE JOIN, at line 1"},
-      {"SELECT * FROM numbers(3) NATURAL JOIN numbers(3) b", "NATURAL JOIN"},
       {"SELECT count() OVER (ORDER BY number GROUPS 1 PRECEDING) FROM numbers(3)", "GROUPS"},
       {"CREATE LIVE VIEW v AS SELECT 1", "this kind of view"},
       {

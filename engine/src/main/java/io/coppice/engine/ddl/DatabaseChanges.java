@@ -77,15 +77,24 @@ public record DatabaseChanges(
         });
   }
 
-  void drop(String name, boolean ifExists) {
+  void drop(String name, boolean ifExists, boolean ifEmpty) {
     lock.change(
         "drop database " + name,
         () -> {
           if (catalog.database(name).isEmpty() && ifExists) {
             return;
           }
-          catalog.requireDatabase(name);
+          boolean replicated = catalog.requireDatabase(name).replicated();
           List<TableEntry> dropped = catalog.tables(name);
+          if (ifEmpty && (replicated || !dropped.isEmpty())) {
+            throw EngineException.of(
+                ErrorCode.DATABASE_NOT_EMPTY,
+                "drop database %s: %s; DROP DATABASE and DROP SCHEMA … CASCADE drop it with its tables",
+                name,
+                replicated
+                    ? "its other replicas may have tables"
+                    : "it has " + dropped.get(0).name().text());
+          }
           catalog.dropDatabase(name);
           for (TableEntry table : dropped) {
             open.forget(table);

@@ -51,12 +51,17 @@ public record DatabaseStatements(
               LeavingReplicas.allowsLoss(settings),
               () -> {
                 List<TableName> names = registry.leaving().namesIn(name);
-                Runnable drop = () -> registry.databases().drop(name, ifExists);
+                Runnable drop = () -> registry.databases().drop(name, ifExists, false);
                 try (LeavingReplicas.Guard guard = registry.leaving().guard(names, settings)) {
                   waiting.drop(tables, () -> registry.handOver().free(names, true, drop));
                 }
               });
     }
+  }
+
+  public void dropEmpty(String name, boolean ifExists) {
+    resources.refuseIfReadOnly("drop database " + name);
+    registry.databases().drop(name, ifExists, true);
   }
 
   public void rename(String from, String to) {

@@ -1,0 +1,59 @@
+package io.coppice.language.parse;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.statement.CreateTable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** The expressions of one UPDATE or DELETE. The table's name takes the place of its alias. */
+final class RowChangeBuilder {
+  private final TreeBuilder expressions;
+  private final List<String> table;
+  private final Optional<String> alias;
+
+  RowChangeBuilder(
+      TreeBuilder expressions,
+      ClickHouseParser.TableNameContext table,
+      ClickHouseParser.TableAliasContext alias) {
+    this.expressions = expressions;
+    this.table = table.identifier().stream().map(TreeBuilder::name).toList();
+    this.alias = Optional.ofNullable(alias).map(given -> TreeBuilder.named(given.getStop()));
+  }
+
+  /** The condition of WHERE. Without one, {@code node} is null and all rows change. */
+  Expression condition(ClickHouseParser.ExpressionContext node) {
+    return node == null ? Literal.IntegerLiteral.of(1) : expression(node);
+  }
+
+  /** Generators of SQL write the table's name or alias before each column. */
+  CreateTable.Assignment assignment(ClickHouseParser.ColumnUpdateContext column) {
+    List<String> before = column.identifier().stream().map(TreeBuilder::name).toList();
+    if (!before.equals(table.subList(Math.max(0, table.size() - before.size()), table.size()))
+        && !before.equals(alias.stream().toList())) {
+      throw SyntaxErrors.error(
+          column.getStart(), "a column of the table; a name with a dot needs quotes");
+    }
+    return new CreateTable.Assignment(
+        TreeBuilder.name(column.assignment().identifier()),
+        expression(column.assignment().expression()));
+  }
+
+  /** Subqueries stay as they are: they cannot use the table's columns. */
+  private Expression expression(ClickHouseParser.ExpressionContext node) {
+    Expression written = expressions.expression(node);
+    return alias.isEmpty() ? written : ExpressionRewriter.replaceNames(written, this::unaliased);
+  }
+
+  private Expression unaliased(Identifier name) {
+    if (name.parts().size() == 1 || !alias.equals(Optional.of(name.parts().get(0)))) {
+      return name;
+    }
+    List<String> parts = new ArrayList<>(name.parts());
+    parts.set(0, table.get(table.size() - 1));
+    return new Identifier(parts);
+  }
+}
