@@ -62,6 +62,7 @@ public record ServerConfig(SortedMap<String, String> values) {
               StorageSection.KEYS,
               "http_options_response/header/([0-9]+/)?(name|value)",
               "macros/[^/]+",
+              "merge_tree/\\w+",
               "remote_servers/[^/]+/shard/([0-9]+/)?(weight|internal_replication|replica/([0-9]+/)?(host|port|user|password|default_database|secure|priority))",
               "distributed_ddl/(path|replicas_path|host_name|pool_size|max_tasks_in_queue|task_max_lifetime|cleanup_delay_period|profile)",
               "backups/(allowed_path(/[0-9]+)?|zookeeper_path|allow_concurrent_(backups|restores)|collect_metadata_timeout)",

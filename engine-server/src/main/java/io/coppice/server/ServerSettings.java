@@ -1,5 +1,10 @@
 package io.coppice.server;
 
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.setting.SettingType;
+import io.coppice.parts.table.RegisteredSetting;
+import io.coppice.parts.table.SettingsRegistry;
+import io.coppice.language.expression.Literal;
 import io.coppice.backup.BackupConfig;
 import io.coppice.base.error.EngineException;
 import io.coppice.distributed.cluster.DdlConfig;
@@ -94,6 +99,7 @@ record ServerSettings(
                 .withTls(tls))
         .withGraphiteRollups(GraphiteSection.read(config))
         .withStorage(StorageSection.read(config))
+        .withTableDefaults(tableDefaults(config))
         .withMemoryBytes(
             config.number("max_server_memory_usage", local.memoryBytes(), 1, Long.MAX_VALUE))
         .withDurability(
@@ -102,6 +108,26 @@ record ServerSettings(
               case "fast" -> Durability.FAST;
               default -> throw config.wrong("durability", "durable or fast");
             });
+  }
+
+  private static Map<String, Literal> tableDefaults(ServerConfig config) {
+    Map<String, Literal> settings = new TreeMap<>();
+    config
+        .below("merge_tree")
+        .forEach(
+            (name, text) -> {
+              RegisteredSetting setting = SettingsRegistry.ofTables().get(name);
+              if (setting == null) {
+                throw EngineException.of(
+                    ErrorCode.UNKNOWN_SETTING,
+                    "the configuration has merge_tree/%s, which is no setting of a table",
+                    name);
+              }
+              settings.put(
+                  name,
+                  SettingType.named(setting.type()).parse(name, new Literal.StringLiteral(text)));
+            });
+    return settings;
   }
 
   private static HttpSettings http(ServerConfig config, Supplier<SSLContext> tls) {

@@ -1,5 +1,10 @@
 package io.coppice.engine;
 
+import io.coppice.parts.table.TableSettings;
+import io.coppice.parts.table.SettingsRegistry;
+import io.coppice.language.expression.Literal;
+import java.util.TreeMap;
+import java.util.Collections;
 import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
@@ -37,6 +42,7 @@ import java.util.function.Supplier;
  * @param replication what replicated tables need; without it they are only read
  * @param distribution what Distributed tables need
  * @param storage the disks beside the data directory, and the storage policies
+ * @param tableDefaults the settings that SQL's CREATE adds to a new MergeTree table
  */
 public record EngineConfig(
     Optional<Path> path,
@@ -53,13 +59,20 @@ public record EngineConfig(
     Map<String, GraphiteRollup> graphiteRollups,
     Optional<ReplicationConfig> replication,
     DistributionConfig distribution,
-    StorageConfig storage) {
+    StorageConfig storage,
+    Map<String, Literal> tableDefaults) {
 
   public EngineConfig {
     Check.argument(memoryBytes > 0, "memory budget of %d bytes", memoryBytes);
     Check.argument(threads > 0, "%d threads", threads);
     Check.argument(backgroundThreads >= 0, "%d background threads", backgroundThreads);
     graphiteRollups = Map.copyOf(graphiteRollups);
+    tableDefaults = Collections.unmodifiableMap(new TreeMap<>(tableDefaults));
+  }
+
+  /** A configuration without defaults for tables. */
+  public EngineConfig(Optional<Path> path, Disk disk, boolean readOnly, Durability durability, long memoryBytes, int threads, int backgroundThreads, Profile profile, TimeSource time, Supplier<UUID> uuids, LoadProgress loading, Map<String, GraphiteRollup> graphiteRollups, Optional<ReplicationConfig> replication, DistributionConfig distribution, StorageConfig storage) {
+    this(path, disk, readOnly, durability, memoryBytes, threads, backgroundThreads, profile, time, uuids, loading, graphiteRollups, replication, distribution, storage, Map.of());
   }
 
   /** A configuration without other disks. */
@@ -182,7 +195,7 @@ public record EngineConfig(
         graphiteRollups,
         Optional.of(other),
         distribution,
-        storage);
+        storage, tableDefaults);
   }
 
   /** The disks and storage policies, as {@code storage_configuration} lists them. */
@@ -202,7 +215,7 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        other);
+        other, tableDefaults);
   }
 
   /** What Distributed tables need. */
@@ -222,7 +235,7 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         other,
-        storage);
+        storage, tableDefaults);
   }
 
   /** The clusters that Distributed tables can name, as {@code remote_servers} lists them. */
@@ -247,7 +260,7 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage);
+        storage, tableDefaults);
   }
 
   /** When inserts are acknowledged. */
@@ -267,7 +280,7 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage);
+        storage, tableDefaults);
   }
 
   /** Most bytes outside the heap. */
@@ -287,7 +300,7 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage);
+        storage, tableDefaults);
   }
 
   /** Threads for scans and loading. */
@@ -307,7 +320,7 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage);
+        storage, tableDefaults);
   }
 
   /** Threads that merge and mutate; 0 for none. */
@@ -327,7 +340,7 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage);
+        storage, tableDefaults);
   }
 
   /** Which ClickHouse's parts are written. */
@@ -347,7 +360,7 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage);
+        storage, tableDefaults);
   }
 
   /** The clock. */
@@ -367,7 +380,7 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage);
+        storage, tableDefaults);
   }
 
   /** Identities of new databases and tables. */
@@ -387,7 +400,7 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage);
+        storage, tableDefaults);
   }
 
   /** Who wants to know how far tables have come when they are opened. */
@@ -407,7 +420,7 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage);
+        storage, tableDefaults);
   }
 
   /**
@@ -430,6 +443,18 @@ public record EngineConfig(
         byName,
         replication,
         distribution,
-        storage);
+        storage, tableDefaults);
+  }
+
+  /**
+   * ClickHouse's section {@code merge_tree}. A CREATE in SQL writes these settings into a new
+   * MergeTree table, unless it names them itself. Existing tables stay as they are.
+   *
+   * @throws io.coppice.base.error.EngineException for a setting or value that a table cannot have
+   */
+  public EngineConfig withTableDefaults(Map<String, Literal> settings) {
+    TableSettings.of(settings, profile);
+    SettingsRegistry.checkTable(settings);
+    return new EngineConfig(path, disk, readOnly, durability, memoryBytes, threads, backgroundThreads, profile, time, uuids, loading, graphiteRollups, replication, distribution, storage, settings);
   }
 }

@@ -89,7 +89,7 @@ final class BloomFilterIndex extends SkipIndex {
     } catch (NumberFormatException e) {
       rate = Double.NaN;
     }
-    if (arguments.size() > 1 || !(0 < rate && rate < 1)) {
+    if (arguments.size() > 1 || !(0 <= rate && rate <= 1)) {
       throw bad(name, "needs a rate between 0 and 1: bloom_filter(0.01)");
     }
     return rate;

@@ -1,5 +1,6 @@
 package io.coppice.parts.table;
 
+import io.coppice.base.check.Internal;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.SettingKey.Trait;
@@ -86,6 +87,12 @@ public final class SettingsRegistry {
   /** Whether a query setting is honoured and has a trait. */
   public static boolean has(String name, Trait trait) {
     return queryKey(name).filter(key -> key.has(trait)).isPresent();
+  }
+
+  /** Whether a setting asks for a partial result at a limit where Coppice always fails. */
+  @Internal
+  public static boolean allowsPartialResult(String name) {
+    return ofQueries().containsKey(name) && ofQueries().get(name).group().equals("at-limit");
   }
 
   /** The reasons for statuses, by {@link RegisteredSetting#group}. */

@@ -459,5 +459,29 @@ public final class FormatKeys {
           true,
           "Only if it is set, Parquet files get Bloom filters, of up to 1 MiB for each column of a row group.");
 
+  public static final SettingKey<Boolean> INPUT_FORMAT_CUSTOM_DETECT_HEADER =
+      KEYS.flag(
+          "input_format_custom_detect_header",
+          true,
+          "A first row of CustomSeparated that has the names of columns is read as such.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_CUSTOM_ALLOW_VARIABLE_NUMBER_OF_COLUMNS =
+      KEYS.flag(
+          "input_format_custom_allow_variable_number_of_columns",
+          false,
+          "A row of CustomSeparated may have more fields, which are skipped, or fewer.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_CUSTOM_SKIP_TRAILING_EMPTY_LINES =
+      KEYS.flag(
+          "input_format_custom_skip_trailing_empty_lines",
+          false,
+          "Empty rows at the end of CustomSeparated are skipped.");
+
+  public static final SettingKey<String> FORMAT_JSON_OBJECT_EACH_ROW_COLUMN_FOR_OBJECT_NAME =
+      KEYS.text(
+          "format_json_object_each_row_column_for_object_name",
+          "",
+          "The String column that holds the name of each object of JSONObjectEachRow.");
+
   private FormatKeys() {}
 }

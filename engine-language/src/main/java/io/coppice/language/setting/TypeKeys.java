@@ -43,6 +43,20 @@ public final class TypeKeys {
               "CAST to Dynamic reads a string as the type that its text shows.")
           .with(CHANGES_VALUES);
 
+  public static final SettingKey<Boolean> FUNCTION_JSON_VALUE_RETURN_TYPE_ALLOW_NULLABLE =
+      KEYS.flag(
+              "function_json_value_return_type_allow_nullable",
+              false,
+              "JSON_VALUE gives NULL where it finds no value, instead of an empty string.")
+          .with(CHANGES_VALUES);
+
+  public static final SettingKey<Boolean> FUNCTION_JSON_VALUE_RETURN_TYPE_ALLOW_COMPLEX =
+      KEYS.flag(
+              "function_json_value_return_type_allow_complex",
+              false,
+              "JSON_VALUE also gives arrays and objects, as text.")
+          .with(CHANGES_VALUES);
+
   public static final SettingKey<Boolean> USE_VARIANT_AS_COMMON_TYPE =
       KEYS.flag(
               "use_variant_as_common_type",

@@ -39,7 +39,7 @@ final class IndexArguments {
     }
     for (Expression argument : of.arguments) {
       double rate = argument.bare() instanceof Literal.FloatLiteral number ? number.value() : -1;
-      if (!(rate > 0 && rate < 1)) {
+      if (!(rate >= 0 && rate <= 1)) {
         throw of.bad("expected a rate of false positives between 0 and 1, as 0.025");
       }
     }

@@ -184,7 +184,7 @@ public interface BatchReader extends AutoCloseable {
       case JSON_OBJECT_EACH_ROW, JSON_COLUMNS, JSON_COMPACT_COLUMNS, JSON_COLUMNS_WITH_METADATA ->
           open(
               JsonAsRows.formatOfRows(format),
-              new JsonAsRows(format, in, name, RecordInput.MAX_RECORD_BYTES),
+              new JsonAsRows(format, in, name, RecordInput.MAX_RECORD_BYTES, options.settings()),
               name,
               table,
               options,
@@ -210,7 +210,8 @@ public interface BatchReader extends AutoCloseable {
                 name),
             name,
             table,
-            options,
+            new Options(options.zone(), options.batchRows(), options.skipUnknown(), options.surroundings(),
+                CustomAsRows.settingsOfRows(options.settings()), options.columns(), options.segment()),
             allocator);
       }
       case LINE_AS_STRING -> new WholeLineReader(in, name, table, options, allocator);

@@ -88,7 +88,7 @@ public final class StructureReader {
           CustomAsRows.formatOfRows(given, layout),
           new BufferedInputStream(new ByteArrayInputStream(rows)),
           name,
-          settings.with(FormatSetting.INFERENCE_BYTES, "0"),
+          CustomAsRows.settingsOfRows(settings).with(FormatSetting.INFERENCE_BYTES, "0"),
           allocator,
           textBytes,
           samples);
@@ -105,12 +105,12 @@ public final class StructureReader {
     }
     int most =
         format == DataFormat.NATIVE ? BLOCK_BYTES : format.readable() ? textBytes : HEAD_BYTES;
-    byte[] head = head(given, in, name, most);
+    byte[] head = head(given, in, name, most, settings);
     long limit = Math.min(BLOCK_BYTES, settings.number(FormatSetting.INFERENCE_BYTES));
     while (format.readable() && head.length == most && most < limit && wantsMore(head, settings)) {
       most = (int) Math.min(limit, 2L * most);
       Heap.taking(4L * most);
-      head = head(given, in, name, most);
+      head = head(given, in, name, most, settings);
     }
     try {
       if (head.length == 0) {
@@ -151,7 +151,7 @@ public final class StructureReader {
         : settings.stated(FormatSetting.INFERENCE_BYTES);
   }
 
-  private static byte[] head(DataFormat format, BufferedInputStream in, String name, int most)
+  private static byte[] head(DataFormat format, BufferedInputStream in, String name, int most, FormatSettings settings)
       throws IOException {
     // Wide encodings and the blocks of a compression take more of the input than they give.
     in.mark(format.readable() ? BLOCK_BYTES + 4 * most : most + 1);
@@ -159,7 +159,7 @@ public final class StructureReader {
     try (InputStream text =
         JsonAsRows.formatOfRows(format) == format
             ? new DecodedText(in, name)
-            : new JsonAsRows(format, in, name, BLOCK_BYTES / 4)) {
+            : new JsonAsRows(format, in, name, BLOCK_BYTES / 4, settings)) {
       head = (format.readable() ? text : in).readNBytes(most);
     }
     in.reset();

@@ -1,5 +1,7 @@
 package io.coppice.rowformat.read;
 
+import io.coppice.parts.text.FormatSettings;
+import java.util.List;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -22,6 +24,13 @@ import java.util.stream.Stream;
  * JSONCompactEachRow or Values. The fields keep their text. Confined to one thread.
  */
 public final class CustomAsRows extends InputStream {
+  /** Each setting of CustomSeparated, and then those that do the same for its rows. */
+  private static final List<List<FormatSetting>> SAME_SETTINGS =
+      List.of(
+          List.of(FormatSetting.CUSTOM_DETECT_HEADER, FormatSetting.TSV_DETECT_HEADER, FormatSetting.CSV_DETECT_HEADER),
+          List.of(FormatSetting.CUSTOM_VARIABLE_COLUMNS, FormatSetting.TSV_VARIABLE_COLUMNS, FormatSetting.CSV_VARIABLE_COLUMNS),
+          List.of(FormatSetting.CUSTOM_SKIP_TRAILING_EMPTY_LINES, FormatSetting.TSV_SKIP_TRAILING_EMPTY_LINES, FormatSetting.CSV_SKIP_TRAILING_EMPTY_LINES));
+
   private final String name;
   private final Style style;
   private final InputStream in;
@@ -79,6 +88,19 @@ public final class CustomAsRows extends InputStream {
           "%s: reading CustomSeparated needs a delimiter of fields, and another one of rows",
           name);
     }
+  }
+
+  /** The settings for the format of the rows. Those that are stated for CustomSeparated count. */
+  public static FormatSettings settingsOfRows(FormatSettings given) {
+    FormatSettings all = given;
+    for (List<FormatSetting> same : SAME_SETTINGS) {
+      if (given.stated(same.get(0))) {
+        for (FormatSetting ofRows : same.subList(1, same.size())) {
+          all = all.with(ofRows, given.text(same.get(0)));
+        }
+      }
+    }
+    return all;
   }
 
   /** The format that this stream makes of one of the formats CustomSeparated. */

@@ -1,5 +1,8 @@
 package io.coppice.rowformat.read;
 
+import io.coppice.parts.text.ValueText;
+import io.coppice.parts.text.FormatSettings;
+import io.coppice.parts.text.FormatSetting;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.parse.TextCursor;
@@ -22,6 +25,10 @@ public final class JsonAsRows extends InputStream {
   private final String name;
   private final int mostBytes;
   private final DecodedText source;
+
+  /** The column for the name of each object; empty for none. */
+  private final String nameColumn;
+
   private final RecordInput input;
   private final TextBuffer text = new TextBuffer();
   private final List<Column> columns = new ArrayList<>();
@@ -33,7 +40,8 @@ public final class JsonAsRows extends InputStream {
   /** A column's name and colon as they are written, and a cursor at its next value. */
   private record Column(int keyFrom, int keyTo, TextCursor values) {}
 
-  public JsonAsRows(DataFormat format, InputStream in, String name, int mostBytes) {
+  public JsonAsRows(DataFormat format, InputStream in, String name, int mostBytes, FormatSettings settings) {
+    this.nameColumn = settings.text(FormatSetting.JSON_OBJECT_NAME);
     this.format = format;
     this.name = name;
     this.mostBytes = mostBytes;
@@ -159,7 +167,7 @@ public final class JsonAsRows extends InputStream {
     rows++;
   }
 
-  /** Copies the object of the next member, whose name means nothing. */
+  /** Copies the object of the next member. Its name becomes the first field, if one is wanted. */
   private void member() throws IOException {
     int place = input.afterSpace(0);
     if (input.at(place) == '}') {
@@ -168,12 +176,23 @@ public final class JsonAsRows extends InputStream {
       return;
     }
     place = passing(rows > 0 ? passing(place, ',') : place, '"');
+    int nameFrom = place;
     for (; input.at(place) != '"' && input.available(place); place++) {
       place += input.at(place) == '\\' ? 1 : 0;
     }
+    int nameTo = place;
     place = passing(passing(place, '"'), ':');
     passing(place, '{');
     int end = afterBrackets(place);
+    if (!nameColumn.isEmpty()) {
+      byte[] key = ValueText.jsonKey(nameColumn);
+      place = passing(place, '{');
+      text.put('{');
+      text.put(key, 0, key.length);
+      text.put(":\"");
+      text.put(input.bytes(), input.start() + nameFrom, nameTo - nameFrom);
+      text.put(input.at(place) == '}' ? "\"" : "\",");
+    }
     text.put(input.bytes(), input.start() + place, end - place);
     text.put('\n');
     input.consume(end);

@@ -1,5 +1,7 @@
 package io.coppice.rowformat.write;
 
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.EngineException;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.table.ArrowMapping;
@@ -25,6 +27,10 @@ public final class JsonRowsWriter extends RowTextWriter {
   private final boolean oneArray;
   private final boolean members;
   private final boolean progress;
+
+  /** The place of the column that names each member; -1 for none. */
+  private final int nameColumn;
+
   private Optional<Statistics> statistics = Optional.empty();
 
   public JsonRowsWriter(DataFormat format, OutputStream out, Schema schema, Options options)
@@ -50,6 +56,16 @@ public final class JsonRowsWriter extends RowTextWriter {
               : pretty
                   ? JsonValues.indented(type, options, "    ", 1)
                   : JsonValues.plain(type, options));
+    }
+    String named = members ? options.settings().text(FormatSetting.JSON_OBJECT_NAME) : "";
+    this.nameColumn = named.isEmpty() ? -1 : names.indexOf(named);
+    if (!named.isEmpty()
+        && (nameColumn < 0 || !types.get(nameColumn).matches("(LowCardinality\\()?String\\)?"))) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "%s = '%s' is no String column of the result",
+          FormatSetting.JSON_OBJECT_NAME.text(),
+          named);
     }
     if (progress) {
       meta(types);
@@ -99,7 +115,11 @@ public final class JsonRowsWriter extends RowTextWriter {
     if ((oneArray || members) && rows() > 0) {
       buffer.put(",\n");
     }
-    if (members) {
+    if (nameColumn >= 0) {
+      buffer.put('\t');
+      columns.append(nameColumn, values.get(nameColumn), row, buffer);
+      buffer.put(": ");
+    } else if (members) {
       buffer.put("\t\"row_" + (rows() + 1) + "\": ");
     } else if (progress) {
       buffer.put("{\"row\":");
@@ -116,7 +136,10 @@ public final class JsonRowsWriter extends RowTextWriter {
   private void values(PrintedColumns columns, int row) {
     buffer.put(arrays ? '[' : '{');
     for (int i = 0; i < values.size(); i++) {
-      if (i > 0) {
+      if (i == nameColumn) {
+        continue;
+      }
+      if (i > (nameColumn == 0 ? 1 : 0)) {
         buffer.put(arrays ? ", " : ",");
       }
       if (pretty) {

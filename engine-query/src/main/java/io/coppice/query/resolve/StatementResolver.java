@@ -143,7 +143,7 @@ public final class StatementResolver {
   private Statement resolve(Statement written) {
     Statement given = entersHere ? NewExpressions.of(context, written) : written;
     if (given instanceof CreateTable create) {
-      return resolve(create);
+      return resolve(entersHere ? TableDefaults.added(context.engine(), create) : create);
     }
     Statement statement = new PartitionValues(context).statement(given);
     if (statement instanceof Alter alter) {

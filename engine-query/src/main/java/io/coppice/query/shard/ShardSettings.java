@@ -83,6 +83,7 @@ public record ShardSettings(Map<String, Literal> all) {
             name ->
                 !SettingsRegistry.has(name, Trait.NOT_SENT_WITH_QUERY)
                     || SettingsRegistry.has(name, Trait.CHANGES_VALUES))
+        .filter(name -> !SettingsRegistry.allowsPartialResult(name)) // ClickHouse would give one
         .forEach(name -> sent.put(name, text(name)));
     boolean zoned = !List.of("", "UTC").contains(text(Settings.TIMEZONE));
     if (!zoned) {

@@ -1,5 +1,7 @@
 package io.coppice.query.system;
 
+import java.net.UnknownHostException;
+import java.net.InetAddress;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.send.QueueStatus;
 import io.coppice.engine.DistributedTable;
@@ -37,6 +39,7 @@ final class DistributedTables {
                   .set("internal_replication", shard.internalReplication())
                   .set("replica_num", r + 1)
                   .set("host_name", replica.host())
+                  .set("host_address", address(asked, replica.host()))
                   .set("port", replica.port())
                   .set("is_local", replica.local())
                   .set("user", replica.user())
@@ -47,8 +50,26 @@ final class DistributedTables {
     }
     asked
         .server()
-        .ifPresent(server -> server.clusters().forEach(h -> rows.add(ServerState.row(h))));
+        .ifPresent(server -> server.clusters().forEach(h -> rows.add(ServerState.row(h).set("host_address", address(asked, h.host())))));
     return rows;
+  }
+
+  /**
+   * The IP address of a host, or an empty text if it has none. A look-up can take long, so only a
+   * server makes one, and only for a query that reads the column.
+   */
+  private static String address(SystemTables.Asked asked, String host) {
+    if (host.matches("[0-9]+(\\.[0-9]+){3}|.*:.*")) {
+      return host;
+    }
+    if (asked.server().isEmpty() || !asked.wanted().test("host_address")) {
+      return "";
+    }
+    try {
+      return InetAddress.getByName(host).getHostAddress();
+    } catch (UnknownHostException e) {
+      return "";
+    }
   }
 
   private static List<SystemRow> queues(Engine engine) {

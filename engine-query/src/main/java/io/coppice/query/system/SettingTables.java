@@ -5,6 +5,7 @@ import io.coppice.engine.catalog.Unserved;
 import io.coppice.engine.disks.Disks;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.SettingKey;
+import io.coppice.query.resolve.TableDefaults;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingsRegistry;
 import java.util.ArrayList;
@@ -82,6 +83,8 @@ final class SettingTables {
                       "table %s is not available: %s".formatted(table.name(), table.reason()))));
     }
     UnusableUsers.warnings(asked.engine())
+        .forEach(warning -> rows.add(new SystemRow().set("message", warning)));
+    TableDefaults.warnings(asked.engine())
         .forEach(warning -> rows.add(new SystemRow().set("message", warning)));
     BlendedRows.warnings(asked.engine())
         .forEach(warning -> rows.add(new SystemRow().set("message", warning)));

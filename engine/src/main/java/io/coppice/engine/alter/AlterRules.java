@@ -70,7 +70,10 @@ final class AlterRules {
   private final Set<String> added = new HashSet<>();
   private final Set<String> addedWithDefault = new HashSet<>();
 
-  AlterRules(CreateTable create, TableDefinition table) {
+  private final boolean storesRows;
+
+  AlterRules(CreateTable create, TableDefinition table, boolean storesRows) {
+    this.storesRows = storesRows;
     this.create = create;
     this.table = table;
     this.dependencies = TableDependencies.of(table);
@@ -381,7 +384,7 @@ final class AlterRules {
           name, from.text(), to.text());
     }
     boolean defaulted = modified.defaults().isPresent() || old.defaults().isPresent();
-    if (from.nullable() && !to.nullable() && stored(old) && !defaulted) {
+    if (from.nullable() && !to.nullable() && storesRows && stored(old) && !defaulted) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "column %s has type %s: to be %s it needs a DEFAULT for what is NULL",

@@ -44,19 +44,24 @@ public record Alteration(CreateTable create, List<Command> mutation) {
    */
   public static Alteration of(
       CreateTable create, List<Command> commands, Profile profile, Map<String, Literal> settings) {
+    return of(create, commands, profile, settings, true);
+  }
+
+  /** The same for a table that may store no rows. Such a table has no NULL to lose. */
+  public static Alteration of(
+      CreateTable create, List<Command> commands, Profile profile, Map<String, Literal> settings, boolean storesRows) {
     try {
-      return checked(create, commands, profile, settings);
+      return checked(create, commands, profile, settings, storesRows);
     } catch (EngineException e) {
       throw e.within("ALTER TABLE " + create.name().text());
     }
   }
 
   private static Alteration checked(
-      CreateTable create, List<Command> commands, Profile profile, Map<String, Literal> settings) {
-
+      CreateTable create, List<Command> commands, Profile profile, Map<String, Literal> settings, boolean storesRows) {
     AlterRules.checkRenames(commands);
     TableDefinition before = TableDefinition.ofStored(create, profile);
-    AlterRules rules = new AlterRules(create, before);
+    AlterRules rules = new AlterRules(create, before, storesRows);
     Draft draft = new Draft(create);
     ProjectionChanges projections = new ProjectionChanges(before);
     ColumnCommands columns = new ColumnCommands(draft, rules);

@@ -79,6 +79,9 @@ final class OtherCommands {
       draft.settings.keySet().removeAll(reset.names());
     } else if (command instanceof Alter.ModifyComment modify) {
       draft.comment = Optional.of(modify.comment()).filter(text -> !text.isEmpty());
+    } else if (command instanceof Alter.ModifyQuery) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED, "MODIFY QUERY changes only a materialized view");
     }
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.expression.function.json;
 
+import io.coppice.language.setting.TypeKeys;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARDINALITY;
 
 import io.coppice.base.error.EngineException;
@@ -70,7 +71,7 @@ public final class JsonPaths {
         "JSON_VALUE(json, const '$.name')",
         "The first string, number, boolean or null at a JSONPath, as text.",
         "JSON_VALUE" + document + "'$.a[1]') => 'x'",
-        call -> along(call, PlainType.STRING, JsonPaths::scalar));
+        JsonPaths::value);
     family.add(
         "JSON_QUERY(json, const '$.tags[*]')",
         "A JSON array of the values at a JSONPath; an empty string for none.",
@@ -180,25 +181,40 @@ public final class JsonPaths {
     return next;
   }
 
-  private static Values scalar(Found found, int rows) {
+  private static Resolved value(Call call) {
+    boolean nullable = call.setting(TypeKeys.FUNCTION_JSON_VALUE_RETURN_TYPE_ALLOW_NULLABLE);
+    boolean complex = call.setting(TypeKeys.FUNCTION_JSON_VALUE_RETURN_TYPE_ALLOW_COMPLEX);
+    return along(
+        call,
+        nullable ? new DataType.NullableType(PlainType.STRING) : PlainType.STRING,
+        (found, rows) -> first(found, rows, nullable, complex));
+  }
+
+  private static Values first(Found found, int rows, boolean nullable, boolean complex) {
     JsonScanner json = found.nodes.json;
-    return TextLoops.rows(
-        rows,
-        false,
-        null,
-        (row, out) -> {
-          for (int at = found.offsets[row]; at < found.offsets[row + 1]; at++) {
-            JsonScanner.Kind kind = found.nodes.kind(at);
-            if (kind == JsonScanner.Kind.STRING) {
-              TextBytes text = json.unescaped(found.nodes.get(at));
-              out.append(text.array(), 0, text.size());
-              return;
-            } else if (kind != JsonScanner.Kind.ARRAY && kind != JsonScanner.Kind.OBJECT) {
-              JsonPrinter.appendJson(json, found.nodes.get(at), out);
-              return;
-            }
-          }
-        });
+    boolean[] missing = new boolean[nullable ? rows : 0];
+    Values.Strings texts =
+        TextLoops.rows(
+            rows,
+            false,
+            null,
+            (row, out) -> {
+              for (int at = found.offsets[row]; at < found.offsets[row + 1]; at++) {
+                JsonScanner.Kind kind = found.nodes.kind(at);
+                if (kind == JsonScanner.Kind.STRING) {
+                  TextBytes text = json.unescaped(found.nodes.get(at));
+                  out.append(text.array(), 0, text.size());
+                  return;
+                } else if (complex || kind != JsonScanner.Kind.ARRAY && kind != JsonScanner.Kind.OBJECT) {
+                  JsonPrinter.appendJson(json, found.nodes.get(at), out);
+                  return;
+                }
+              }
+              if (nullable) {
+                missing[row] = true;
+              }
+            });
+    return nullable ? texts.withNulls(missing) : texts;
   }
 
   private static Values listed(Found found, int rows) {
