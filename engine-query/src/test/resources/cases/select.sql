@@ -138,7 +138,7 @@ SELECT id, width FROM shelves WHERE EXISTS (SELECT * FROM books WHERE shelf = id
 SELECT id, (SELECT max(pages) FROM books AS b WHERE b.shelf = s.id) AS m, toTypeName(m) FROM shelves AS s ORDER BY id;
 SELECT b.pages FROM shelves AS s, books AS b WHERE s.id = b.shelf AND b.pages = (SELECT min(pages) FROM books AS c, shelves AS t WHERE c.shelf = t.id AND t.id = s.id) ORDER BY 1;
 SELECT (SELECT pages FROM books WHERE shelf = id AND pages < 200) AS p, (SELECT id + 1) FROM shelves ORDER BY id;
-SELECT id FROM shelves WHERE id IN (SELECT shelf FROM books WHERE pages > width);
+SELECT id FROM shelves WHERE id IN (SELECT shelf FROM books WHERE pages > width) ORDER BY id;
 SELECT (SELECT pages FROM books WHERE shelf = id ORDER BY pages LIMIT 1) FROM shelves;
 SELECT (SELECT max(pages) FROM books WHERE shelf = nothing) FROM shelves;
 -- expect:
@@ -157,7 +157,8 @@ SELECT (SELECT max(pages) FROM books WHERE shelf = nothing) FROM shelves;
 -- \N	3
 -- 80	4
 -- 80	4
--- error 48
+-- 1
+-- 3
 -- error 48
 -- error 47
 

@@ -24,7 +24,11 @@ class TableDefaultsTest {
                 + "sum, UInt64)) ENGINE = ReplicatedAggregatingMergeTree ORDER BY k");
     assertThat(cluster.replica(1, 2).sql("SHOW CREATE sums").toString())
         .contains("allow_dimensions_outside_sorting_key = 1", "index_granularity = 1024");
-    assertThat(cluster.replica(1, 2).sql("SELECT DISTINCT host_address FROM system.clusters").toString())
+    assertThat(
+            cluster
+                .replica(1, 2)
+                .sql("SELECT DISTINCT host_address FROM system.clusters")
+                .toString())
         .contains("127.0.0.1");
   }
 

@@ -1,18 +1,18 @@
 package io.coppice.server;
 
-import io.coppice.base.error.ErrorCode;
-import io.coppice.language.setting.SettingType;
-import io.coppice.parts.table.RegisteredSetting;
-import io.coppice.parts.table.SettingsRegistry;
-import io.coppice.language.expression.Literal;
 import io.coppice.backup.BackupConfig;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.engine.DistributionConfig;
 import io.coppice.engine.Durability;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.access.SourceLimits;
 import io.coppice.engine.resources.EngineResources;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.SettingType;
+import io.coppice.parts.table.RegisteredSetting;
+import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.server.http.HttpSettings;
 import io.coppice.server.listen.Port;
 import io.coppice.server.tcp.TcpSettings;

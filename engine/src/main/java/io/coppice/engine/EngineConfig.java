@@ -1,10 +1,5 @@
 package io.coppice.engine;
 
-import io.coppice.parts.table.TableSettings;
-import io.coppice.parts.table.SettingsRegistry;
-import io.coppice.language.expression.Literal;
-import java.util.TreeMap;
-import java.util.Collections;
 import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
@@ -13,11 +8,16 @@ import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.Clusters;
 import io.coppice.engine.runtime.MemoryBudget;
 import io.coppice.engine.storage.StorageConfig;
+import io.coppice.language.expression.Literal;
 import io.coppice.merge.run.GraphiteRollup;
+import io.coppice.parts.table.SettingsRegistry;
+import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Supplier;
 
@@ -71,8 +71,39 @@ public record EngineConfig(
   }
 
   /** A configuration without defaults for tables. */
-  public EngineConfig(Optional<Path> path, Disk disk, boolean readOnly, Durability durability, long memoryBytes, int threads, int backgroundThreads, Profile profile, TimeSource time, Supplier<UUID> uuids, LoadProgress loading, Map<String, GraphiteRollup> graphiteRollups, Optional<ReplicationConfig> replication, DistributionConfig distribution, StorageConfig storage) {
-    this(path, disk, readOnly, durability, memoryBytes, threads, backgroundThreads, profile, time, uuids, loading, graphiteRollups, replication, distribution, storage, Map.of());
+  public EngineConfig(
+      Optional<Path> path,
+      Disk disk,
+      boolean readOnly,
+      Durability durability,
+      long memoryBytes,
+      int threads,
+      int backgroundThreads,
+      Profile profile,
+      TimeSource time,
+      Supplier<UUID> uuids,
+      LoadProgress loading,
+      Map<String, GraphiteRollup> graphiteRollups,
+      Optional<ReplicationConfig> replication,
+      DistributionConfig distribution,
+      StorageConfig storage) {
+    this(
+        path,
+        disk,
+        readOnly,
+        durability,
+        memoryBytes,
+        threads,
+        backgroundThreads,
+        profile,
+        time,
+        uuids,
+        loading,
+        graphiteRollups,
+        replication,
+        distribution,
+        storage,
+        Map.of());
   }
 
   /** A configuration without other disks. */
@@ -195,7 +226,8 @@ public record EngineConfig(
         graphiteRollups,
         Optional.of(other),
         distribution,
-        storage, tableDefaults);
+        storage,
+        tableDefaults);
   }
 
   /** The disks and storage policies, as {@code storage_configuration} lists them. */
@@ -215,7 +247,8 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        other, tableDefaults);
+        other,
+        tableDefaults);
   }
 
   /** What Distributed tables need. */
@@ -235,7 +268,8 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         other,
-        storage, tableDefaults);
+        storage,
+        tableDefaults);
   }
 
   /** The clusters that Distributed tables can name, as {@code remote_servers} lists them. */
@@ -260,7 +294,8 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage, tableDefaults);
+        storage,
+        tableDefaults);
   }
 
   /** When inserts are acknowledged. */
@@ -280,7 +315,8 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage, tableDefaults);
+        storage,
+        tableDefaults);
   }
 
   /** Most bytes outside the heap. */
@@ -300,7 +336,8 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage, tableDefaults);
+        storage,
+        tableDefaults);
   }
 
   /** Threads for scans and loading. */
@@ -320,7 +357,8 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage, tableDefaults);
+        storage,
+        tableDefaults);
   }
 
   /** Threads that merge and mutate; 0 for none. */
@@ -340,7 +378,8 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage, tableDefaults);
+        storage,
+        tableDefaults);
   }
 
   /** Which ClickHouse's parts are written. */
@@ -360,7 +399,8 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage, tableDefaults);
+        storage,
+        tableDefaults);
   }
 
   /** The clock. */
@@ -380,7 +420,8 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage, tableDefaults);
+        storage,
+        tableDefaults);
   }
 
   /** Identities of new databases and tables. */
@@ -400,7 +441,8 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage, tableDefaults);
+        storage,
+        tableDefaults);
   }
 
   /** Who wants to know how far tables have come when they are opened. */
@@ -420,7 +462,8 @@ public record EngineConfig(
         graphiteRollups,
         replication,
         distribution,
-        storage, tableDefaults);
+        storage,
+        tableDefaults);
   }
 
   /**
@@ -443,7 +486,8 @@ public record EngineConfig(
         byName,
         replication,
         distribution,
-        storage, tableDefaults);
+        storage,
+        tableDefaults);
   }
 
   /**
@@ -455,6 +499,22 @@ public record EngineConfig(
   public EngineConfig withTableDefaults(Map<String, Literal> settings) {
     TableSettings.of(settings, profile);
     SettingsRegistry.checkTable(settings);
-    return new EngineConfig(path, disk, readOnly, durability, memoryBytes, threads, backgroundThreads, profile, time, uuids, loading, graphiteRollups, replication, distribution, storage, settings);
+    return new EngineConfig(
+        path,
+        disk,
+        readOnly,
+        durability,
+        memoryBytes,
+        threads,
+        backgroundThreads,
+        profile,
+        time,
+        uuids,
+        loading,
+        graphiteRollups,
+        replication,
+        distribution,
+        storage,
+        settings);
   }
 }

@@ -210,8 +210,14 @@ public interface BatchReader extends AutoCloseable {
                 name),
             name,
             table,
-            new Options(options.zone(), options.batchRows(), options.skipUnknown(), options.surroundings(),
-                CustomAsRows.settingsOfRows(options.settings()), options.columns(), options.segment()),
+            new Options(
+                options.zone(),
+                options.batchRows(),
+                options.skipUnknown(),
+                options.surroundings(),
+                CustomAsRows.settingsOfRows(options.settings()),
+                options.columns(),
+                options.segment()),
             allocator);
       }
       case LINE_AS_STRING -> new WholeLineReader(in, name, table, options, allocator);

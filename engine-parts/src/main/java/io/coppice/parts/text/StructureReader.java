@@ -151,7 +151,8 @@ public final class StructureReader {
         : settings.stated(FormatSetting.INFERENCE_BYTES);
   }
 
-  private static byte[] head(DataFormat format, BufferedInputStream in, String name, int most, FormatSettings settings)
+  private static byte[] head(
+      DataFormat format, BufferedInputStream in, String name, int most, FormatSettings settings)
       throws IOException {
     // Wide encodings and the blocks of a compression take more of the input than they give.
     in.mark(format.readable() ? BLOCK_BYTES + 4 * most : most + 1);

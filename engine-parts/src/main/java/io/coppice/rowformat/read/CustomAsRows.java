@@ -1,7 +1,5 @@
 package io.coppice.rowformat.read;
 
-import io.coppice.parts.text.FormatSettings;
-import java.util.List;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -9,6 +7,7 @@ import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Identifiers;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FormatSetting;
+import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.text.TextBuffer;
 import io.coppice.parts.text.ValueText;
 import io.coppice.parts.text.ValueText.Style;
@@ -17,6 +16,7 @@ import io.coppice.rowformat.parse.RecordInput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.Stream;
 
 /**
@@ -27,9 +27,18 @@ public final class CustomAsRows extends InputStream {
   /** Each setting of CustomSeparated, and then those that do the same for its rows. */
   private static final List<List<FormatSetting>> SAME_SETTINGS =
       List.of(
-          List.of(FormatSetting.CUSTOM_DETECT_HEADER, FormatSetting.TSV_DETECT_HEADER, FormatSetting.CSV_DETECT_HEADER),
-          List.of(FormatSetting.CUSTOM_VARIABLE_COLUMNS, FormatSetting.TSV_VARIABLE_COLUMNS, FormatSetting.CSV_VARIABLE_COLUMNS),
-          List.of(FormatSetting.CUSTOM_SKIP_TRAILING_EMPTY_LINES, FormatSetting.TSV_SKIP_TRAILING_EMPTY_LINES, FormatSetting.CSV_SKIP_TRAILING_EMPTY_LINES));
+          List.of(
+              FormatSetting.CUSTOM_DETECT_HEADER,
+              FormatSetting.TSV_DETECT_HEADER,
+              FormatSetting.CSV_DETECT_HEADER),
+          List.of(
+              FormatSetting.CUSTOM_VARIABLE_COLUMNS,
+              FormatSetting.TSV_VARIABLE_COLUMNS,
+              FormatSetting.CSV_VARIABLE_COLUMNS),
+          List.of(
+              FormatSetting.CUSTOM_SKIP_TRAILING_EMPTY_LINES,
+              FormatSetting.TSV_SKIP_TRAILING_EMPTY_LINES,
+              FormatSetting.CSV_SKIP_TRAILING_EMPTY_LINES));
 
   private final String name;
   private final Style style;

@@ -1,14 +1,14 @@
 package io.coppice.rowformat.read;
 
-import io.coppice.parts.text.ValueText;
-import io.coppice.parts.text.FormatSettings;
-import io.coppice.parts.text.FormatSetting;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.parse.TextCursor;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.DecodedText;
+import io.coppice.parts.text.FormatSetting;
+import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.text.TextBuffer;
+import io.coppice.parts.text.ValueText;
 import io.coppice.rowformat.parse.InferredType;
 import io.coppice.rowformat.parse.RecordInput;
 import java.io.IOException;
@@ -40,7 +40,8 @@ public final class JsonAsRows extends InputStream {
   /** A column's name and colon as they are written, and a cursor at its next value. */
   private record Column(int keyFrom, int keyTo, TextCursor values) {}
 
-  public JsonAsRows(DataFormat format, InputStream in, String name, int mostBytes, FormatSettings settings) {
+  public JsonAsRows(
+      DataFormat format, InputStream in, String name, int mostBytes, FormatSettings settings) {
     this.nameColumn = settings.text(FormatSetting.JSON_OBJECT_NAME);
     this.format = format;
     this.name = name;

@@ -1,7 +1,7 @@
 package io.coppice.rowformat.write;
 
-import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.table.ArrowMapping;

@@ -1,11 +1,11 @@
 package io.coppice.query.system;
 
-import java.net.UnknownHostException;
-import java.net.InetAddress;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.send.QueueStatus;
 import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +50,14 @@ final class DistributedTables {
     }
     asked
         .server()
-        .ifPresent(server -> server.clusters().forEach(h -> rows.add(ServerState.row(h).set("host_address", address(asked, h.host())))));
+        .ifPresent(
+            server ->
+                server
+                    .clusters()
+                    .forEach(
+                        h ->
+                            rows.add(
+                                ServerState.row(h).set("host_address", address(asked, h.host())))));
     return rows;
   }
 

@@ -99,11 +99,14 @@ class ProductStatementsTest {
     }
     Map<String, String> queries =
         Map.of(
-            "max_rows_to_group_by", "SELECT count() FROM (SELECT number FROM numbers(9) GROUP BY 1)",
+            "max_rows_to_group_by",
+                "SELECT count() FROM (SELECT number FROM numbers(9) GROUP BY 1)",
             "max_rows_in_distinct", "SELECT count() FROM (SELECT DISTINCT number FROM numbers(9))",
-            "max_rows_in_set", "SELECT count() FROM numbers(9) WHERE number IN (SELECT * FROM numbers(9))",
+            "max_rows_in_set",
+                "SELECT count() FROM numbers(9) WHERE number IN (SELECT * FROM numbers(9))",
             "max_rows_in_join", "SELECT count() FROM numbers(9) a JOIN numbers(9) b USING number",
-            "max_rows_to_sort", "SELECT length(groupArray(number)) FROM (SELECT number FROM numbers(9) ORDER BY -number)");
+            "max_rows_to_sort",
+                "SELECT length(groupArray(number)) FROM (SELECT number FROM numbers(9) ORDER BY -number)");
     for (Map.Entry<String, String> query : queries.entrySet()) {
       run("SET " + query.getKey() + " = 9");
       assertThat(tsv(query.getValue())).isEqualTo("9");
@@ -128,8 +131,7 @@ class ProductStatementsTest {
         .isEqualTo("1\n{\"b\": 1}");
     for (String odd :
         new String[] {
-          "'s String', $${\"s\": \"\\ud800\"}$$",
-          "'s String', $${\"s\": \"\\u00\"}$$"
+          "'s String', $${\"s\": \"\\ud800\"}$$", "'s String', $${\"s\": \"\\u00\"}$$"
         }) {
       assertThatThrownBy(() -> tsv("SELECT * FROM format(JSONEachRow, " + odd + ")"), odd)
           .isInstanceOf(EngineException.class);
@@ -159,10 +161,13 @@ class ProductStatementsTest {
     assertThat(
             tsv(
                 query.formatted(
-                    "1\\n2\\t3\\t4\\n", "input_format_custom_allow_variable_number_of_columns = 1")))
+                    "1\\n2\\t3\\t4\\n",
+                    "input_format_custom_allow_variable_number_of_columns = 1")))
         .isEqualTo("1\t\n2\t3");
     assertThat(
-            tsv(query.formatted("1\\t2\\n\\n\\n", "input_format_custom_skip_trailing_empty_lines = 1")))
+            tsv(
+                query.formatted(
+                    "1\\t2\\n\\n\\n", "input_format_custom_skip_trailing_empty_lines = 1")))
         .isEqualTo("1\t2");
   }
 
@@ -172,7 +177,8 @@ class ProductStatementsTest {
     String objects = "$${\"t\\\"ea\": {\"n\": 1}, \"oil\": { }}$$";
     assertThat(tsv("SELECT name, n FROM format(JSONObjectEachRow, " + objects + ")"))
         .isEqualTo("t\"ea\t1\noil\t\\N");
-    assertThat(tsv("SELECT * FROM format(JSONObjectEachRow, 'n Int8, name String', " + objects + ")"))
+    assertThat(
+            tsv("SELECT * FROM format(JSONObjectEachRow, 'n Int8, name String', " + objects + ")"))
         .isEqualTo("1\tt\"ea\n0\toil");
     assertThat(objects("SELECT 'tea' AS name, 1 AS n, 2 AS m"))
         .isEqualTo("{\n\t\"tea\": {\"n\":1,\"m\":2}\n}");

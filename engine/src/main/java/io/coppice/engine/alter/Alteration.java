@@ -49,7 +49,11 @@ public record Alteration(CreateTable create, List<Command> mutation) {
 
   /** The same for a table that may store no rows. Such a table has no NULL to lose. */
   public static Alteration of(
-      CreateTable create, List<Command> commands, Profile profile, Map<String, Literal> settings, boolean storesRows) {
+      CreateTable create,
+      List<Command> commands,
+      Profile profile,
+      Map<String, Literal> settings,
+      boolean storesRows) {
     try {
       return checked(create, commands, profile, settings, storesRows);
     } catch (EngineException e) {
@@ -58,7 +62,11 @@ public record Alteration(CreateTable create, List<Command> mutation) {
   }
 
   private static Alteration checked(
-      CreateTable create, List<Command> commands, Profile profile, Map<String, Literal> settings, boolean storesRows) {
+      CreateTable create,
+      List<Command> commands,
+      Profile profile,
+      Map<String, Literal> settings,
+      boolean storesRows) {
     AlterRules.checkRenames(commands);
     TableDefinition before = TableDefinition.ofStored(create, profile);
     AlterRules rules = new AlterRules(create, before, storesRows);

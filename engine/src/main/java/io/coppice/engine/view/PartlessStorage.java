@@ -138,8 +138,11 @@ public abstract class PartlessStorage implements ManagedStorage {
               CreateTable stored = entry.create();
               adopt(
                   Alteration.of(
-                          asMergeTree(stored), alter.commands(), Profile.MODERN, alter.settings(),
- !stored.engine().orElseThrow().name().matches("Merge|Null"))
+                          asMergeTree(stored),
+                          alter.commands(),
+                          Profile.MODERN,
+                          alter.settings(),
+                          !stored.engine().orElseThrow().name().matches("Merge|Null"))
                       .create()
                       .with(stored.engine().orElseThrow())
                       .with(stored.settings()),

@@ -1,6 +1,5 @@
 package io.coppice.expression.function.json;
 
-import io.coppice.language.setting.TypeKeys;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.DROPS_LOW_CARDINALITY;
 
 import io.coppice.base.error.EngineException;
@@ -15,6 +14,7 @@ import io.coppice.expression.json.JsonPrinter;
 import io.coppice.expression.json.JsonScanner;
 import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.TextLoops;
+import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
@@ -205,7 +205,8 @@ public final class JsonPaths {
                   TextBytes text = json.unescaped(found.nodes.get(at));
                   out.append(text.array(), 0, text.size());
                   return;
-                } else if (complex || kind != JsonScanner.Kind.ARRAY && kind != JsonScanner.Kind.OBJECT) {
+                } else if (complex
+                    || kind != JsonScanner.Kind.ARRAY && kind != JsonScanner.Kind.OBJECT) {
                   JsonPrinter.appendJson(json, found.nodes.get(at), out);
                   return;
                 }
