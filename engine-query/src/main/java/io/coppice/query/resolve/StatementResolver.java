@@ -23,6 +23,7 @@ import io.coppice.query.analyze.QualifiedNames;
 import io.coppice.query.analyze.TableFilters;
 import io.coppice.query.analyze.ViewQuery;
 import io.coppice.query.context.Context;
+import io.coppice.query.settings.TableDefaults;
 import io.coppice.query.system.SystemTables;
 import java.util.List;
 import java.util.Optional;

@@ -7,7 +7,7 @@ import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingsRegistry;
-import io.coppice.query.resolve.TableDefaults;
+import io.coppice.query.settings.TableDefaults;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

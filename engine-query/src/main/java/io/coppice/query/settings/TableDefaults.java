@@ -1,4 +1,4 @@
-package io.coppice.query.resolve;
+package io.coppice.query.settings;
 
 import io.coppice.engine.Engine;
 import io.coppice.engine.Table;
@@ -18,7 +18,7 @@ public final class TableDefaults {
   private TableDefaults() {}
 
   /** A statement with the defaults that it does not name, if it makes a MergeTree table. */
-  static CreateTable added(Engine engine, CreateTable create) {
+  public static CreateTable added(Engine engine, CreateTable create) {
     Map<String, Literal> defaults = engine.config().tableDefaults();
     if (defaults.isEmpty() || create.attach() || !makesMergeTree(create)) {
       return create;
