@@ -305,6 +305,9 @@ final class CreateTableBuilder {
       throw SyntaxErrors.error(node.getStart(), "what is to change of column '" + name + "'");
     }
     StandardForms.require(node.data, "DATA", "SET DATA TYPE");
+    if (node.data != null && node.dataType() == null) {
+      throw SyntaxErrors.error(node.getStop(), "a type behind SET DATA TYPE");
+    }
     if (node.dataType() != null
         && node.dataType().getStop().getType() == ClickHouseParser.SET
         && !node.columnClause().isEmpty()) { // which would make SET the column's new type
@@ -312,7 +315,12 @@ final class CreateTableBuilder {
     }
     ColumnClauses clauses = clauses(name, node.dataType(), node.columnClause());
     refuseChecks();
-    return new Alter.ModifyColumn(clauses.column(name), ifExists, place, clauses.nullability);
+    return new Alter.ModifyColumn(
+        clauses.column(name),
+        ifExists,
+        place,
+        clauses.nullability,
+        node.data != null && clauses.nullability.isEmpty());
   }
 
   /** {@code ALTER COLUMN name SET DEFAULT value}. */

@@ -1,7 +1,9 @@
 package io.coppice.language.parse;
 
 import io.coppice.language.statement.Join;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -28,6 +30,18 @@ final class JoinBuilder {
       group = group.joinGroup();
     }
     return group;
+  }
+
+  /** A view's NATURAL JOIN would get other keys, or none, when a table's columns change. */
+  static void refuseNatural(ParserRuleContext viewQuery) {
+    Deque<ParserRuleContext> open = new ArrayDeque<>(List.of(viewQuery));
+    while (!open.isEmpty()) {
+      ParserRuleContext node = open.pop();
+      if (node instanceof ClickHouseParser.JoinWordContext word && word.NATURAL() != null) {
+        throw UnservedWords.error("NATURAL JOIN in a view, instead of USING", word.getStart());
+      }
+      open.addAll(node.getRuleContexts(ParserRuleContext.class));
+    }
   }
 
   /** Joins go from left to right, so brackets around the first ones change nothing. */
@@ -58,10 +72,19 @@ final class JoinBuilder {
       } else {
         ClickHouseParser.TableJoinContext join = (ClickHouseParser.TableJoinContext) node;
         refuseKindAsAlias(before);
-        joins.add(table(join));
+        Join.Table table = table(join);
+        if (table.natural() && joins.stream().anyMatch(JoinBuilder::isComma)) {
+          // The standard leaves out the tables before the comma.
+          throw UnservedWords.error("NATURAL JOIN behind a comma", join.getStart());
+        }
+        joins.add(table);
         before = addCommas(join.source().alias(), join.commaJoin(), joins);
       }
     }
+  }
+
+  private static boolean isComma(Join join) {
+    return join instanceof Join.Table table && table.kind() == Join.Kind.COMMA;
   }
 
   private static void requireRoom(List<Join> joins, ParserRuleContext next) {
@@ -100,7 +123,7 @@ final class JoinBuilder {
     }
   }
 
-  private Join table(ClickHouseParser.TableJoinContext node) {
+  private Join.Table table(ClickHouseParser.TableJoinContext node) {
     Join.Kind kind = null;
     Join.Strictness strictness = null;
     boolean global = false;

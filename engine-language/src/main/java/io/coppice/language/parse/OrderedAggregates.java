@@ -87,7 +87,8 @@ final class OrderedAggregates {
         new FunctionCall(
             "quantileExactInclusiveOrNull",
             List.of(level),
-            List.of(call("toFloat64", order.get(0).expression())),
+            // The product refuses a time or a text, which would come back as a number.
+            List.of(call("toFloat64", call("multiply", order.get(0).expression(), number(1)))),
             false));
   }
 

@@ -39,15 +39,13 @@ public enum ParameterUse {
 
   private static ParameterUse of(ParseTree placeholder) {
     ParseTree user = placeholder.getParent();
-    while (user != null
-        && (user.getChildCount() == 1
-            || user instanceof ClickHouseParser.ArgumentsContext
-            || user instanceof ClickHouseParser.TuplePrimaryContext
-            || user instanceof ClickHouseParser.ArrayPrimaryContext)) {
+    String quantifier = "";
+    while (user != null && (holdsOperand(user) || isCall(user, "ANY|SOME|ALL"))) {
+      quantifier = holdsOperand(user) ? quantifier : user.getChild(0).getText();
       user = user.getParent();
     }
     if (user instanceof ClickHouseParser.ComparisonValueContext comparison) {
-      return comparison.IN() != null
+      return comparison.IN() != null || StandardForms.isIn(comparison.op.getText(), quantifier)
           ? MEMBER
           : COMPARISONS.contains(comparison.op.getText()) ? COMPARED : OTHER;
     }
@@ -55,5 +53,21 @@ public enum ParameterUse {
             || user instanceof ClickHouseParser.DistinctValueContext
         ? COMPARED
         : OTHER;
+  }
+
+  private static boolean holdsOperand(ParseTree node) {
+    return node.getChildCount() == 1
+        || node instanceof ClickHouseParser.ArgumentsContext
+        || node instanceof ClickHouseParser.TuplePrimaryContext
+        || node instanceof ClickHouseParser.ArrayPrimaryContext
+        || node instanceof ClickHouseParser.ElementValueContext element
+            && element.value().getStart().getType() == ClickHouseParser.ARRAY
+            && element.value().getSourceInterval().length() == 1
+        || isCall(node, "ROW");
+  }
+
+  private static boolean isCall(ParseTree node, String names) {
+    return node instanceof ClickHouseParser.CallPrimaryContext call
+        && call.getStart().getText().matches("(?i)" + names);
   }
 }

@@ -79,6 +79,8 @@ final class Placeholder extends CommonToken {
       before.setType(ClickHouseParser.INTERVAL);
     } else if (before.getText().equalsIgnoreCase("ESCAPE")) {
       before.setType(ClickHouseParser.ESCAPE);
+    } else if (before.getText().matches("(?i)ALL|A?SYMMETRIC")) {
+      before.setType(ClickHouseParser.MODIFIER);
     }
   }
 

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The expressions of one UPDATE or DELETE. The table's name takes the place of its alias. */
+/** The expressions of one UPDATE or DELETE. The table's alias is taken out of them. */
 final class RowChangeBuilder {
   private final TreeBuilder expressions;
   private final List<String> table;
@@ -45,15 +45,29 @@ final class RowChangeBuilder {
   /** Subqueries stay as they are: they cannot use the table's columns. */
   private Expression expression(ClickHouseParser.ExpressionContext node) {
     Expression written = expressions.expression(node);
-    return alias.isEmpty() ? written : ExpressionRewriter.replaceNames(written, this::unaliased);
+    if (alias.isEmpty()) {
+      return written;
+    }
+    boolean qualified = ExpressionRewriter.any(written, RowChangeBuilder::needsQualifier);
+    return ExpressionRewriter.replaceNames(written, name -> unaliased(name, qualified));
   }
 
-  private Expression unaliased(Identifier name) {
+  /** Whether a column's name alone could mean an alias or a table. */
+  private static boolean needsQualifier(Expression part) {
+    return part instanceof Expression.Aliased
+        || part instanceof Expression.FunctionCall call
+            && call.name().matches("(?i)(global)?(not)?in")
+            && call.arguments().size() == 2
+            && call.arguments().get(1).bare() instanceof Identifier;
+  }
+
+  /** The table's name comes only where it is needed, because a Nested column may have it too. */
+  private Expression unaliased(Identifier name, boolean qualified) {
     if (name.parts().size() == 1 || !alias.equals(Optional.of(name.parts().get(0)))) {
       return name;
     }
     List<String> parts = new ArrayList<>(name.parts());
     parts.set(0, table.get(table.size() - 1));
-    return new Identifier(parts);
+    return new Identifier(qualified ? parts : parts.subList(1, parts.size()));
   }
 }

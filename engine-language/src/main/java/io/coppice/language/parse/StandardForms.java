@@ -149,8 +149,11 @@ final class StandardForms {
   /** Whether a quantifier and the operator before it mean IN or NOT IN. */
   private static boolean isIn(ClickHouseParser.ValueContext quantifier) {
     return quantifier.getParent().getChild(1) instanceof TerminalNode operator
-        && (operator.getText() + quantifier.getStart().getText())
-            .matches("(?i)==?(ANY|SOME)|(!=|<>)ALL");
+        && isIn(operator.getText(), quantifier.getStart().getText());
+  }
+
+  static boolean isIn(String operator, String quantifier) {
+    return (operator + quantifier).matches("(?i)==?(ANY|SOME)|(!=|<>)ALL");
   }
 
   /** A comparison with ALL, ANY or SOME rows of a query; empty if it is another. */

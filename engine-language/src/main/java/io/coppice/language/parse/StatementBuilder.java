@@ -348,6 +348,10 @@ final class StatementBuilder {
               expressions.settings(update.setting())));
     }
     ClickHouseParser.DeleteRowsContext delete = (ClickHouseParser.DeleteRowsContext) node;
+    if (delete.WHERE() == null && delete.tableAlias() != null && delete.tableAlias().AS() == null) {
+      // The word may be a condition whose WHERE is missing or mistyped.
+      throw SyntaxErrors.error(delete.tableAlias().getStart(), "WHERE, or AS before an alias");
+    }
     return on(
         delete.onCluster(),
         new DeleteRows(
@@ -566,6 +570,7 @@ final class StatementBuilder {
     }
     if (node instanceof ClickHouseParser.ModifyQueryContext query) {
       word(query.ID(), "QUERY");
+      JoinBuilder.refuseNatural(query.selectUnion());
       return new Alter.ModifyQuery(queries.union(query.selectUnion()));
     }
     if (node instanceof ClickHouseParser.ModifyCommentContext comment) {

@@ -110,7 +110,8 @@ final class TreeBuilder {
       if (--nodesLeft < 0) {
         throw EngineException.of(
             ErrorCode.TOO_BIG_AST,
-            "%s: the expression is too big, because each nested BETWEEN repeats its operand",
+            "%s: the expression is too big, because each nested BETWEEN or ordered aggregate"
+                + " function repeats its operand",
             SyntaxErrors.position(tree.getStart()));
       }
       if (level.depth() > Expression.MAX_DEPTH) {

@@ -154,6 +154,7 @@ final class ViewBuilder {
 
   private static Query.Body query(
       ClickHouseParser.CreateViewContext node, TreeBuilder expressions) {
+    JoinBuilder.refuseNatural(node.selectUnion());
     Query.Body query = new QueryBuilder(expressions).union(node.selectUnion());
     if (!renames(node)) {
       return query;

@@ -173,7 +173,7 @@ public abstract class StatementRewriter {
     if (command instanceof Alter.AddColumn c) {
       return new Alter.AddColumn(column(c.column()), c.ifNotExists(), c.place());
     } else if (command instanceof Alter.ModifyColumn c) {
-      return new Alter.ModifyColumn(column(c.column()), c.ifExists(), c.place(), c.nullability());
+      return c.with(column(c.column()));
     } else if (command instanceof Alter.AddIndex c) {
       return new Alter.AddIndex(index(c.index()), c.ifNotExists(), c.place());
     } else if (command instanceof Alter.AddConstraint c) {

@@ -65,10 +65,26 @@ public record Alter(TableName table, List<Command> commands, Map<String, Literal
    * {@code MODIFY COLUMN}: what is said changes, the rest stays.
    *
    * @param nullability what {@code NULL} or {@code NOT NULL} behind it says
+   * @param keepsNullable whether a Nullable column stays so, as with {@code SET DATA TYPE}
    */
   public record ModifyColumn(
-      Column column, boolean ifExists, Optional<Place> place, Optional<Boolean> nullability)
-      implements Command {}
+      Column column,
+      boolean ifExists,
+      Optional<Place> place,
+      Optional<Boolean> nullability,
+      boolean keepsNullable)
+      implements Command {
+    /** A command whose type is the column's whole new type. */
+    public ModifyColumn(
+        Column column, boolean ifExists, Optional<Place> place, Optional<Boolean> nullability) {
+      this(column, ifExists, place, nullability, false);
+    }
+
+    /** The same command with another definition of the column. */
+    public ModifyColumn with(Column other) {
+      return new ModifyColumn(other, ifExists, place, nullability, keepsNullable);
+    }
+  }
 
   /** {@code MODIFY COLUMN name REMOVE property}. */
   public record RemoveProperty(String column, boolean ifExists, Property property)

@@ -3,6 +3,7 @@ package io.coppice.language.statement;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.Alter.Place;
 import io.coppice.language.statement.Alter.Property;
+import io.coppice.language.text.Identifiers;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -26,9 +27,12 @@ final class AlterText {
           + place(c.place());
     }
     if (command instanceof Alter.ModifyColumn c) {
+      String name = Identifiers.backQuote(c.column().name());
       return "MODIFY COLUMN "
           + ifExists(c.ifExists())
-          + CreateTableText.column(c.column())
+          + name
+          + (c.keepsNullable() ? " SET DATA TYPE" : "")
+          + CreateTableText.column(c.column()).substring(name.length())
           + c.nullability().map(n -> n ? " NULL" : " NOT NULL").orElse("")
           + place(c.place());
     }

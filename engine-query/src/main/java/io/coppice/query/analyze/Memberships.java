@@ -2,6 +2,7 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.call.AddedFunctions;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -109,6 +110,9 @@ final class Memberships {
             && right.arguments().size() == 1
             && right.parameters().isEmpty()
             && right.name().matches("(?i)ANY|SOME|ALL")
+            && !AddedFunctions.has(right.name())
+            && !(right.arguments().get(0) instanceof Expression.Asterisk)
+            && !(right.arguments().get(0) instanceof Expression.Columns)
         ? Optional.of(right.arguments().get(0))
         : Optional.empty();
   }
@@ -135,11 +139,25 @@ final class Memberships {
       return Optional.of(
           FunctionCall.of(
               all ? "or" : "and",
-              FunctionCall.of(all ? "empty" : "notEmpty", array),
+              inFindsMore(types.apply(value).get(), type.get())
+                  ? each(written.name(), all, value, array, false)
+                  : FunctionCall.of(all ? "empty" : "notEmpty", array),
               FunctionCall.of(all ? "notIn" : "in", value, array)));
     }
+    return Optional.of(each(written.name(), all, value, array, nullElements));
+  }
+
+  /** Unlike {@code =}, IN finds NaN, and finds a day among its times. */
+  private static boolean inFindsMore(DataType value, DataType array) {
+    return value.contains(DataType::isFloat) && array.contains(DataType::isFloat)
+        || value.contains(DataType::isDateOrDate32)
+            && array.contains(one -> one.isDateTime() || one.isDateTime64());
+  }
+
+  private Expression each(
+      String comparison, boolean all, Expression value, Expression array, boolean nullElements) {
     Identifier member = parameter(value);
-    Expression test = FunctionCall.of(written.name(), value, member);
+    Expression test = FunctionCall.of(comparison, value, member);
     Expression decides = all ? FunctionCall.of("not", test) : test;
     Expression found = exists(member, FunctionCall.of("ifNull", decides, FALSE), array);
     if (nullElements || mayBeNull(value)) {
@@ -148,7 +166,7 @@ final class Memberships {
           FunctionCall.of(
               "or", found, FunctionCall.of("if", unknown, new Literal.NullLiteral(), FALSE));
     }
-    return Optional.of(all ? FunctionCall.of("not", found) : found);
+    return all ? FunctionCall.of("not", found) : found;
   }
 
   /** As with a list of constants, a member that is NULL equals nothing. */

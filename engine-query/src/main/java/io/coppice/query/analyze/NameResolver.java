@@ -548,7 +548,7 @@ public final class NameResolver {
         subqueries.dependOnStatement();
       }
       return ofSession.orElseGet(
-          () -> corrected(memberships().in(withNeededConstants(call(call)))));
+          () -> corrected(membership(call, withNeededConstants(call(call)))));
     }
     if (expression instanceof Subquery subquery) {
       return scoped(subquery, () -> subquery(subquery));
@@ -574,6 +574,34 @@ public final class NameResolver {
         || knows(name)
         || nested(name.parts()).isPresent()
         || outer.resolve(name, false).filter(value -> !value.equals(name)).isPresent();
+  }
+
+  /** A resolved call, or the comparisons that it stands for if it is an IN with columns. */
+  private Expression membership(FunctionCall written, Expression resolved) {
+    Expression compared =
+        Memberships.isIn(written) && written.arguments().size() == 2
+            ? memberships().in(resolved)
+            : resolved;
+    if (compared == resolved) {
+      return resolved;
+    }
+    if (written.arguments().get(1).bare() instanceof Identifier name
+        && name.parts().size() == 1
+        && !hidesTable(((FunctionCall) resolved).arguments().get(1))
+        && subqueries.knows(TableName.of(name.name()))) {
+      throw EngineException.of(
+          ErrorCode.AMBIGUOUS_IDENTIFIER,
+          "%s behind IN names a column and a table; write = for the column, or a subquery",
+          name.text());
+    }
+    return counted(compared);
+  }
+
+  /** Counts comparisons that repeat an operand, because nested ones double at each level. */
+  private Expression counted(Expression expanded) {
+    subqueries.elements().add(expanded, true);
+    expanded.children().forEach(this::counted);
+    return expanded;
   }
 
   private Memberships memberships() {
@@ -695,10 +723,11 @@ public final class NameResolver {
     List<Expression> arguments = call.arguments();
     Optional<Expression> quantified =
         Memberships.quantified(call)
+            .filter(any -> subqueries.objects().expanded((FunctionCall) arguments.get(1)).isEmpty())
             .flatMap(
                 array -> memberships().compared(call, resolve(arguments.get(0)), resolve(array)));
     if (quantified.isPresent()) {
-      return quantified.get();
+      return counted(quantified.get());
     }
     if (Functions.has(call.name(), Trait.LOOKUP) && !arguments.isEmpty()) {
       boolean named =
@@ -920,7 +949,7 @@ public final class NameResolver {
         && !within.contains(name)
         && !((QueryKeys.PREFER_COLUMN_NAME_TO_ALIAS.in(subqueries.settings())
                 // Aggregate functions cannot be nested, so only the column can be meant.
-                || inAggregate && AggregatePlan.in(aliases.get(name)))
+                || inAggregate && StandardCalls.aggregates(aliases.get(name)))
             && column(identifier).isPresent())) {
       within.push(name);
       try {

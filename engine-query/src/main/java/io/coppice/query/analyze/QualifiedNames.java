@@ -13,6 +13,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
 import io.coppice.language.parse.TableReferences;
 import io.coppice.language.rewrite.NameScope;
+import io.coppice.language.rewrite.StandardNames;
 import io.coppice.language.rewrite.TableRewriter;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.setting.SettingKey;
@@ -35,6 +36,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -166,7 +168,10 @@ public final class QualifiedNames extends TableRewriter {
     boolean keepsName =
         runsOnce()
             || Expressions.any(
-                item, part -> part instanceof FunctionCall call && isOfDatabase(call));
+                item,
+                part ->
+                    StandardNames.call(part, any -> false).orElse(part) instanceof FunctionCall call
+                        && (isOfDatabase(call) || StandardCalls.of(call).isPresent()));
     return !keepsName
             || changed.equals(item)
             || item instanceof Expression.Aliased
@@ -186,18 +191,31 @@ public final class QualifiedNames extends TableRewriter {
           AppliedFunctions.writtenOut(columns, new ObjectCalls(context, false)), scope);
     }
     if (!(expression instanceof FunctionCall call)) {
-      return super.expression(expression, scope);
+      return StandardNames.call(expression, name -> mayBeColumn(name, scope))
+          .filter(word -> isConstantOfSession((FunctionCall) word))
+          .map(word -> expression(word, scope))
+          .orElseGet(() -> super.expression(expression, scope));
     }
     Optional<Expression> body = new ObjectCalls(context, false).expanded(call);
     if (body.isPresent()) {
       return new Expression.Parenthesized(
           expression(body.get(), scope.over(List.of(), List.of(body.get()))));
     }
+    Optional<FunctionCall> standard = StandardCalls.of(call);
+    if (standard.isPresent()) { // who reads the query later knows only ClickHouse's aggregates
+      return expression(standard.get(), scope);
+    }
     if (Functions.has(call.name(), Trait.LOOKUP) && !call.arguments().isEmpty()) {
       return lookup(namingArguments(call, scope), scope);
     }
     Expression changed = super.expression(call, scope);
     return isConstantOfSession(call) ? value((FunctionCall) changed, scope) : changed;
+  }
+
+  /** Where the columns are not known, only a word in capitals is taken for the function. */
+  private static boolean mayBeColumn(Identifier word, NameScope scope) {
+    return scope.binds(word)
+        || !scope.isComplete() && !word.name().equals(word.name().toUpperCase(Locale.ROOT));
   }
 
   private boolean isConstantOfSession(FunctionCall call) {

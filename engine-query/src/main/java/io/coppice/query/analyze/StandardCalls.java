@@ -3,6 +3,7 @@ package io.coppice.query.analyze;
 import io.coppice.expression.call.AddedFunctions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.parts.aggregate.AggregateFunctions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -13,6 +14,19 @@ final class StandardCalls {
   private static final String FILTERED = "If";
 
   private StandardCalls() {}
+
+  /** Whether a written expression surely has an aggregate function. ANY may be a quantifier. */
+  static boolean aggregates(Expression written) {
+    if (!(written instanceof FunctionCall call)) {
+      return written.children().stream().anyMatch(StandardCalls::aggregates);
+    }
+    return AggregateFunctions.known(of(call).orElse(call).name())
+        || Memberships.quantified(call)
+            .map(array -> List.of(call.arguments().get(0), array))
+            .orElse(call.arguments())
+            .stream()
+            .anyMatch(StandardCalls::aggregates);
+  }
 
   /** The call that a written one stands for. A Java function of its name comes first. */
   static Optional<FunctionCall> of(FunctionCall call) {

@@ -82,8 +82,7 @@ final class NewColumns {
       return new Alter.AddColumn(of(context, add.column()), add.ifNotExists(), add.place());
     }
     return command instanceof Alter.ModifyColumn modify
-        ? new Alter.ModifyColumn(
-            of(context, modify.column()), modify.ifExists(), modify.place(), modify.nullability())
+        ? modify.with(of(context, modify.column()))
         : command;
   }
 

@@ -75,8 +75,7 @@ final class TableStatements {
           StandardNames.replaced(add.column(), isColumn), add.ifNotExists(), add.place());
     }
     return command instanceof Alter.ModifyColumn c
-        ? new Alter.ModifyColumn(
-            StandardNames.replaced(c.column(), isColumn), c.ifExists(), c.place(), c.nullability())
+        ? c.with(StandardNames.replaced(c.column(), isColumn))
         : command;
   }
 

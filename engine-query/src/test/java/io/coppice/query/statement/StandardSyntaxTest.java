@@ -17,6 +17,8 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -290,6 +292,8 @@ class StandardSyntaxTest {
         "DELETE FROM t AS x WHERE EXISTS (SELECT 1 FROM t WHERE t.id = x.id + 9)");
     fails(ErrorCode.SYNTAX_ERROR, "DELETE FROM t WHER id = 1");
     fails(ErrorCode.SYNTAX_ERROR, "DELETE FROM t WHERE");
+    fails(ErrorCode.SYNTAX_ERROR, "DELETE FROM t WHEREn");
+    fails(ErrorCode.SYNTAX_ERROR, "DELETE FROM t n SETTINGS mutations_sync = 1");
     run("DELETE FROM t");
     assertThat(tsv("SELECT count() FROM t")).isEqualTo("0");
   }
@@ -358,6 +362,102 @@ class StandardSyntaxTest {
   }
 
   @Test
+  void anAliasReachesNoColumnThatBeginsWithTheTablesName() throws IOException {
+    run(
+        "CREATE TABLE n (a INT, `n.a` INT)",
+        "INSERT INTO n VALUES (1, 2), (2, 1)",
+        "DELETE FROM n AS x WHERE x.a = 1");
+    assertThat(tsv("SELECT * FROM n")).isEqualTo("2\t1");
+  }
+
+  @Test
+  void anyAndAllOfConstantsAgreeWithTheirComparison() throws IOException {
+    List<String> times =
+        List.of(
+            "toDate('2024-01-01')",
+            "toDate32('2024-01-01')",
+            "toDateTime('2024-01-01 00:00:00')",
+            "toDateTime('2024-01-01 10:00:00')",
+            "toDateTime64('2024-01-01 10:00:00.5', 1)");
+    List<String> numbers = List.of("nan", "0", "-0.", "0.1", "toFloat32(0.1)", "-1", "255");
+    for (List<String> values : List.of(times, numbers)) {
+      for (String left : values) {
+        for (String right : values) {
+          String query =
+              "SELECT (x = ANY([%2$s])) = (x = %2$s), (x != ALL([%2$s])) = (x != %2$s)"
+                  + " FROM (SELECT arrayJoin([%1$s]) AS x)";
+          assertThat(tsv(query.formatted(left, right))).as(left + ", " + right).isEqualTo("1\t1");
+        }
+      }
+    }
+  }
+
+  @Test
+  void setDataTypeKeepsNulls() throws IOException {
+    run(
+        "CREATE TABLE t (id INT PRIMARY KEY, n INT NULL DEFAULT 1, s TEXT NULL, m INT NULL DEFAULT 1)",
+        "INSERT INTO t VALUES (1, NULL, NULL, NULL)",
+        Parser.statement("ALTER TABLE t ALTER COLUMN n SET DATA TYPE BIGINT").text(),
+        "ALTER TABLE t ALTER COLUMN s SET DATA TYPE LowCardinality(String)",
+        "ALTER TABLE t ALTER COLUMN m SET DATA TYPE BIGINT NOT NULL");
+    assertThat(tsv("SELECT n, s, m, toTypeName(n), toTypeName(s) FROM t"))
+        .isEqualTo("\\N\t\\N\t1\tNullable(Int64)\tLowCardinality(Nullable(String))");
+    fails(ErrorCode.SYNTAX_ERROR, "ALTER TABLE t ALTER COLUMN n SET DATA TYPE");
+  }
+
+  @Test
+  void aViewStoresTheCallsThatTheStandardsNamesStandFor() throws IOException {
+    run(
+        "CREATE SCHEMA s",
+        "CREATE TABLE t (n INT, current_schema TEXT)",
+        "INSERT INTO t VALUES (1, 'own'), (3, 'own')",
+        "CREATE VIEW s.words AS SELECT CURRENT_SCHEMA, (SELECT max(current_schema) FROM t) AS c",
+        "CREATE VIEW s.calls AS SELECT variance(n), every(n > 0) AS e FROM t");
+    assertThat(tsv("SELECT `CURRENT_SCHEMA`, c FROM s.words")).isEqualTo("default\town");
+    assertThat(tsv("SELECT `variance(n)`, e FROM s.calls")).isEqualTo("2\ttrue");
+    assertThat(tsv("SHOW CREATE s.calls")).contains("varSamp(n)", "minOrNull(");
+  }
+
+  @Test
+  void anyKeepsItsOtherMeanings() throws IOException {
+    run("CREATE TABLE t (n INT)", "INSERT INTO t VALUES (5), (5)");
+    assertThat(tsv("SELECT 5 = any(*) FROM t")).isEqualTo("1");
+    assertThat(tsv("SELECT n = ANY([5]) AS n, sum(n) FROM t GROUP BY n")).isEqualTo("1\t2");
+    assertThat(tsv("SELECT bool_and(n > 1) AS n, sum(n) FROM t")).isEqualTo("true\t10");
+    run("CREATE FUNCTION some AS a -> a[1]");
+    assertThat(tsv("SELECT 2 = some([1, 2])")).isEqualTo("0");
+  }
+
+  @Test
+  void aParameterMeansTheSameInEachFormOfAComparison() throws IOException {
+    run("CREATE TABLE t (d Date, e Date)", "INSERT INTO t VALUES ('2024-03-01', '2000-01-01')");
+    ZonedDateTime midnight = ZonedDateTime.of(2024, 3, 1, 0, 0, 0, 0, ZoneId.of("Asia/Tokyo"));
+    for (String condition :
+        List.of(
+            "d = ?",
+            "d IN (?, e)",
+            "d = ANY(ARRAY[?])",
+            "d <= ALL(ARRAY[?])",
+            "ROW(d, 1) = ROW(?, 1)",
+            "d BETWEEN SYMMETRIC ? AND e",
+            "d = ANY(?)")) {
+      Object value = condition.endsWith("ANY(?)") ? List.of(midnight) : midnight;
+      assertThat(session.query(Long.class, "SELECT count() FROM t WHERE " + condition, value))
+          .as(condition)
+          .containsExactly(1L);
+    }
+  }
+
+  @Test
+  void nestedFormsThatRepeatAnOperandAreBounded() throws IOException {
+    run("CREATE TABLE t (a UInt8, b UInt8, l Array(Nullable(UInt8)))");
+    run("SET max_expanded_ast_elements = 5000");
+    for (String form : List.of(" IN (a, b))", " < ANY(l))")) {
+      fails(ErrorCode.TOO_BIG_AST, "SELECT " + "(".repeat(40) + "a" + form.repeat(40) + " FROM t");
+    }
+  }
+
+  @Test
   void anyOfAConstantArrayUsesTheKey() throws IOException {
     run(
         "CREATE TABLE t (id INT) ORDER BY id SETTINGS index_granularity = 10",
@@ -376,12 +476,20 @@ class StandardSyntaxTest {
             "SELECT id IN (SELECT max(id) FROM t AS u WHERE u.id > t.id) FROM t",
             "SELECT arrayMap(x -> x IN (SELECT id FROM t AS u WHERE u.id > t.id), l) FROM t",
             "SELECT any(id ORDER BY id) FROM t",
+            "SELECT 1 FROM t a, numbers(1) b NATURAL JOIN t c",
+            "CREATE VIEW v AS SELECT 1 IN (SELECT id FROM t a NATURAL JOIN t b)",
+            "CREATE MATERIALIZED VIEW v ORDER BY id AS SELECT id FROM t NATURAL JOIN numbers(1) b",
             "SELECT CAST('10:00:00' AS TIME WITH TIME ZONE)")) {
       fails(ErrorCode.NOT_IMPLEMENTED, refused);
     }
     fails(ErrorCode.AMBIGUOUS_IDENTIFIER, "SELECT 1 FROM t a CROSS JOIN t b NATURAL JOIN t c");
+    run("CREATE TABLE id (id INT)");
+    fails(ErrorCode.AMBIGUOUS_IDENTIFIER, "DELETE FROM t WHERE id IN id");
     fails(ErrorCode.SYNTAX_ERROR, "(SELECT 1) LIMIT 1 UNION ALL (SELECT 2)");
     fails(ErrorCode.SYNTAX_ERROR, "SELECT l[1, 2] FROM t");
+    fails(
+        ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+        "SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY toDate(id)) FROM t");
     fails(ErrorCode.SYNTAX_ERROR, "SELECT array_agg(DISTINCT id ORDER BY l) FROM t");
   }
 }

@@ -76,7 +76,8 @@ public record Alteration(CreateTable create, List<Command> mutation) {
     OtherCommands others = new OtherCommands(draft, rules, profile);
     List<Command> mutation = new ArrayList<>();
     boolean ttlChanges = false;
-    for (Command command : commands) {
+    for (Command written : commands) {
+      Command command = columns.withWholeType(written);
       if (StatisticsCommands.apply(command, draft)) {
         continue;
       }

@@ -194,6 +194,29 @@ final class ColumnCommands {
     return found + 1;
   }
 
+  /** A command, or for SET DATA TYPE the MODIFY COLUMN that keeps the column's NULLs. */
+  Command withWholeType(Command command) {
+    if (!(command instanceof Alter.ModifyColumn modify) || !modify.keepsNullable()) {
+      return command;
+    }
+    Column said = modify.column();
+    boolean nullable =
+        draft.columns.stream()
+            .filter(old -> old.name().equals(said.name()))
+            .anyMatch(old -> old.type().filter(DataType::nullable).isPresent());
+    Optional<Column> whole =
+        said.type()
+            .filter(type -> nullable && !type.nullable() && type.bare().canBecomeNullable())
+            .map(
+                type ->
+                    type.isLowCardinality()
+                        ? type.mapChildren(NullableType::new)
+                        : new NullableType(type))
+            .map(said::with);
+    return new Alter.ModifyColumn(
+        whole.orElse(said), modify.ifExists(), modify.place(), modify.nullability());
+  }
+
   /** The type that MODIFY COLUMN says, with what NULL behind it makes of it. */
   static Optional<DataType> typeOf(Alter.ModifyColumn modify) {
     if (modify.column().type().isEmpty() && modify.nullability().isPresent()) {
