@@ -357,6 +357,38 @@ class AccessTest {
   }
 
   @Test
+  void theStandardsFormsHeedGrantsAndPolicies() {
+    admin(
+        "CREATE TABLE d.every AS d.t ENGINE = Distributed(c, d, t); CREATE TABLE own.t AS d.t;"
+            + " INSERT INTO own.t VALUES (1, 'a'), (2, 'b'); CREATE DATABASE bare;"
+            + " GRANT SELECT ON d.* TO u; REVOKE SELECT(s) ON d.t FROM u");
+    String correlated =
+        "SELECT count() FROM own.t AS o WHERE %s IN (SELECT %1$s FROM d.t WHERE k = o.k)";
+    denied(
+        "SELECT count() FROM own.t AS o NATURAL JOIN d.t",
+        "SELECT count() FROM d.t NATURAL LEFT JOIN own.t AS o",
+        "SELECT count() FROM d.t WHERE 'a' IN (s, '')",
+        correlated.formatted("s"),
+        "DROP SCHEMA bare",
+        "CREATE SCHEMA other",
+        "COMMENT ON TABLE d.t IS 'x'",
+        "COMMENT ON COLUMN d.t.k IS 'x'",
+        "ALTER TABLE d.t RENAME TO other",
+        "DELETE FROM d.t");
+    String sharded =
+        "SELECT count() FROM d.every GLOBAL NATURAL JOIN own.t WHERE 'b' IN (s, '') OR k = ANY([1])";
+    assertThat(admin(sharded)).isEqualTo("2");
+    admin("GRANT SELECT ON d.* TO u; CREATE POLICY p ON d.t USING 1 IN (k, 0) TO u");
+    for (String query :
+        List.of(
+            "SELECT count() FROM own.t AS o NATURAL JOIN d.t",
+            correlated.formatted("s"),
+            sharded)) {
+      assertThat(user(query)).as(query).isEqualTo("1");
+    }
+  }
+
+  @Test
   void noStatementCopiesWhatMayNotBeRead() {
     for (String restriction :
         List.of("REVOKE SELECT(s) ON d.t FROM u", "CREATE POLICY p ON d.t USING k = 1 TO u")) {
