@@ -5,7 +5,6 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.CreateTable;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -48,26 +47,17 @@ final class RowChangeBuilder {
     if (alias.isEmpty()) {
       return written;
     }
-    boolean qualified = ExpressionRewriter.any(written, RowChangeBuilder::needsQualifier);
-    return ExpressionRewriter.replaceNames(written, name -> unaliased(name, qualified));
-  }
-
-  /** Whether a column's name alone could mean an alias or a table. */
-  private static boolean needsQualifier(Expression part) {
-    return part instanceof Expression.Aliased
-        || part instanceof Expression.FunctionCall call
-            && call.name().matches("(?i)(global)?(not)?in")
-            && call.arguments().size() == 2
-            && call.arguments().get(1).bare() instanceof Identifier;
-  }
-
-  /** The table's name comes only where it is needed, because a Nested column may have it too. */
-  private Expression unaliased(Identifier name, boolean qualified) {
-    if (name.parts().size() == 1 || !alias.equals(Optional.of(name.parts().get(0)))) {
-      return name;
+    if (ExpressionRewriter.any(written, Expression.Aliased.class::isInstance)) {
+      // It could hide a column that has lost the table's alias.
+      throw UnservedWords.error("AS in an expression, beside the table's alias", node.getStart());
     }
-    List<String> parts = new ArrayList<>(name.parts());
-    parts.set(0, table.get(table.size() - 1));
-    return new Identifier(qualified ? parts : parts.subList(1, parts.size()));
+    return ExpressionRewriter.replaceNames(written, this::unaliased);
+  }
+
+  /** The table's name cannot stand in for the alias, because a Nested column may have it too. */
+  private Expression unaliased(Identifier name) {
+    return name.parts().size() > 1 && alias.equals(Optional.of(name.parts().get(0)))
+        ? new Identifier(name.parts().subList(1, name.parts().size()))
+        : name;
   }
 }

@@ -512,11 +512,12 @@ final class PartTables {
       row.set("name", index.name());
       row.set("type", index.type().name());
       row.set("type_full", index.type().text());
-      String expression = index.expression().text();
-      boolean several =
+      List<Expression> elements =
           index.expression().bare() instanceof Expression.FunctionCall call
-              && call.name().equals("tuple");
-      row.set("expr", several ? expression.substring(1, expression.length() - 1) : expression);
+                  && call.name().equals("tuple")
+              ? call.arguments()
+              : List.of(index.expression());
+      row.set("expr", String.join(", ", elements.stream().map(Expression::text).toList()));
       row.set("creation", written.contains(index.name()) ? "Explicit" : "Implicit");
       row.set("granularity", index.granularity());
       IndexSizes sizes = sums.getOrDefault(index.name(), IndexSizes.NONE);

@@ -355,6 +355,8 @@ class StandardSyntaxTest {
     assertThat(tsv("SHOW CREATE t"))
         .contains("INDEX one n TYPE minmax", "INDEX two (n, f) TYPE minmax", "a table");
     assertThat(tsv("SELECT n, f, a FROM t")).isEqualTo("-5\t-1.5\t2024-01-01 10:00:00.123456");
+    run("CREATE INDEX three ON t tuple(id, n) TYPE minmax");
+    assertThat(tsv("SELECT expr FROM system.data_skipping_indices")).isEqualTo("n\nn, f\nid, n");
     // None of these may take SET for the column's new type.
     fails(ErrorCode.NOT_IMPLEMENTED, "ALTER TABLE t ALTER COLUMN f SET NOT NULL");
     fails(ErrorCode.SYNTAX_ERROR, "ALTER TABLE t ALTER COLUMN f SET NULL");
@@ -367,6 +369,9 @@ class StandardSyntaxTest {
         "CREATE TABLE n (a INT, `n.a` INT)",
         "INSERT INTO n VALUES (1, 2), (2, 1)",
         "DELETE FROM n AS x WHERE x.a = 1");
+    assertThat(tsv("SELECT * FROM n")).isEqualTo("2\t1");
+    run("CREATE TABLE ones AS SELECT 1", "DELETE FROM n AS x WHERE x.a IN ones");
+    fails(ErrorCode.NOT_IMPLEMENTED, "DELETE FROM n AS x WHERE x.a = (1 AS a)");
     assertThat(tsv("SELECT * FROM n")).isEqualTo("2\t1");
   }
 
