@@ -87,6 +87,9 @@ class SystemTablesPeerTest {
     try (ChdbPeer peer = ChdbPeer.start(directory)) {
       STATEMENTS.forEach(peer::run);
       peer.run("ALTER TABLE v DETACH PARTITION ALL");
+    }
+    // The writer of a part tells the time of its commit, which can be a second after its files'.
+    try (ChdbPeer peer = ChdbPeer.start(directory)) {
       for (String query : QUERIES) {
         theirs.add(peer.text(query));
       }
