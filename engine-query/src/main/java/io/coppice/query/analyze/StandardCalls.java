@@ -8,10 +8,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 
 /** Functions of standard SQL that ClickHouse lacks, as calls of those that it has. Stateless. */
 final class StandardCalls {
   private static final String FILTERED = "If";
+  private static final Set<String> NAMES =
+      Set.of("every", "bool_and", "bool_or", "variance", "listagg", "string_agg", "row");
 
   private StandardCalls() {}
 
@@ -34,12 +37,12 @@ final class StandardCalls {
     String suffix = filtered ? FILTERED : "";
     String name = call.name().substring(0, call.name().length() - suffix.length());
     int count = call.arguments().size() - (filtered ? 1 : 0);
-    if (!call.parameters().isEmpty()) {
+    String lower = name.toLowerCase(Locale.ROOT);
+    if (!NAMES.contains(lower) || !call.parameters().isEmpty()) {
       return Optional.empty();
     }
     List<Expression> arguments = new ArrayList<>(call.arguments());
     List<Expression> parameters = new ArrayList<>();
-    String lower = name.toLowerCase(Locale.ROOT);
     String function =
         switch (lower + "/" + count) {
           case "every/1", "bool_and/1", "bool_or/1" -> {
