@@ -46,6 +46,9 @@ final class SimMember {
   OptionalLong recoverIntervalMillis = OptionalLong.empty();
   Snapshots.Policy snapshots;
 
+  /** If empty, each start draws them. */
+  Optional<Changelog.Limits> logLimits = Optional.empty();
+
   /** Whether it speaks as ba281d02 does: it sends and takes only whole snapshots. */
   boolean former;
 
@@ -97,7 +100,10 @@ final class SimMember {
             digest,
             world.snapshotDistance,
             world.zstd,
-            new Changelog.Limits(500 + random.nextInt(20_000), 4000 + random.nextInt(20_000)),
+            logLimits.orElseGet(
+                () ->
+                    new Changelog.Limits(
+                        500 + random.nextInt(20_000), 4000 + random.nextInt(20_000))),
             Long.MAX_VALUE,
             1000,
             (committing, index, tree) -> tampering.after(committing, index, tree),

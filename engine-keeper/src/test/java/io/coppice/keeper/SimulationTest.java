@@ -12,11 +12,13 @@ import io.coppice.keeper.raft.Replacement;
 import io.coppice.keeper.raft.Replica;
 import io.coppice.keeper.raft.ReplicaConfig;
 import io.coppice.keeper.state.Outcome;
+import io.coppice.keeper.store.Changelog;
 import io.coppice.keeper.store.LogContents;
 import io.coppice.keeper.store.Snapshots;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
@@ -214,6 +216,29 @@ class SimulationTest {
     assertThat(world.member(1).disk.list("snapshots")).hasSizeBetween(3, 5);
     LogContents log = LogContents.read(world.member(1).disk);
     assertThat(log.lastIndex() - log.baseIndex()).isLessThan(500);
+  }
+
+  /** For such a follower MicroRaft keeps entries that are older than its snapshot. */
+  @Test
+  void aFollowerThatLagsJustBehindTheOnlySnapshotCatchesUpFromTheLog() throws IOException {
+    Simulation world = new Simulation(1, 3);
+    world.snapshotDistance = 400;
+    for (SimMember member : world.members) {
+      member.snapshots = new Snapshots.Policy(1, 0, 0);
+      member.logLimits = Optional.of(new Changelog.Limits(500, 4000));
+    }
+    world.runUntil("a snapshot is almost due", () -> world.checks.lastIndex >= 375);
+    SimMember leader = world.leader().orElseThrow();
+    world.isolate(world.member(leader.id % 3 + 1));
+    world.runUntil("the entries have left the cache", () -> world.checks.lastIndex >= 600);
+    assertThat(LogContents.read(leader.disk).baseIndex()).isBetween(350L, 390L);
+    world.heal();
+    world.settle();
+    assertThat(world.counts).doesNotContainKey("snapshot installs");
+
+    world.runUntil(
+        "the next snapshot is written", () -> leader.process.replica.report().snapshotCount() > 1);
+    assertThat(LogContents.read(leader.disk).baseIndex()).isGreaterThan(750);
   }
 
   @Test

@@ -301,9 +301,14 @@ final class Consensus implements RaftStore, StateMachine, Transport {
     loop.guard(changelog::flush);
   }
 
-  /** The changelog is compacted when a snapshot has reached the disk, which is later. */
+  /**
+   * The changelog is compacted when the snapshot has reached the disk, which is later. A leader
+   * names an index before the snapshot if a follower lags a little, and goes on sending from there.
+   */
   @Override
-  public void truncateLogEntriesUntil(long index) {}
+  public void truncateLogEntriesUntil(long index) {
+    snapshots.keepLogAfter(index);
+  }
 
   /** MicroRaft never holds a part of a snapshot. */
   @Override

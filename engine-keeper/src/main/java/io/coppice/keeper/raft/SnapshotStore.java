@@ -39,6 +39,11 @@ final class SnapshotStore {
   private SnapshotDownload download;
   private long downloadCount;
 
+  /**
+   * MicroRaft may still send the entries after this index. It starts with none before a snapshot.
+   */
+  private long sendableAfter = Long.MAX_VALUE;
+
   /** The newest snapshot, for members that want its differences or a full file. */
   private Snapshot newest;
 
@@ -71,6 +76,11 @@ final class SnapshotStore {
     latest = Snapshots.Key.of(snapshot);
     newest = snapshot;
     source = null;
+  }
+
+  /** Keeps the entries after this index in the changelog, also if no snapshot needs them. */
+  void keepLogAfter(long index) {
+    sendableAfter = index;
   }
 
   long writtenCount() {
@@ -108,7 +118,7 @@ final class SnapshotStore {
     writtenCount++;
     try {
       if (neededAfter > 0) {
-        changelog.compact(neededAfter);
+        changelog.compact(Math.min(neededAfter, sendableAfter));
       }
     } catch (IOException e) {
       LOG.log(System.Logger.Level.WARNING, "cannot delete an old segment of the changelog: " + e);
