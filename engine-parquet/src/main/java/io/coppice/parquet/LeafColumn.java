@@ -3,6 +3,7 @@ package io.coppice.parquet;
 import io.coppice.parts.column.Vectors;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.FieldVector;
@@ -53,8 +54,17 @@ final class LeafColumn {
     return left > 0 && reader.getCurrentRepetitionLevel() == list.repetition();
   }
 
+  /**
+   * A group around the values that is given as Nullable.
+   *
+   * @param depth how many lists are around it
+   * @param nulls gets the places at which it is NULL
+   */
+  record NullableGroup(Node node, int depth, BitSet nulls) {}
+
   /** Where the values of a batch go. */
-  record Target(FieldVector values, List<ListVector> lists, ValueSetter setter) {
+  record Target(
+      FieldVector values, List<ListVector> lists, List<NullableGroup> groups, ValueSetter setter) {
     Target {
       lists = new ArrayList<>(lists);
     }
@@ -87,6 +97,12 @@ final class LeafColumn {
           to.setter().set(row, reader);
         } else {
           setNull(to.values(), row, nullable);
+        }
+      }
+      for (NullableGroup group : to.groups()) {
+        if (definition < group.node().definition()
+            && (group.depth() == 0 || definition > lists.get(group.depth() - 1).definition())) {
+          group.nulls().set(counts[group.depth()] - 1);
         }
       }
       reader.consume();

@@ -162,6 +162,15 @@ final class LeafTypes {
       return keeps ? new NullableType(inner) : inner;
     }
     DataType bare = want.bare();
+    boolean mayLack = inOptionalGroup || node.optional();
+    if (file instanceof TupleType
+        && mayLack
+        && (want.holdsNull() || !(bare instanceof TupleType))) {
+      return new NullableType(
+          bare instanceof TupleType
+              ? given(node, file, bare, nullAsDefault, inOptionalGroup)
+              : LogicalColumns.withNullableFields(node, inOptionalGroup).type());
+    }
     if (file.kind() == bare.kind() && (file.isArray() || file.isMap())) {
       List<DataType> children = new ArrayList<>();
       for (int i = 0; i < file.children().size(); i++) {
@@ -189,15 +198,13 @@ final class LeafTypes {
               i,
               new Element(
                   own.name(),
-                  given(
-                      node.children().get(i),
-                      own.type(),
-                      other,
-                      nullAsDefault,
-                      inOptionalGroup || node.optional())));
+                  given(node.children().get(i), own.type(), other, nullAsDefault, mayLack)));
         }
       }
       return new TupleType(elements);
+    }
+    if (file.isContainer()) { // it is converted to another kind of type
+      return LogicalColumns.withNullableFields(node, inOptionalGroup).type();
     }
     Optional<Integer> time = node.leaf().flatMap(leaf -> timeScale(leaf.element()));
     if (time.isPresent() && bare.isTimeOrTime64()) {

@@ -51,6 +51,20 @@ final class LogicalColumns {
     return withChildren(node, node.children().stream().map(this::of).toList());
   }
 
+  /** A column whose required fields are Nullable wherever a group around them may be NULL. */
+  static Node withNullableFields(Node node, boolean inOptionalGroup) {
+    if (node.leaf().isPresent()) {
+      return inOptionalGroup && !node.type().nullable()
+          ? node.with(node.kind(), new DataType.NullableType(node.type()), List.of(), node.leaf())
+          : node;
+    }
+    boolean mayLack = node.kind() == Node.Kind.GROUP && (inOptionalGroup || node.optional());
+    return node.kind() == Node.Kind.VARIANT
+        ? node
+        : withChildren(
+            node, node.children().stream().map(one -> withNullableFields(one, mayLack)).toList());
+  }
+
   /** A column whose local times are in the session's zone wherever a declared type is. */
   static Node inZonesOf(Node node, DataType declared, ZoneId session) {
     DataType wanted = declared.bare();

@@ -116,7 +116,11 @@ final class RowGroups implements ColumnarFile {
   @Override
   public ColumnarFile withLogicalTypes(ZoneId zone, FormatSettings settings) {
     List<Node> stored = List.copyOf(nodes.values());
-    List<Node> logical = stored.stream().map(new LogicalColumns(footer, zone)::of).toList();
+    List<Node> logical =
+        stored.stream()
+            .map(new LogicalColumns(footer, zone)::of)
+            .map(node -> LogicalColumns.withNullableFields(node, false))
+            .toList();
     Set<String> noted = ConcurrentHashMap.newKeySet();
     return new RowGroups(
         this,

@@ -10,12 +10,14 @@ import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VarCharVector;
 import org.apache.arrow.vector.complex.ListVector;
+import org.apache.arrow.vector.complex.StructVector;
 import org.apache.parquet.VersionParser;
 import org.apache.parquet.VersionParser.ParsedVersion;
 import org.apache.parquet.VersionParser.VersionParseException;
@@ -41,6 +43,9 @@ final class VectorColumn implements ColumnDecoder {
   private int rows;
 
   private final Map<ListVector, Integer> elements = new IdentityHashMap<>();
+
+  /** The Nullable groups around the node that is being filled. */
+  private final List<LeafColumn.NullableGroup> groups = new ArrayList<>();
 
   /** Opens the pages of a leaf. */
   interface Pages {
@@ -130,7 +135,8 @@ final class VectorColumn implements ColumnDecoder {
     switch (node.kind()) {
       case VALUE -> {
         ValueSetter setter = ValueSetter.of(node.leaf().orElseThrow().element(), type, vector);
-        int[] counts = leaves.get(node).read(rows, new LeafColumn.Target(vector, lists, setter));
+        int[] counts =
+            leaves.get(node).read(rows, new LeafColumn.Target(vector, lists, groups, setter));
         for (int i = 0; i < lists.size(); i++) {
           Integer before = elements.put(lists.get(i), counts[i + 1]);
           if (before != null && before != counts[i + 1]) {
@@ -142,6 +148,10 @@ final class VectorColumn implements ColumnDecoder {
       }
       case VARIANT -> new VariantColumn(node, leaves).read(rows, (VarCharVector) vector);
       case GROUP, STORED_VARIANT -> {
+        if (given.nullable()) {
+          fillNullable(node, type, (StructVector) vector, lists);
+          return;
+        }
         for (int i = 0; i < node.children().size(); i++) {
           fill(
               node.children().get(i),
@@ -164,6 +174,23 @@ final class VectorColumn implements ColumnDecoder {
         List<ListVector> around = with(lists, list);
         fill(node.children().get(0), ((MapType) type).key(), entry.get(0), around);
         fill(node.children().get(1), ((MapType) type).value(), entry.get(1), around);
+      }
+    }
+  }
+
+  private void fillNullable(Node group, DataType type, StructVector vector, List<ListVector> lists)
+      throws IOException {
+    BitSet nulls = new BitSet();
+    groups.add(new LeafColumn.NullableGroup(group, lists.size(), nulls));
+    fill(group, type, vector, lists);
+    groups.remove(groups.size() - 1);
+    int count = lists.isEmpty() ? rows : elements.get(lists.get(lists.size() - 1));
+    Vectors.reserve(vector, count);
+    for (int row = 0; row < count; row++) {
+      if (nulls.get(row)) {
+        vector.setNull(row);
+      } else {
+        vector.setIndexDefined(row);
       }
     }
   }

@@ -240,30 +240,75 @@ class ParquetReaderTest {
     }
   }
 
-  @Test
-  void aRequiredFieldOfANullGroupGetsTheDeclaredDefault() throws IOException {
+  /** The group g with the required field x, which is 7. The second group is NULL. */
+  private Path optionalGroup() throws IOException {
     // The definition levels 1 and 0, and the number 7.
     byte[] page = {2, 0, 0, 0, 3, 1, 7, 0, 0, 0};
-    Path file =
-        file(
-            CompressionCodec.UNCOMPRESSED,
-            page,
-            footer -> {
-              footer.setSchema(
-                  List.of(
-                      footer.getSchema().get(0),
-                      new SchemaElement("g")
-                          .setNum_children(1)
-                          .setRepetition_type(FieldRepetitionType.OPTIONAL),
-                      footer.getSchema().get(1)));
-              footer
-                  .getRow_groups()
-                  .get(0)
-                  .getColumns()
-                  .get(0)
-                  .getMeta_data()
-                  .setPath_in_schema(List.of("g", "x"));
-            });
+    return file(
+        CompressionCodec.UNCOMPRESSED,
+        page,
+        footer -> {
+          footer.setSchema(
+              List.of(
+                  footer.getSchema().get(0),
+                  new SchemaElement("g")
+                      .setNum_children(1)
+                      .setRepetition_type(FieldRepetitionType.OPTIONAL),
+                  footer.getSchema().get(1)));
+          footer
+              .getRow_groups()
+              .get(0)
+              .getColumns()
+              .get(0)
+              .getMeta_data()
+              .setPath_in_schema(List.of("g", "x"));
+        });
+  }
+
+  /** Regression: the field was 0 where its group was NULL. */
+  @Test
+  void aRequiredFieldOfAnOptionalGroupIsInferredAsNullable() throws IOException {
+    try (RowGroups groups = RowGroups.open(ByteRanges.open(optionalGroup()), "x")) {
+      Map.of("0", "Tuple(x Nullable(Int32))", "1", "Tuple(x Int32)")
+          .forEach(
+              (former, type) ->
+                  assertThat(
+                          groups
+                              .withLogicalTypes(
+                                  ZoneOffset.UTC,
+                                  FormatSettings.DEFAULT.with(
+                                      FormatSetting.FORMER_INFERENCE, former))
+                              .columns()
+                              .get("g")
+                              .text())
+                      .isEqualTo(type));
+    }
+  }
+
+  /** Regression: a list of groups that was read as a map had the entry '0': '0' for NULL. */
+  @Test
+  void aConversionToAnotherKindOfTypeGetsTheNullsOfRequiredFields() throws IOException {
+    List<Node> columns =
+        FileSchema.of(
+            List.of(
+                new SchemaElement("root").setNum_children(1),
+                new SchemaElement("a").setNum_children(1).setConverted_type(ConvertedType.LIST),
+                new SchemaElement("list")
+                    .setNum_children(1)
+                    .setRepetition_type(FieldRepetitionType.REPEATED),
+                new SchemaElement("element")
+                    .setNum_children(2)
+                    .setRepetition_type(FieldRepetitionType.OPTIONAL),
+                new SchemaElement("k").setType(Type.INT32),
+                new SchemaElement("v").setType(Type.INT32)));
+    DataType map = new DataType.MapType(PlainType.STRING, PlainType.STRING);
+    assertThat(LeafTypes.given(columns.get(0), map, true).text())
+        .isEqualTo("Array(Tuple(k Nullable(Int32), v Nullable(Int32)))");
+  }
+
+  @Test
+  void aRequiredFieldOfANullGroupGetsTheDeclaredDefault() throws IOException {
+    Path file = optionalGroup();
     for (boolean nullAsDefault : List.of(true, false)) {
       assertThat(fieldOfGroup(file, PlainType.INT32, nullAsDefault)).isEqualTo("[7, 0]");
       assertThat(fieldOfGroup(file, PlainType.INT64, nullAsDefault)).isEqualTo("[7, 0]");

@@ -2,6 +2,7 @@ package io.coppice.rowformat.read;
 
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
+import io.coppice.expression.compile.Effects;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ResultVectors;
@@ -89,7 +90,8 @@ public final class ColumnarInput {
         names.put(found.get(i).get().name(), own.get(i));
         types.put(found.get(i).get().name(), found.get(i).get().type());
         DataType kept = WholeFileInput.readAs(found.get(i).get(), options);
-        if (fileTypes.get(own.get(i)).nullable() && !kept.equals(found.get(i).get().type())) {
+        if (!kept.equals(found.get(i).get().type())
+            && this.file.givenType(own.get(i), kept, nullAsDefault).nullable()) {
           defaulted.put(found.get(i).get().name(), kept);
         }
       }
@@ -302,6 +304,14 @@ public final class ColumnarInput {
         all,
         columns.size(),
         rowsBefore);
+  }
+
+  /** Whether reading some columns may put a default like {@code rand()} in place of a NULL. */
+  public boolean hasRandomDefault(List<String> columns) {
+    return withInputs(columns).stream()
+        .filter(defaulted::containsKey)
+        .flatMap(column -> table.column(column).orElseThrow().expression().stream())
+        .anyMatch(value -> !Effects.isRepeatable(value));
   }
 
   private DataType readAs(String column) {

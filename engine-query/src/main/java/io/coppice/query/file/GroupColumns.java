@@ -106,7 +106,7 @@ final class GroupColumns {
 
   /** Whether a column depends on a random default. */
   boolean isRandom() {
-    return !random.isEmpty();
+    return !random.isEmpty() || input.hasRandomDefault(read);
   }
 
   /** The columns of the file that they need. */

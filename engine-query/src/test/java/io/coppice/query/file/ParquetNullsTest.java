@@ -135,6 +135,53 @@ class ParquetNullsTest extends FileStatements {
     gives("7 ['7']|none ['']", "n String DEFAULT 'none', a Array(String) DEFAULT ['none']");
   }
 
+  /** Regression: the filter's columns and the others each drew a value. */
+  @Test
+  void aRandomDefaultIsDrawnOnceForAFilterAndTheOtherColumns() throws IOException, SQLException {
+    writeFile("SELECT NULL::BIGINT AS n, NULL::BIGINT AS m FROM range(3)");
+    String from = from("n UInt64 DEFAULT rand64(), m UInt64 DEFAULT n, absent UInt64 DEFAULT n");
+    for (String column : List.of("n", "m", "absent")) {
+      assertThat(rows("SELECT DISTINCT n = m, n = absent" + from + " WHERE " + column + " != 1"))
+          .as(column)
+          .isEqualTo("1 1");
+    }
+  }
+
+  /** Regression: such a group was a tuple of defaults, or the text of one. */
+  @Test
+  void aNullGroupIsNullInATypeThatHoldsNull() throws IOException, SQLException {
+    writeFile(
+        "SELECT g, CASE WHEN i < 3 THEN [g, NULL, g] WHEN i = 3 THEN [] END AS a,"
+            + " CASE WHEN i != 2 THEN {'g': g} END AS t"
+            + " FROM (SELECT i, CASE WHEN i % 2 = 0 THEN {'l': range(i), 'x': nullif(i, 2)} END AS g"
+            + " FROM range(5) r(i))");
+    String group = "Nullable(Tuple(l Array(Int8), x Int8))";
+    assertThat(rows("SELECT *" + from("g " + group)))
+        .isEqualTo("([],0)|\\N|([0,1],0)|\\N|([0,1,2,3],4)");
+    assertThat(rows("SELECT *" + from("a Array(" + group + ")")))
+        .isEqualTo("[([],0),NULL,([],0)]|[NULL,NULL,NULL]|[([0,1],0),NULL,([0,1],0)]|[]|[]");
+    assertThat(rows("SELECT *" + from("t Nullable(Tuple(g Nullable(Tuple(x Int8))))")))
+        .isEqualTo("((0))|(NULL)|\\N|(NULL)|((4))");
+    for (String type : List.of("Nullable(String)", "Dynamic")) {
+      gives("([],0)|\\N|([0,1],NULL)|\\N|([0,1,2,3],4)", "g " + type);
+    }
+    gives("([],0)||([0,1],NULL)||([0,1,2,3],4)", "g String");
+    gives("([],0)|none|([0,1],NULL)|none|([0,1,2,3],4)", "g String DEFAULT 'none'");
+    gives("(0)|(0)|(0)|(0)|(4)", "g Tuple(x Int8) DEFAULT tuple(9)");
+  }
+
+  @Test
+  void nullGroupsKeepTheirPlacesInLongLists() throws IOException, SQLException {
+    writeFile(
+        "SELECT [CASE WHEN k % 3 = 0 THEN {'x': k} END FOR k IN range(i % 60)] AS a"
+            + " FROM range(20000) r(i)");
+    assertThat(
+            rows(
+                "SELECT count(), countIf(arrayMap(g -> g IS NULL, a) = arrayMap(k -> k % 3 != 0, range(length(a))))"
+                    + from("a Array(Nullable(Tuple(x Int8)))")))
+        .isEqualTo("20000 20000");
+  }
+
   @Test
   void aFilterSeesTheDefaultAndTheSettingRefusesIt() throws IOException, SQLException {
     writeFile("SELECT n, [n] AS a FROM (VALUES (7), (NULL)) v(n)");
