@@ -8,6 +8,9 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Op;
+import io.coppice.coordination.SessionLostException;
+import io.coppice.coordination.sim.Fault;
+import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.ProducerMark;
@@ -49,6 +52,7 @@ class ProducerPositionsTest {
   private final boolean replicated;
   @TempDir Path directory;
   private TestReplica a;
+  private SimEnsemble ensemble;
   private int tableCount;
 
   ProducerPositionsTest(boolean replicated) {
@@ -57,12 +61,10 @@ class ProducerPositionsTest {
 
   @BeforeEach
   void start() {
+    ensemble = keeper.connect();
     a =
         new TestReplica(
-            "a",
-            EngineConfig.at(directory.resolve("a")),
-            keeper.connect(),
-            new InProcessTransport());
+            "a", EngineConfig.at(directory.resolve("a")), ensemble, new InProcessTransport());
   }
 
   @AfterEach
@@ -468,6 +470,24 @@ class ProducerPositionsTest {
         () -> a.run("ALTER TABLE fresh ATTACH PARTITION ALL FROM t"));
     hasOnce("fresh", 11);
     assertThat(position("fresh")).isEqualTo("unknown 12");
+  }
+
+  /** Regression: the table got rows without positions, so it took the producer's rows again. */
+  @ParameterizedTest
+  @EnumSource
+  void anAttachThatLosesItsSessionLeavesThePositionsUnknown(Fault fault) throws IOException {
+    tables("t");
+    a.run(
+        "CREATE TABLE fresh (n Int64) ENGINE = ReplicatedMergeTree('/fresh', 'a') PARTITION BY n % 2 ORDER BY n",
+        send("t", 0, 12));
+    String attach = "ALTER TABLE fresh ATTACH PARTITION ALL FROM t";
+    ensemble.failNext(fault, SimEnsemble.touching("/fresh/log/log-"));
+    assertThatThrownBy(() -> a.run(attach)).isInstanceOf(SessionLostException.class);
+    a.awaits("SELECT sum(is_readonly) FROM system.replicas", "0");
+    a.run("SYSTEM SYNC REPLICA fresh");
+    a.refuses(UNKNOWN, send("fresh", 0, 12));
+    a.run("TRUNCATE TABLE fresh", attach, send("fresh", 0, 15));
+    hasOnce("fresh", 15);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.coppice.engine.mergetree;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.insert.LocalPositions;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
@@ -157,6 +158,10 @@ public final class PositionCopies {
     try {
       statement.run();
     } catch (IOException | RuntimeException e) {
+      if (e instanceof EngineException known
+          && known.code().kind() == ErrorCode.Kind.COORDINATION) {
+        throw e; // the rows may still appear, so the positions stay unknown
+      }
       afterStatement(
           "take back the marks of producers",
           () -> {
