@@ -12,6 +12,7 @@ import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.coordination.sim.SimKeeper;
+import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.ProducerMark;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
@@ -19,6 +20,7 @@ import io.coppice.engine.mergetree.PositionCopies;
 import io.coppice.engine.mergetree.TablePositions;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.language.statement.TableName;
+import io.coppice.query.ClusterDdl;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.TestReplica;
 import io.coppice.replicated.exchange.InProcessTransport;
@@ -517,6 +519,27 @@ class ProducerPositionsTest {
     a.run(send("t", 12, 25), "TRUNCATE TABLE fresh", COPY, "EXCHANGE TABLES t AND fresh");
     a.run(send("t", 12, 30));
     hasOnce("t", 30);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anExchangeThatLosesItsSessionKeepsThePositionsWithTheName(Fault fault) throws IOException {
+    ClusterDdl.start(a.engine, DdlConfig.of("a", 9000));
+    String table =
+        " (n Int64) ENGINE = %sMergeTree ORDER BY n".formatted(replicated ? "Replicated" : "");
+    a.run(
+        "CREATE DATABASE r ENGINE = Replicated('/r', 's', 'a')",
+        "CREATE TABLE r.t" + table,
+        "CREATE TABLE r.fresh" + table,
+        send("r.t", 0, 12),
+        "INSERT INTO r.fresh SELECT * FROM r.t");
+    ensemble.failNext(fault, SimEnsemble.touching("/r/metadata/"));
+    a.run("EXCHANGE TABLES r.t AND r.fresh");
+    assertThat(ensemble.waitingHooks()).isZero();
+    a.awaits("SELECT count() FROM system.replicas WHERE is_readonly", "0");
+    a.run("SYSTEM SYNC DATABASE REPLICA r");
+    a.run(send("r.t", 0, 14));
+    hasOnce("r.t", 14);
   }
 
   /** Regression: the other table kept the position, and dropped the rows that it was sent. */
