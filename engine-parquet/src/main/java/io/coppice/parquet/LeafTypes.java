@@ -169,7 +169,10 @@ final class LeafTypes {
       return new NullableType(
           bare instanceof TupleType
               ? given(node, file, bare, nullAsDefault, inOptionalGroup)
-              : LogicalColumns.withNullableFields(node, inOptionalGroup).type());
+              : file.withChildren(
+                  node.children().stream()
+                      .map(field -> LogicalColumns.withNullableFields(field, false).type())
+                      .toList()));
     }
     if (file.kind() == bare.kind() && (file.isArray() || file.isMap())) {
       List<DataType> children = new ArrayList<>();

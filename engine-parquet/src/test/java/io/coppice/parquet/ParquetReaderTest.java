@@ -304,6 +304,10 @@ class ParquetReaderTest {
     DataType map = new DataType.MapType(PlainType.STRING, PlainType.STRING);
     assertThat(LeafTypes.given(columns.get(0), map, true).text())
         .isEqualTo("Array(Tuple(k Nullable(Int32), v Nullable(Int32)))");
+    assertThat(
+            LeafTypes.given(columns.get(0), new DataType.ArrayType(PlainType.STRING), true).text())
+        .as("the group itself carries the NULL")
+        .isEqualTo("Array(Nullable(Tuple(k Int32, v Int32)))");
   }
 
   @Test
