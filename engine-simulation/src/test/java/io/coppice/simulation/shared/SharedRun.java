@@ -49,6 +49,7 @@ final class SharedRun {
   private final Set<Integer> allowed = new TreeSet<>();
   private int machines;
   private int lastId;
+  private int delayedRequests;
   private boolean calm;
 
   SharedRun(SharedWorld shared) {
@@ -80,6 +81,10 @@ final class SharedRun {
     world.setWeather(Weather.CALM);
     replicas.forEach(replica -> shared.client(replica).faults(SimObjectStore.Faults.NONE));
     insist(() -> attempt(any(), "ALTER TABLE t ATTACH PARTITION 1").isPresent());
+    // An upload outlives the machine that sent it, and only a table that exists is swept.
+    assertThat(world.runUntil(TIMEOUT, () -> delayedRequests == 0))
+        .as("all delayed requests arrive")
+        .isTrue();
     shared.check();
     for (SimReplica replica : replicas) {
       assertThat(replica.sql("SELECT id FROM t WHERE length(a) = 9000 AND length(b) = 9000"))
@@ -124,7 +129,12 @@ final class SharedRun {
   /** A request may arrive many cleanups after it was sent. */
   private void delay() {
     if (!calm) {
-      world.run(Duration.ofMillis(random.nextInt(random.nextInt(30) == 0 ? 15_000 : 30)));
+      delayedRequests++;
+      try {
+        world.run(Duration.ofMillis(random.nextInt(random.nextInt(30) == 0 ? 15_000 : 30)));
+      } finally {
+        delayedRequests--;
+      }
     }
   }
 

@@ -75,6 +75,14 @@ class SharedStorageSimulationTest {
     assertThat(SEEDS < 20 || unseen.isEmpty()).as("no run has reached %s", unseen).isTrue();
   }
 
+  /** In this seed an upload arrives ten seconds after its machine has lost power. */
+  @Test
+  @Tag("kept")
+  void anUploadThatOutlivesItsMachineIsSwept() {
+    run(LongStream.of(220_036), UnaryOperator.identity());
+    assertThat(unseen).doesNotContain(Probe.SHARED_ORPHAN_DELETED);
+  }
+
   @Test
   void theSameSeedGivesTheSameRun() {
     List<List<String>> traces = List.of(new ArrayList<>(), new ArrayList<>());
