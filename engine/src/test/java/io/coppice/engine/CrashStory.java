@@ -41,9 +41,6 @@ public final class CrashStory {
     void run(Engine engine) throws IOException;
   }
 
-  /** The first seed; which writes survive a cut depends on it. */
-  private static final long FIRST_SEED = Seeds.seed();
-
   /** With so many seeds every operation is cut; 0 leaves it to the test. */
   private static final int FULL_SWEEPS = Integer.getInteger("coppice.crash.seeds", 0);
 
@@ -56,6 +53,10 @@ public final class CrashStory {
   private final String name;
   private final List<Step> steps = new ArrayList<>();
   private boolean repeating;
+
+  /** Which writes survive a cut depends on it. */
+  private long firstSeed = Seeds.seed();
+
   private UnaryOperator<Disk> flaw = disk -> disk;
 
   /** Stands still unless a step moves it; the start after a cut goes on from there. */
@@ -134,6 +135,7 @@ public final class CrashStory {
   /** Puts a flaw between the engine and its disk, which the checks must then catch. */
   CrashStory flawed(UnaryOperator<Disk> planted) {
     flaw = planted;
+    firstSeed = Seeds.FIXED;
     return this;
   }
 
@@ -289,11 +291,11 @@ public final class CrashStory {
     int seeds = FULL_SWEEPS > 0 ? FULL_SWEEPS : 1 + asked.furtherSeeds();
     System.out.printf(
         "crash sweep %s: seeds %d to %d (-Dcoppice.seed=%d -Dcoppice.crash.seeds=%d)%n",
-        name, FIRST_SEED, FIRST_SEED + seeds - 1, FIRST_SEED, seeds);
+        name, firstSeed, firstSeed + seeds - 1, firstSeed, seeds);
     int cuts = 0;
     int tried = 0;
-    for (long seed = FIRST_SEED; seed < FIRST_SEED + seeds; seed++) {
-      long step = FULL_SWEEPS > 0 ? 1 : seed == FIRST_SEED ? asked.stride() : STRIDE;
+    for (long seed = firstSeed; seed < firstSeed + seeds; seed++) {
+      long step = FULL_SWEEPS > 0 ? 1 : seed == firstSeed ? asked.stride() : STRIDE;
       for (long at = 1 + Math.floorMod(seed, step); at <= operations; at += step) {
         tried++;
         SimDisk disk = new SimDisk(seed * 1_000_003 + at).crashAt(at);

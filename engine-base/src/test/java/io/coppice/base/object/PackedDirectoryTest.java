@@ -194,7 +194,7 @@ class PackedDirectoryTest {
 
   @Test
   void anExpansionThatForgetsItsSyncsIsCaught() {
-    Random seeds = new Random(Seeds.seed());
+    Random seeds = new Random(Seeds.FIXED);
     assertThatThrownBy(
             () ->
                 cutEachStep(

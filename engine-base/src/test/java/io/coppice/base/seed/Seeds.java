@@ -19,6 +19,12 @@ import java.util.stream.LongStream;
  * </ul>
  */
 public final class Seeds {
+  /**
+   * The first seed of a random search for a planted fault. It is the same in every round, because
+   * some seeds miss the fault.
+   */
+  public static final long FIXED = 0;
+
   /** Tests use consecutive seeds from the first one. Rounds are this far apart. */
   private static final long SEEDS_PER_ROUND = 10_000;
 

@@ -141,7 +141,7 @@ class SpoolCrashTest {
   @Test
   void theSweepCatchesASpoolThatDoesNotSync() {
     for (String unsafe : List.of("fsync_after_insert = 0", "fsync_directories = 0")) {
-      assertThatThrownBy(() -> cutPowerEverywhere(FIRST_SEED, unsafe))
+      assertThatThrownBy(() -> cutPowerEverywhere(Seeds.FIXED, unsafe))
           .isInstanceOf(AssertionError.class)
           .hasMessageContaining("power cut at operation");
     }

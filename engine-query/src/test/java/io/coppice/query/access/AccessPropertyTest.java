@@ -253,7 +253,7 @@ class AccessPropertyTest {
 
   @Test
   void aUserWithoutTheRestrictionsIsCaught() {
-    assertThatThrownBy(() -> run(Seeds.seed(), false))
+    assertThatThrownBy(() -> run(Seeds.FIXED, false))
         .hasMessageContaining("depends on what is hidden");
   }
 

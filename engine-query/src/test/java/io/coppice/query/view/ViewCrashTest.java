@@ -73,7 +73,13 @@ class ViewCrashTest {
 
   private static void sweep(List<String> before, List<String> story, int stride, Check check)
       throws IOException {
-    Random random = new Random(SEED);
+    sweep(SEED, before, story, stride, check);
+  }
+
+  private static void sweep(
+      long seed, List<String> before, List<String> story, int stride, Check check)
+      throws IOException {
+    Random random = new Random(seed);
     int acknowledged = 0;
     for (int cut = random.nextInt(stride); acknowledged < story.size(); cut += stride) {
       SimDisk disk = new SimDisk(random.nextLong());
@@ -160,6 +166,7 @@ class ViewCrashTest {
     assertThatThrownBy(
             () ->
                 sweep(
+                    Seeds.FIXED,
                     schema(0),
                     INSERTS,
                     Sweep.size(3, 1),

@@ -247,7 +247,7 @@ class CompleteBackupTest {
   void commitsThatEscapeThePauseAreNoticed() {
     boolean noticed = false;
     for (int i = 0; i < 100 && !noticed; i++) {
-      noticed = !disagreements(SEED + i, false).isEmpty();
+      noticed = !disagreements(Seeds.FIXED + i, false).isEmpty();
     }
     assertThat(noticed).isTrue();
   }

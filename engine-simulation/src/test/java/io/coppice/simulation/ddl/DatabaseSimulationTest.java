@@ -80,6 +80,14 @@ class DatabaseSimulationTest {
     APPLY_LATE,
     EXPIRY;
 
+    /**
+     * The seed for a point. Each power cut draws other lost writes. Seeds number the transactions
+     * differently, so only one seed for all points leaves out no transaction.
+     */
+    long seedAt(long first, int point) {
+      return this == POWER_CUT ? first + point : first;
+    }
+
     /** Sets it at a disk operation or transaction, and tells later whether that was reached. */
     BooleanSupplier arm(DatabaseWorld db, SimReplica machine, int point) {
       AtomicInteger count = new AtomicInteger();
@@ -123,11 +131,11 @@ class DatabaseSimulationTest {
 
   /** Machine c, alone in its shard, fails while it or another one initiates a statement. */
   private static boolean trial(
-      Case what, Variant variant, Mishap mishap, boolean initiates, int point) {
+      Case what, Variant variant, Mishap mishap, boolean initiates, long seed, int point) {
     String trial =
         "%s, %s at %d, %s, seed %d"
-            .formatted(what, mishap, point, initiates ? "initiator" : "follower", SEED);
-    try (DatabaseWorld db = prepared(what, variant, SEED + point)) {
+            .formatted(what, mishap, point, initiates ? "initiator" : "follower", seed);
+    try (DatabaseWorld db = prepared(what, variant, mishap.seedAt(seed, point))) {
       List<String> before = db.tables(db.a);
       BooleanSupplier reached = mishap.arm(db, db.c, point);
       boolean acknowledged = succeeds(() -> db.sql(initiates ? db.c : db.a, what.statement));
@@ -192,7 +200,8 @@ class DatabaseSimulationTest {
   void aStatementTakesEffectEverywhereOrNowhere(Case what) {
     for (Mishap mishap : Mishap.values()) {
       for (boolean initiates : List.of(true, false)) {
-        atPoints(mishap, STRIDE, point -> trial(what, Variant.SOUND, mishap, initiates, point));
+        atPoints(
+            mishap, STRIDE, point -> trial(what, Variant.SOUND, mishap, initiates, SEED, point));
       }
     }
   }
@@ -216,6 +225,7 @@ class DatabaseSimulationTest {
                                     variant,
                                     Mishap.CRASH,
                                     variant == Variant.NO_TAKEOVER,
+                                    Seeds.FIXED,
                                     point)),
                     "%s",
                     variant)
@@ -247,7 +257,7 @@ class DatabaseSimulationTest {
 
   private static boolean recovery(Mishap mishap, int point) {
     String trial = "%s at %d, seed %d".formatted(mishap, point, SEED);
-    try (DatabaseWorld db = new DatabaseWorld(SEED + point, "logs_to_keep = 2")) {
+    try (DatabaseWorld db = new DatabaseWorld(mishap.seedAt(SEED, point), "logs_to_keep = 2")) {
       for (String table : List.of("dropped", "altered", "x", "y", "shared")) {
         db.sql(
             db.b,
@@ -309,7 +319,7 @@ class DatabaseSimulationTest {
 
   private static boolean comesAndGoes(Mishap mishap, int point) {
     String trial = "%s at %d, seed %d".formatted(mishap, point, SEED);
-    try (DatabaseWorld db = prepared(Case.DROP, Variant.SOUND, SEED + point)) {
+    try (DatabaseWorld db = prepared(Case.DROP, Variant.SOUND, mishap.seedAt(SEED, point))) {
       SimReplica d = db.add("d", 2);
       BooleanSupplier reached = mishap.arm(db, d, point);
       for (String statement :

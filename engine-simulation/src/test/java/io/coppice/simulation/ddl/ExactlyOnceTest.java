@@ -18,6 +18,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntToLongFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,12 +82,18 @@ class ExactlyOnceTest {
   /**
    * Lets machine c, alone in its shard, fail at each point of a statement.
    *
+   * @param seedAt the seed for a point. Seeds number the transactions differently, so only one seed
+   *     for all points leaves out no transaction
    * @param arm sets a fault at a point, and tells later whether it was reached
    */
   private static void atEveryPoint(
-      Case what, Variant variant, int stride, BiFunction<DdlWorld, Integer, BooleanSupplier> arm) {
+      Case what,
+      Variant variant,
+      int stride,
+      IntToLongFunction seedAt,
+      BiFunction<DdlWorld, Integer, BooleanSupplier> arm) {
     for (int point = 0; ; point += stride) {
-      try (DdlWorld cluster = prepared(what, variant, SEED + point)) {
+      try (DdlWorld cluster = prepared(what, variant, seedAt.applyAsLong(point))) {
         BooleanSupplier reached = arm.apply(cluster, point);
         cluster.submit(cluster.a, what.statement);
         cluster.world.runUntil(
@@ -140,13 +147,13 @@ class ExactlyOnceTest {
   @ParameterizedTest
   @MethodSource("cases")
   void aPowerCutAtAnyDiskOperationLeavesOneEffect(Case what) {
-    atEveryPoint(what, Variant.SOUND, STRIDE, ExactlyOnceTest::powerCut);
+    atEveryPoint(what, Variant.SOUND, STRIDE, point -> SEED + point, ExactlyOnceTest::powerCut);
   }
 
   @ParameterizedTest
   @MethodSource("cases")
   void aCrashBeforeAnyTransactionLeavesOneEffect(Case what) {
-    atEveryPoint(what, Variant.SOUND, Math.min(STRIDE, 3), ExactlyOnceTest::crash);
+    atEveryPoint(what, Variant.SOUND, Math.min(STRIDE, 3), point -> SEED, ExactlyOnceTest::crash);
   }
 
   @ParameterizedTest
@@ -160,6 +167,7 @@ class ExactlyOnceTest {
           what,
           Variant.SOUND,
           Math.min(STRIDE, 3),
+          point -> SEED,
           (cluster, point) -> {
             AtomicInteger count = new AtomicInteger();
             cluster.c.ensemble().failNext(fault, ops -> count.getAndIncrement() == point);
@@ -172,7 +180,8 @@ class ExactlyOnceTest {
   @MethodSource("cases")
   void withoutReceiptsOrMarksTheSecondEffectIsCaught(Case what) {
     Variant broken = what.name().startsWith("REPLICATED") ? Variant.NO_MARKS : Variant.NO_RECEIPTS;
-    assertThatThrownBy(() -> atEveryPoint(what, broken, 1, ExactlyOnceTest::crash))
+    assertThatThrownBy(
+            () -> atEveryPoint(what, broken, 1, point -> Seeds.FIXED, ExactlyOnceTest::crash))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining(what.name());
   }

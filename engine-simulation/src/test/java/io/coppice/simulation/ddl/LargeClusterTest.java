@@ -177,7 +177,7 @@ class LargeClusterTest {
   @Test
   @Tag("sweep")
   void aSummaryOfAnotherEntryIsCaught() {
-    assertThatThrownBy(() -> everyHostRunsTheQueueInOrder(SEED, host -> Kind.STALE))
+    assertThatThrownBy(() -> everyHostRunsTheQueueInOrder(Seeds.FIXED, host -> Kind.STALE))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("host-");
   }

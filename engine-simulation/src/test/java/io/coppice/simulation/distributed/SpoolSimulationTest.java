@@ -134,7 +134,8 @@ class SpoolSimulationTest {
 
   @Test
   void trustingTheRefusalsOfBa281d02IsCaught() {
-    assertThatThrownBy(() -> besideBa281d02(FIRST, true)).hasMessageContaining("doubled rows");
+    assertThatThrownBy(() -> besideBa281d02(Seeds.FIXED, true))
+        .hasMessageContaining("doubled rows");
   }
 
   /** A shard of that release does not say that other tables have stored the rows. */

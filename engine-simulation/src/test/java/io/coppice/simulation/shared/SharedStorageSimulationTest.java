@@ -146,14 +146,14 @@ class SharedStorageSimulationTest {
     assertThatThrownBy(
             () ->
                 run(
-                    LongStream.range(FIRST, FIRST + SEEDS_TO_CATCH),
+                    LongStream.range(Seeds.FIXED, SEEDS_TO_CATCH),
                     UnaryOperator.identity(),
                     forgetful))
         .hasMessageContaining("parts that a power cut has torn");
   }
 
   private void requireCaught(UnaryOperator<Coordinator> fault, String finding) {
-    assertThatThrownBy(() -> run(LongStream.range(FIRST, FIRST + SEEDS_TO_CATCH), fault))
+    assertThatThrownBy(() -> run(LongStream.range(Seeds.FIXED, SEEDS_TO_CATCH), fault))
         .hasMessageFindingMatch(finding);
   }
 

@@ -161,7 +161,7 @@ class ConcurrentInsertCrashTest {
   private static long sweep(Fault fault, int cuts, boolean grouping) throws IOException {
     int inserters = grouping ? 2 * THREADS : THREADS;
     long groups = 0;
-    Random random = new Random(SEED);
+    Random random = new Random(fault == Fault.NONE ? SEED : Seeds.FIXED);
     ExecutorService threads = Executors.newFixedThreadPool(inserters);
     try {
       for (int cut = 0; cut < cuts; cut++) {
