@@ -174,14 +174,15 @@ final class LeafTypes {
                       .map(field -> LogicalColumns.withNullableFields(field, false).type())
                       .toList()));
     }
-    if (file.kind() == bare.kind() && (file.isArray() || file.isMap())) {
+    List<DataType> inside = wantedInside(file, bare);
+    if (!inside.isEmpty()) {
       List<DataType> children = new ArrayList<>();
       for (int i = 0; i < file.children().size(); i++) {
         children.add(
             given(
                 node.children().get(i),
                 file.children().get(i),
-                bare.children().get(i),
+                inside.get(i),
                 nullAsDefault,
                 false));
       }
@@ -207,7 +208,9 @@ final class LeafTypes {
       return new TupleType(elements);
     }
     if (file.isContainer()) { // it is converted to another kind of type
-      return LogicalColumns.withNullableFields(node, inOptionalGroup).type();
+      return bare instanceof DataType.VariantType variant && variant.members().contains(file)
+          ? file
+          : LogicalColumns.withNullableFields(node, inOptionalGroup).type();
     }
     Optional<Integer> time = node.leaf().flatMap(leaf -> timeScale(leaf.element()));
     if (time.isPresent() && bare.isTimeOrTime64()) {
@@ -223,6 +226,33 @@ final class LeafTypes {
       return bare;
     }
     return file == PlainType.UINT32 && bare == PlainType.IPV4 ? bare : file;
+  }
+
+  /**
+   * The types that the children of an array or a map become, or none. A map converts to an array of
+   * pairs, and back.
+   */
+  private static List<DataType> wantedInside(DataType file, DataType wanted) {
+    if (file.isMap() && isArrayOfPairs(wanted)) {
+      return wanted.children().get(0).children();
+    }
+    if (isArrayOfPairs(file) && wanted.isMap()) {
+      return List.of(
+          new TupleType(
+              wanted.children().stream().map(one -> new Element(Optional.empty(), one)).toList()));
+    }
+    return file.kind() == wanted.kind() && (file.isArray() || file.isMap())
+        ? wanted.children()
+        : List.of();
+  }
+
+  /** Pairs are converted by place, unless their names say that the key is the second. */
+  private static boolean isArrayOfPairs(DataType type) {
+    return type.isArray()
+        && type.children().get(0) instanceof TupleType pair
+        && pair.elements().size() == 2
+        && !InputNames.folded(pair.elementName(0)).equals("values")
+        && !InputNames.folded(pair.elementName(1)).equals("keys");
   }
 
   /** Whether the default of one type surely converts to that of another. */

@@ -308,6 +308,11 @@ class ParquetReaderTest {
             LeafTypes.given(columns.get(0), new DataType.ArrayType(PlainType.STRING), true).text())
         .as("the group itself carries the NULL")
         .isEqualTo("Array(Nullable(Tuple(k Int32, v Int32)))");
+    DataType own = columns.get(0).type();
+    DataType variant = new DataType.VariantType(List.of(PlainType.STRING, own));
+    assertThat(LeafTypes.given(columns.get(0), variant, true))
+        .as("a Variant takes only its own members")
+        .isEqualTo(own);
   }
 
   @Test
