@@ -12,14 +12,18 @@ import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.setting.FileKeys;
 import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.write.Workers;
@@ -88,6 +92,9 @@ final class FilePieces {
 
   /** The path columns that are needed, with a value for each file. */
   private final Map<String, Values> constants = new HashMap<>();
+
+  /** The same for the keys of directories that the defaults of the stored columns name. */
+  private final Map<String, Values> keysInDefaults = new HashMap<>();
 
   /** Rows of a file that one reader gives. */
   interface Piece {
@@ -163,6 +170,39 @@ final class FilePieces {
         constants.put(column.name(), paths.values(column.name(), files));
       }
     }
+    if (!listed.isEmpty() && !files.isEmpty()) {
+      Set<String> names = stored.stream().map(OutputColumn::name).collect(Collectors.toSet());
+      TableDependencies.of(table).closure(names, one -> !paths.has(one.name())).stream()
+          .filter(paths.partitions()::containsKey)
+          .forEach(key -> keysInDefaults.put(key, paths.values(key, files)));
+    }
+  }
+
+  /** The table, whose defaults have the values of one file's directories in place of their keys. */
+  private TableDefinition tableOf(int file) {
+    if (keysInDefaults.isEmpty()) {
+      return table;
+    }
+    Function<Expression.Identifier, Expression> value =
+        name ->
+            keysInDefaults.containsKey(name.name())
+                ? ConstantExpressions.typed(
+                    keysInDefaults.get(name.name()),
+                    file,
+                    table.column(name.name()).orElseThrow().type())
+                : name;
+    return table.with(
+        table.columns().stream()
+            .map(
+                one ->
+                    new ColumnDefinition(
+                        one.name(),
+                        one.type(),
+                        one.codec(),
+                        one.defaultKind(),
+                        one.expression().map(own -> ExpressionRewriter.replaceNames(own, value))))
+            .toList(),
+        table.indexes());
   }
 
   List<OutputColumn> columns() {
@@ -179,7 +219,7 @@ final class FilePieces {
     constants.forEach(
         (name, all) -> own.put(name, ScratchArrays.unlent(() -> all.pick(new int[] {number}, 1))));
     if (file.stream != null) {
-      return List.of(new StreamPiece(file, own));
+      return List.of(new StreamPiece(file, tableOf(number), own));
     }
     if (inferred) {
       if (IntStream.range(0, file.columnar.groupCount())
@@ -188,7 +228,7 @@ final class FilePieces {
       }
       FileColumns.of(file.entry.name(), file.columnar).requireFit(table, stored, true, formats);
     }
-    Groups groups = new Groups(file, own);
+    Groups groups = new Groups(file, tableOf(number), own);
     List<Piece> pieces = new ArrayList<>();
     long rowsBefore = 0;
     for (int group = 0; group < file.columnar.groupCount(); group++) {
@@ -237,10 +277,12 @@ final class FilePieces {
   /** A file that is read from its start to its end. */
   private final class StreamPiece implements Piece {
     private final OpenFile file;
+    private final TableDefinition table;
     private final Map<String, Values> own;
 
-    StreamPiece(OpenFile file, Map<String, Values> own) {
+    StreamPiece(OpenFile file, TableDefinition table, Map<String, Values> own) {
       this.file = file;
+      this.table = table;
       this.own = own;
     }
 
@@ -355,7 +397,7 @@ final class FilePieces {
     /** The columns of the file that both read. */
     final List<String> read;
 
-    Groups(OpenFile file, Map<String, Values> own) {
+    Groups(OpenFile file, TableDefinition table, Map<String, Values> own) {
       this.input =
           new ColumnarInput(
               file.columnar,

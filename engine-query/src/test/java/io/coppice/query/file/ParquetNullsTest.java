@@ -170,6 +170,36 @@ class ParquetNullsTest extends FileStatements {
     gives("(0)|(0)|(0)|(0)|(4)", "g Tuple(x Int8) DEFAULT tuple(9)");
   }
 
+  /** Regression: such a group was a tuple of defaults, or the text of one. */
+  @Test
+  void aNullGroupStaysNullBetweenAMapAndAListOfPairs() throws IOException, SQLException {
+    writeFile(
+        "SELECT MAP {'k': g} AS m, [{'k': 'k', 'v': g}] AS a"
+            + " FROM (VALUES ({'x': 7}), (NULL)) v(g)");
+    gives("[('k','(7)')]|[('k',NULL)]", "m Array(Tuple(String, Nullable(String)))");
+    gives("{'k':'(7)'}|{'k':NULL}", "a Map(String, Nullable(String))");
+    assertThat(rows("SELECT *" + from("m Array(Tuple(String, Nullable(Tuple(x Int8))))")))
+        .isEqualTo("[('k',(7))]|[('k',NULL)]");
+    writeFile("SELECT MAP {'k': NULL::TEXT} AS m");
+    gives("[(NULL,'k')]", "m Array(Tuple(values Nullable(String), keys String))");
+  }
+
+  /** Regression: the defaults saw 0 for the column of the directory. */
+  @ParameterizedTest
+  @ValueSource(strings = {"parquet", "jsonl"})
+  void aDefaultSeesTheValueOfADirectory(String format) throws IOException {
+    run(
+        "INSERT INTO FUNCTION file('DIR/part={_partition_id}/a.%s') PARTITION BY i + 5"
+                .formatted(format)
+            + " SELECT number AS i, nullIf(number, 0) AS n FROM numbers(2)");
+    String select =
+        "SELECT n, m FROM file('DIR/*/a.%s', auto, 'i Int8, part Int8, n Int8 DEFAULT part, m Int8 DEFAULT part + n')"
+            .formatted(format);
+    assertThat(rows(select + " ORDER BY i")).isEqualTo("5 10|1 7");
+    assertThat(rows(select + " WHERE n = 5")).isEqualTo("5 10");
+    assertThat(rows(select + " WHERE m = 7")).isEqualTo("1 7");
+  }
+
   @Test
   void nullGroupsKeepTheirPlacesInLongLists() throws IOException, SQLException {
     writeFile(
