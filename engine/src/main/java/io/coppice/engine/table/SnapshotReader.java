@@ -75,6 +75,7 @@ public final class SnapshotReader {
     if (activeParts().stream().noneMatch(part -> part.loaded().orElseThrow().masked())) {
       return rowCount();
     }
+    long dataVersion = table.publisher().schema().dataVersion();
     long count = 0;
     try (BatchStream rows =
         scanCommitted(any -> true).columns().open(table.resources().allocator())) {
@@ -87,7 +88,8 @@ public final class SnapshotReader {
       if (e instanceof EngineException known) {
         Heap.rethrowIfFull(known);
       }
-      return rowCount();
+      boolean altered = dataVersion != table.publisher().schema().dataVersion();
+      return altered ? visibleRowCount() : rowCount(); // an ALTER aborts the scan
     }
   }
 
