@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.disk.sim.FaultyDisk;
+import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -29,8 +31,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -490,6 +494,72 @@ class ProducerPositionsTest {
     a.refuses(UNKNOWN, send("fresh", 0, 12));
     a.run("TRUNCATE TABLE fresh", attach, send("fresh", 0, 15));
     hasOnce("fresh", 15);
+  }
+
+  /** Regression: an ALTER aborted the scan, and the deleted rows then counted. */
+  @Test
+  void deletedRowsAreNotCountedDuringAnAlter() throws Exception {
+    List<String> columns = IntStream.range(0, 50).mapToObj(i -> "c" + i).toList();
+    a.run(
+        "CREATE TABLE t (n Int64, %s Int8)".formatted(String.join(" Int8, ", columns)) + engine(),
+        "INSERT INTO t (n) SELECT number * 2 FROM numbers(12)",
+        "DELETE FROM t WHERE n = 4",
+        "SYSTEM STOP MERGES t");
+    var reader = a.engine.table("t").storage().reader();
+    AtomicBoolean altering = new AtomicBoolean(true);
+    FutureTask<Long> counting =
+        new FutureTask<>(
+            () -> {
+              long count;
+              do {
+                count = reader.visibleRowCount();
+              } while (count == 11 && altering.get());
+              return count;
+            });
+    new Thread(counting).start();
+    try {
+      for (String column : columns) {
+        a.run("ALTER TABLE t DROP COLUMN %s SETTINGS alter_sync = 0".formatted(column));
+      }
+    } finally {
+      altering.set(false);
+    }
+    assertThat(counting.get()).isEqualTo(11);
+  }
+
+  private void startOn(FaultyDisk disk) {
+    a.close();
+    a = new TestReplica("a", EngineConfig.on(disk), keeper.connect(), new InProcessTransport());
+  }
+
+  /** Makes the disk fail from the operation after the next commit of the catalog's journal. */
+  private static void failAfterCommit(FaultyDisk disk, int firstOperation) {
+    List<String> all = disk.operations();
+    if (all.subList(firstOperation, all.size()).stream()
+        .anyMatch(one -> one.startsWith("replace coppice.journal"))) {
+      disk.failFrom(all.size());
+    } else {
+      disk.runAt(all.size(), () -> failAfterCommit(disk, firstOperation));
+    }
+  }
+
+  /** Regression: a replicated table got the name, and its positions were taken back. */
+  @Test
+  void anExchangeThatCannotBeSyncedKeepsThePositions() throws IOException {
+    FaultyDisk disk = new FaultyDisk(new SimDisk(1));
+    startOn(disk);
+    tables("t", "fresh");
+    a.run(send("t", 0, 12), COPY);
+    int first = disk.operations().size();
+    disk.runAt(first + 10L, () -> failAfterCommit(disk, first)); // background work may come first
+    a.refuses(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, "EXCHANGE TABLES t AND fresh");
+    disk.heal();
+    startOn(disk);
+    if (replicated) {
+      a.refuses(ErrorCode.ARGUMENT_OUT_OF_BOUND, send("t", 0, 14));
+    }
+    a.run(send("t", replicated ? 12 : 0, 14));
+    hasOnce("t", 14);
   }
 
   @Test

@@ -74,10 +74,11 @@ public final class PositionCopies {
             confirming.add(local::endRename);
             local.beginRename(name, copy);
           } else if (name != null && rows == PositionCopy.Rows.ALL) {
-            undoing.add(apply(table, held.copy(PositionCopy.Rows.NONE, Optional.of(rowCount))));
+            PositionCopy refusing = held.copy(PositionCopy.Rows.NONE, Optional.of(rowCount));
+            undoing.add(unlessRenamed(table, name, apply(table, refusing)));
             confirming.add(() -> table.positions().edit(any -> true, copy::applyTo));
           } else {
-            undoing.add(apply(table, copy));
+            undoing.add(unlessRenamed(table, name, apply(table, copy)));
           }
         }
       }
@@ -87,6 +88,20 @@ public final class PositionCopies {
     } finally {
       undoing.forEach(step -> afterStatement("take back the marks of producers", step));
     }
+  }
+
+  /**
+   * A rename that cannot be synced fails although it has taken effect.
+   *
+   * @param name that the statement gives the table, or null
+   */
+  private static IoAction unlessRenamed(
+      AbstractMergeTreeStorage table, TableName name, IoAction undo) {
+    return () -> {
+      if (!table.name().equals(name)) {
+        undo.run();
+      }
+    };
   }
 
   /**
