@@ -3,8 +3,8 @@ package io.coppice.parquet;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DecimalType;
-import io.coppice.language.type.DataType.Element;
 import io.coppice.language.type.DataType.FixedStringType;
+import io.coppice.language.type.DataType.MapType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.apache.parquet.format.ConvertedType;
 import org.apache.parquet.format.LogicalType;
 import org.apache.parquet.format.SchemaElement;
@@ -174,38 +175,22 @@ final class LeafTypes {
                       .map(field -> LogicalColumns.withNullableFields(field, false).type())
                       .toList()));
     }
-    List<DataType> inside = wantedInside(file, bare);
+    List<Optional<DataType>> inside = wantedInside(file, bare);
     if (!inside.isEmpty()) {
-      List<DataType> children = new ArrayList<>();
-      for (int i = 0; i < file.children().size(); i++) {
-        children.add(
-            given(
-                node.children().get(i),
-                file.children().get(i),
-                inside.get(i),
-                nullAsDefault,
-                false));
-      }
-      return file.withChildren(children);
-    }
-    if (file instanceof TupleType f && bare instanceof TupleType w) {
-      List<String> wantedNames = names(w);
-      List<String> matched = InputNames.matched(names(f), wantedNames);
-      boolean byName = !Collections.disjoint(matched, wantedNames);
-      List<Element> elements = new ArrayList<>(f.elements());
-      for (int i = 0; i < elements.size(); i++) {
-        Element own = elements.get(i);
-        int at = byName ? wantedNames.indexOf(matched.get(i)) : i;
-        if (at >= 0 && at < w.elements().size()) {
-          DataType other = w.elements().get(at).type();
-          elements.set(
+      List<DataType> children = new ArrayList<>(file.children());
+      for (int i = 0; i < children.size(); i++) {
+        if (inside.get(i).isPresent()) {
+          children.set(
               i,
-              new Element(
-                  own.name(),
-                  given(node.children().get(i), own.type(), other, nullAsDefault, mayLack)));
+              given(
+                  node.children().get(i),
+                  children.get(i),
+                  inside.get(i).get(),
+                  nullAsDefault,
+                  file.isTuple() && mayLack));
         }
       }
-      return new TupleType(elements);
+      return file.withChildren(children);
     }
     if (file.isContainer()) { // it is converted to another kind of type
       return bare instanceof DataType.VariantType variant && variant.members().contains(file)
@@ -229,30 +214,38 @@ final class LeafTypes {
   }
 
   /**
-   * The types that the children of an array or a map become, or none. A map converts to an array of
-   * pairs, and back.
+   * For each child of a container, the type that the conversion gives it, unless it is left out.
+   * The list is empty if the container is converted as a whole. A map counts as an array of its
+   * entries.
    */
-  private static List<DataType> wantedInside(DataType file, DataType wanted) {
-    if (file.isMap() && isArrayOfPairs(wanted)) {
-      return wanted.children().get(0).children();
+  static List<Optional<DataType>> wantedInside(DataType file, DataType wanted) {
+    if (file instanceof TupleType from && wanted instanceof TupleType to) {
+      List<String> wantedNames = names(to);
+      List<String> matched = InputNames.matched(names(from), wantedNames);
+      boolean byName = !Collections.disjoint(matched, wantedNames);
+      return IntStream.range(0, from.elements().size())
+          .map(i -> byName ? wantedNames.indexOf(matched.get(i)) : i)
+          .mapToObj(
+              at ->
+                  at >= 0 && at < to.elements().size()
+                      ? Optional.of(to.elements().get(at).type())
+                      : Optional.<DataType>empty())
+          .toList();
     }
-    if (isArrayOfPairs(file) && wanted.isMap()) {
-      return List.of(
-          new TupleType(
-              wanted.children().stream().map(one -> new Element(Optional.empty(), one)).toList()));
+    if (file.isTuple()
+        && file.children().size() == 2
+        && wanted.isMap()) { // the keys and the values
+      return wanted.children().stream()
+          .map(one -> Optional.<DataType>of(new DataType.ArrayType(one)))
+          .toList();
     }
-    return file.kind() == wanted.kind() && (file.isArray() || file.isMap())
-        ? wanted.children()
-        : List.of();
-  }
-
-  /** Pairs are converted by place, unless their names say that the key is the second. */
-  private static boolean isArrayOfPairs(DataType type) {
-    return type.isArray()
-        && type.children().get(0) instanceof TupleType pair
-        && pair.elements().size() == 2
-        && !InputNames.folded(pair.elementName(0)).equals("values")
-        && !InputNames.folded(pair.elementName(1)).equals("keys");
+    if (!(file.isArray() || file.isMap()) || !(wanted.isArray() || wanted.isMap())) {
+      return List.of();
+    }
+    DataType element = wanted instanceof MapType map ? map.entry() : wanted.children().get(0);
+    return file instanceof MapType map
+        ? element.bare().isTuple() ? wantedInside(map.entry(), element.bare()) : List.of()
+        : List.of(Optional.of(element));
   }
 
   /** Whether the default of one type surely converts to that of another. */

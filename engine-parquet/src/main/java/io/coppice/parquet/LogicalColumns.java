@@ -2,7 +2,6 @@ package io.coppice.parquet;
 
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.table.InputNames;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -84,29 +83,14 @@ final class LogicalColumns {
           List.of(),
           node.leaf());
     }
-    if (own.kind() != wanted.kind()) {
-      return node;
-    }
+    List<Optional<DataType>> inside = LeafTypes.wantedInside(own, wanted);
     List<Node> children = new ArrayList<>(node.children());
-    for (int i = 0; i < children.size(); i++) {
-      int place = placeIn(wanted, children.get(i).name(), i);
-      if (place < wanted.children().size()) {
-        children.set(i, inZonesOf(children.get(i), wanted.children().get(place), session));
+    for (int i = 0; i < inside.size(); i++) {
+      if (inside.get(i).isPresent()) {
+        children.set(i, inZonesOf(children.get(i), inside.get(i).get(), session));
       }
     }
     return children.equals(node.children()) ? node : withChildren(node, children);
-  }
-
-  /** The element of a tuple that has a name; or else the one at the same place. */
-  private static int placeIn(DataType wanted, String name, int place) {
-    for (int i = 0;
-        wanted instanceof DataType.TupleType tuple && i < tuple.elements().size();
-        i++) {
-      if (InputNames.folded(tuple.elementName(i)).equals(InputNames.folded(name))) {
-        return i;
-      }
-    }
-    return place;
   }
 
   private static String nameOf(ZoneId zone) {
