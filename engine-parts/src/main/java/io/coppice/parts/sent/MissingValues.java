@@ -31,6 +31,10 @@ public final class MissingValues {
   private final TableDefinition table;
   private final Surroundings surroundings;
   private final Map<String, BitSet> missing;
+
+  /** The computed columns that the input lacks. All defaults see one value of a random column. */
+  private final Map<String, FieldVector> absent = new HashMap<>();
+
   private final int rows;
   private final BufferAllocator allocator;
 
@@ -68,6 +72,9 @@ public final class MissingValues {
   private FieldVector input(
       String name, Map<String, FieldVector> given, List<FieldVector> made, Set<String> computing) {
     ColumnDefinition column = table.column(name).orElseThrow();
+    if (absent.containsKey(name)) {
+      return absent.get(name);
+    }
     FieldVector vector = given.get(name);
     BitSet lacking = missing.getOrDefault(name, new BitSet());
     if (vector != null && (lacking.isEmpty() || column.expression().isEmpty())) {
@@ -93,6 +100,8 @@ public final class MissingValues {
             "the default of %s needs the random column %s, which the input lacks; give both columns or neither",
             String.join(", ", computing),
             name);
+      } else {
+        absent.put(name, computed);
       }
       return computed;
     }

@@ -12,8 +12,6 @@ import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
-import io.coppice.language.expression.Expression;
-import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.setting.FileKeys;
 import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.statement.Column.DefaultKind;
@@ -93,7 +91,7 @@ final class FilePieces {
   /** The path columns that are needed, with a value for each file. */
   private final Map<String, Values> constants = new HashMap<>();
 
-  /** The same for the keys of directories that the defaults of the stored columns name. */
+  /** The same for the keys of directories that defaults name. */
   private final Map<String, Values> keysInDefaults = new HashMap<>();
 
   /** Rows of a file that one reader gives. */
@@ -171,38 +169,33 @@ final class FilePieces {
       }
     }
     if (!listed.isEmpty() && !files.isEmpty()) {
-      Set<String> names = stored.stream().map(OutputColumn::name).collect(Collectors.toSet());
-      TableDependencies.of(table).closure(names, one -> !paths.has(one.name())).stream()
+      TableDependencies.of(table)
+          .named(table.columns().stream().flatMap(one -> one.expression().stream()).toList())
+          .stream()
           .filter(paths.partitions()::containsKey)
           .forEach(key -> keysInDefaults.put(key, paths.values(key, files)));
     }
   }
 
-  /** The table, whose defaults have the values of one file's directories in place of their keys. */
+  /** The table, in which those keys have the values of one file's directories as their defaults. */
   private TableDefinition tableOf(int file) {
     if (keysInDefaults.isEmpty()) {
       return table;
     }
-    Function<Expression.Identifier, Expression> value =
-        name ->
-            keysInDefaults.containsKey(name.name())
-                ? ConstantExpressions.typed(
-                    keysInDefaults.get(name.name()),
-                    file,
-                    table.column(name.name()).orElseThrow().type())
-                : name;
-    return table.with(
-        table.columns().stream()
-            .map(
-                one ->
-                    new ColumnDefinition(
-                        one.name(),
-                        one.type(),
-                        one.codec(),
-                        one.defaultKind(),
-                        one.expression().map(own -> ExpressionRewriter.replaceNames(own, value))))
-            .toList(),
-        table.indexes());
+    List<ColumnDefinition> all = new ArrayList<>(table.columns());
+    all.replaceAll(
+        one ->
+            keysInDefaults.containsKey(one.name())
+                ? new ColumnDefinition(
+                    one.name(),
+                    one.type(),
+                    one.codec(),
+                    one.defaultKind(),
+                    Optional.of(
+                        ConstantExpressions.typed(
+                            keysInDefaults.get(one.name()), file, one.type())))
+                : one);
+    return table.with(all, table.indexes());
   }
 
   List<OutputColumn> columns() {

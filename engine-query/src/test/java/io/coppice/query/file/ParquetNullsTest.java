@@ -180,8 +180,39 @@ class ParquetNullsTest extends FileStatements {
     gives("{'k':'(7)'}|{'k':NULL}", "a Map(String, Nullable(String))");
     assertThat(rows("SELECT *" + from("m Array(Tuple(String, Nullable(Tuple(x Int8))))")))
         .isEqualTo("[('k',(7))]|[('k',NULL)]");
+    gives("[('(7)','k')]|[(NULL,'k')]", "m Array(Tuple(values Nullable(String), keys String))");
+    gives("[('(7)')]|[(NULL)]", "m Array(Tuple(values Nullable(String)))");
+    assertThat(rows("SELECT *" + from("m Array(Nullable(Tuple(String, Nullable(String))))")))
+        .isEqualTo("[('k','(7)')]|[('k',NULL)]");
+    writeFile("SELECT [{'values': g, 'keys': 'k'}] AS a FROM (VALUES ({'x': 7}), (NULL)) v(g)");
+    gives("{'k':'(7)'}|{'k':NULL}", "a Map(String, Nullable(String))");
     writeFile("SELECT MAP {'k': NULL::TEXT} AS m");
     gives("[(NULL,'k')]", "m Array(Tuple(values Nullable(String), keys String))");
+  }
+
+  /** Regression: such a time was taken as UTC, unlike one in a container of the same kind. */
+  @Test
+  void aLocalTimeKeepsItsHourBetweenAMapAndOtherContainers() throws IOException, SQLException {
+    run("SET session_timezone = 'America/New_York'"); // the rows are shown in UTC
+    writeFile(
+        "SELECT MAP {'k': t} AS m, [{'k': 'k', 'v': t}] AS a, [{'values': t, 'keys': 'k'}] AS r,"
+            + " {'k': ['k'], 'v': [t]} AS lists FROM (SELECT TIMESTAMP '2024-01-02 10:20:30' AS t)");
+    for (String column : List.of("m", "a", "r", "lists")) {
+      gives("{'k':'2024-01-02 15:20:30'}", column + " Map(String, DateTime)");
+    }
+    gives("[('k','2024-01-02 15:20:30')]", "m Array(Tuple(String, DateTime))");
+  }
+
+  /** Regression: each default drew a value of its own. */
+  @Test
+  void theDefaultsOfTwoNullsSeeOneValueOfAnEphemeralColumn() throws IOException, SQLException {
+    writeFile("SELECT NULL::BIGINT AS n, NULL::BIGINT AS m");
+    String structure = "e UInt64 EPHEMERAL rand64(), n UInt64 DEFAULT e, m UInt64 DEFAULT e";
+    assertThat(rows("SELECT n = m" + from(structure))).isEqualTo("1");
+    run(load(structure));
+    run("INSERT INTO t SELECT NULL, NULL");
+    assertThat(rows("SELECT n = m FROM t")).isEqualTo("1|1");
+    session.dropTemporaryTables();
   }
 
   /** Regression: the defaults saw 0 for the column of the directory. */
@@ -198,6 +229,18 @@ class ParquetNullsTest extends FileStatements {
     assertThat(rows(select + " ORDER BY i")).isEqualTo("5 10|1 7");
     assertThat(rows(select + " WHERE n = 5")).isEqualTo("5 10");
     assertThat(rows(select + " WHERE m = 7")).isEqualTo("1 7");
+    String from = " FROM file('DIR/*/a.%s', auto, 'i Int8, %s') ORDER BY i";
+    assertThat(
+            rows("SELECT n" + from.formatted(format, "part String, n Int8 DEFAULT part.size + 2")))
+        .as("a subcolumn")
+        .isEqualTo("3|1");
+    assertThat(rows("SELECT i" + from.formatted(format, "part Int8, n Int8 DEFAULT 9 % part")))
+        .as("a default that the query does not need")
+        .isEqualTo("0|1");
+    run(
+        "INSERT INTO FUNCTION file('DIR/part=7/a.%s') SELECT 2 AS i, 9 AS part, nullIf(0, 0) AS n"
+            .formatted(format));
+    assertThat(rows(select + " WHERE i = 2")).as("the file has the key too").isEqualTo("7 14");
   }
 
   @Test
