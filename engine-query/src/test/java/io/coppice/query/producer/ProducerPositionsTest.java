@@ -560,6 +560,9 @@ class ProducerPositionsTest {
     }
     a.run(send("t", replicated ? 12 : 0, 14));
     hasOnce("t", 14);
+    // Regression: the other table had no record of the copy, and came back with its old position.
+    a.run("TRUNCATE TABLE fresh", COPY, "EXCHANGE TABLES t AND fresh", send("t", 12, 16));
+    hasOnce("t", 16);
   }
 
   @Test

@@ -51,6 +51,28 @@ public final class PositionHistory {
     positions.put(copyOf(key), new Position(0, rowCount, positions.get(key).sequence()));
   }
 
+  /**
+   * Gives a table the records of a copy that only its successor has. A crash or a failed disk just
+   * after a rename leaves them so.
+   *
+   * @param id of the table as a source
+   */
+  public static void recoverCopies(
+      Map<String, Position> own, String id, Map<String, Position> ofSuccessor) {
+    if (!ofSuccessor.containsKey(FORMER_ID + id)) {
+      return;
+    }
+    for (String key : ofSuccessor.keySet()) {
+      Position copy = ofSuccessor.get(copyOf(key));
+      if (copy != null
+          && own.containsKey(key)
+          && own.get(key).sequence() == copy.next()
+          && rowCountAtCopy(own, key).isEmpty()) {
+        own.put(copyOf(key), copy);
+      }
+    }
+  }
+
   static boolean wasCopied(Map<String, Position> positions, String key) {
     return positions.containsKey(copyOf(key));
   }

@@ -9,6 +9,7 @@ import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
 import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.producer.PositionCopy;
+import io.coppice.replicated.producer.PositionHistory;
 import io.coppice.replicated.producer.ProducerZnodes;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -67,6 +68,11 @@ public final class PositionCopies {
                   ? PositionCopy.Rows.ALL
                   : rowCount == 0 ? PositionCopy.Rows.NONE : PositionCopy.Rows.UNKNOWN;
           AbstractMergeTreeStorage table = one.getKey();
+          table
+              .positions()
+              .edit(
+                  any -> true,
+                  own -> PositionHistory.recoverCopies(own, table.sourceId(), held.positions()));
           PositionCopy copy = held.copy(rows, Optional.of(rowCount));
           TableName name = moves.get(table.name());
           if (name != null && table.positions() instanceof LocalPositions local) {
