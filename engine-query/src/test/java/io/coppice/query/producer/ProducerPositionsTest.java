@@ -565,6 +565,25 @@ class ProducerPositionsTest {
     hasOnce("t", 16);
   }
 
+  /** Regression: the inner table keeps its name, so its positions were taken back. */
+  @Test
+  void anExchangeOfViewsThatCannotBeSyncedKeepsThePositions() throws IOException {
+    FaultyDisk disk = new FaultyDisk(new SimDisk(1));
+    startOn(disk);
+    nulls("source");
+    for (String name : List.of("t", "fresh")) {
+      a.run("CREATE MATERIALIZED VIEW " + name + engine() + "AS SELECT n FROM source");
+    }
+    a.run(send("t", 0, 12), COPY);
+    int first = disk.operations().size();
+    disk.runAt(first + 10L, () -> failAfterCommit(disk, first));
+    a.refuses(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, "EXCHANGE TABLES t AND fresh");
+    disk.heal();
+    startOn(disk);
+    a.run(send("t", 0, 14));
+    hasOnce("t", 14);
+  }
+
   @Test
   void anEmptyTableThatIsSwappedInContinuesAndRefusesARepeat() throws IOException {
     tables("t", "fresh");
@@ -623,7 +642,8 @@ class ProducerPositionsTest {
     TableName name = a.engine.table("t").name();
     AbstractMergeTreeStorage fresh = a.engine.table("fresh").storage();
     TablePositions held = TablePositions.caughtUp(a.engine.table("t").storage(), false);
-    PositionCopies.giveWithNames(Map.of(fresh, held), Map.of(fresh.name(), name), a::close);
+    PositionCopies.giveWithNames(
+        Map.of(fresh, held), Map.of(fresh.name(), name), table -> false, a::close);
     start();
     if (replicated) {
       a.refuses(ErrorCode.ARGUMENT_OUT_OF_BOUND, send("fresh", 0, 14));

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Predicate;
 
 /**
  * Copies producers' positions from one MergeTree table to another. The positions are stored first,
@@ -33,25 +34,29 @@ public final class PositionCopies {
   public static void give(
       Map<AbstractMergeTreeStorage, TablePositions> taking, boolean copied, IoAction statement)
       throws IOException {
-    give(taking, Map.of(), copied, statement);
+    give(taking, Map.of(), table -> false, copied, statement);
   }
 
   /**
    * The same for a statement that renames the tables. A plain table's positions commit with its
    * name. A replicated table refuses repeated rows until it has the name, so it drops none if a
    * crash prevents that.
+   *
+   * @param renamed whether a table, or the view that owns it, has its new name
    */
   public static void giveWithNames(
       Map<AbstractMergeTreeStorage, TablePositions> taking,
       Map<TableName, TableName> moves,
+      Predicate<AbstractMergeTreeStorage> renamed,
       IoAction statement)
       throws IOException {
-    give(taking, moves, false, statement);
+    give(taking, moves, renamed, false, statement);
   }
 
   private static void give(
       Map<AbstractMergeTreeStorage, TablePositions> taking,
       Map<TableName, TableName> moves,
+      Predicate<AbstractMergeTreeStorage> renamed,
       boolean copied,
       IoAction statement)
       throws IOException {
@@ -81,10 +86,10 @@ public final class PositionCopies {
             local.beginRename(name, copy);
           } else if (name != null && rows == PositionCopy.Rows.ALL) {
             PositionCopy refusing = held.copy(PositionCopy.Rows.NONE, Optional.of(rowCount));
-            undoing.add(unlessRenamed(table, name, apply(table, refusing)));
+            undoing.add(unlessRenamed(table, renamed, apply(table, refusing)));
             confirming.add(() -> table.positions().edit(any -> true, copy::applyTo));
           } else {
-            undoing.add(unlessRenamed(table, name, apply(table, copy)));
+            undoing.add(unlessRenamed(table, renamed, apply(table, copy)));
           }
         }
       }
@@ -96,15 +101,11 @@ public final class PositionCopies {
     }
   }
 
-  /**
-   * A rename that cannot be synced fails although it has taken effect.
-   *
-   * @param name that the statement gives the table, or null
-   */
+  /** A rename that cannot be synced fails although it has taken effect. */
   private static IoAction unlessRenamed(
-      AbstractMergeTreeStorage table, TableName name, IoAction undo) {
+      AbstractMergeTreeStorage table, Predicate<AbstractMergeTreeStorage> renamed, IoAction undo) {
     return () -> {
-      if (!table.name().equals(name)) {
+      if (!renamed.test(table)) {
         undo.run();
       }
     };

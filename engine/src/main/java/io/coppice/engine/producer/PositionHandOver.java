@@ -23,6 +23,7 @@ import io.coppice.replicated.producer.PositionKey;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -95,9 +96,11 @@ public final class PositionHandOver {
       Runnable statement)
       throws IOException {
     Map<AbstractMergeTreeStorage, TablePositions> taking = new LinkedHashMap<>();
+    Map<AbstractMergeTreeStorage, TableName> newNames = new HashMap<>();
     for (Map.Entry<TableName, TableName> move : moves.entrySet()) {
       Optional<AbstractMergeTreeStorage> table = mergeTree(move.getKey()).filter(receivers);
       if (table.isPresent()) {
+        newNames.putIfAbsent(table.get(), move.getValue());
         if (table.get().positions() instanceof LocalPositions local) {
           var unused = seenIn(table.get()); // reads the file under the old name
           local.settle();
@@ -109,7 +112,11 @@ public final class PositionHandOver {
     }
     List<TableName> freed = new ArrayList<>(moves.keySet());
     freed.removeAll(moves.values());
-    PositionCopies.giveWithNames(taking, moves, () -> free(freed, false, statement));
+    PositionCopies.giveWithNames(
+        taking,
+        moves,
+        table -> mergeTree(newNames.get(table)).equals(Optional.of(table)),
+        () -> free(freed, false, statement));
     taking.forEach(this::recordGiven);
   }
 
