@@ -1,5 +1,6 @@
 package io.coppice.parquet;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.language.type.DataType.DecimalType;
@@ -221,7 +222,12 @@ final class LeafTypes {
   static List<Optional<DataType>> wantedInside(DataType file, DataType wanted) {
     if (file instanceof TupleType from && wanted instanceof TupleType to) {
       List<String> wantedNames = names(to);
-      List<String> matched = InputNames.matched(names(from), wantedNames);
+      List<String> matched;
+      try {
+        matched = InputNames.matched(names(from), wantedNames);
+      } catch (EngineException e) {
+        return List.of(); // the conversion refuses the ambiguous names, if the column is read
+      }
       boolean byName = !Collections.disjoint(matched, wantedNames);
       return IntStream.range(0, from.elements().size())
           .map(i -> byName ? wantedNames.indexOf(matched.get(i)) : i)
