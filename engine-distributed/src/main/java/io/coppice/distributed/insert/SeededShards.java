@@ -163,7 +163,8 @@ final class SeededShards {
       SentValues own = sent.select(rows);
       Map<String, BitSet> missing = new LinkedHashMap<>();
       drawn.forEach(name -> missing.put(name, own.omitted(name)));
-      new MissingValues(table, from.under(from.settings()), missing, rows.length, allocator)
+      new MissingValues(
+              table, from.under(from.settings()), missing, column -> false, rows.length, allocator)
           .fill(some);
       return new SentBatch(List.copyOf(some.values()), own);
     } catch (RuntimeException | Error e) {

@@ -482,7 +482,9 @@ public final class ExpressionCompiler {
     return argument;
   }
 
-  private TypedExpression compileGuarded(Expression argument) {
+  /** Compiles an expression whose constants fail only when a row needs them. */
+  @Internal
+  public TypedExpression compileGuarded(Expression argument) {
     return guarded
         ? compile(argument)
         : new ExpressionCompiler(

@@ -15,6 +15,7 @@ import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -22,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -31,6 +34,7 @@ public final class MissingValues {
   private final TableDefinition table;
   private final Surroundings surroundings;
   private final Map<String, BitSet> missing;
+  private final Predicate<ColumnDefinition> expected;
 
   /** The computed columns that the input lacks. All defaults see one value of a random column. */
   private final Map<String, FieldVector> absent = new HashMap<>();
@@ -40,16 +44,19 @@ public final class MissingValues {
 
   /**
    * @param missing by column, the rows that have only the default of its type; they are cleared
+   * @param expected whether a format reads a column, which decides the default of a Date32
    */
   public MissingValues(
       TableDefinition table,
       Surroundings surroundings,
       Map<String, BitSet> missing,
+      Predicate<ColumnDefinition> expected,
       int rows,
       BufferAllocator allocator) {
     this.table = table;
     this.surroundings = surroundings;
     this.missing = missing;
+    this.expected = expected;
     this.rows = rows;
     this.allocator = allocator;
   }
@@ -83,7 +90,11 @@ public final class MissingValues {
     if (column.expression().isEmpty()) {
       FieldVector plain = ArrowMapping.field(name, column.type()).createVector(allocator);
       made.add(plain);
-      Defaults.of(column.type()).appendAbsent(plain, 0, rows);
+      if (expected.test(column)) {
+        Defaults.of(column.type()).appendMissing(plain, 0, rows);
+      } else {
+        Defaults.of(column.type()).appendAbsent(plain, 0, rows);
+      }
       Vectors.finish(plain, rows);
       return plain;
     }
@@ -94,7 +105,7 @@ public final class MissingValues {
         made.remove(computed);
         given.put(name, computed);
         lacking.clear();
-      } else if (table.storedColumns().contains(column) && isRandom(column.expression().get())) {
+      } else if (isRandom(column.expression().get()) && isComputedAgain(name, given)) {
         throw EngineException.of(
             ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
             "the default of %s needs the random column %s, which the input lacks; give both columns or neither",
@@ -110,6 +121,17 @@ public final class MissingValues {
     merge(vector, computed, lacking, merged);
     lacking.clear();
     return merged;
+  }
+
+  /** Whether a stored column that the batch lacks is a column, or needs it. */
+  private boolean isComputedAgain(String name, Map<String, FieldVector> given) {
+    Predicate<ColumnDefinition> lacking = column -> !given.containsKey(column.name());
+    Set<String> later =
+        table.storedColumns().stream()
+            .filter(lacking)
+            .map(ColumnDefinition::name)
+            .collect(Collectors.toSet());
+    return TableDependencies.of(table).closure(later, lacking).contains(name);
   }
 
   private static boolean isRandom(Expression value) {

@@ -12,6 +12,7 @@ import io.coppice.rowformat.read.JsonAsRows;
 import io.coppice.rowformat.read.JsonCompactReader;
 import io.coppice.rowformat.read.JsonReader;
 import io.coppice.rowformat.read.NativeInput;
+import io.coppice.rowformat.read.OmittedDates;
 import io.coppice.rowformat.read.RowBinaryInput;
 import io.coppice.rowformat.read.SeparatedReader;
 import io.coppice.rowformat.read.ValuesReader;
@@ -128,7 +129,7 @@ public interface BatchReader extends AutoCloseable {
 
   /**
    * The next batch, never empty, which the caller closes; empty at the end of the input. Columns
-   * that the input does not have are not in the batch.
+   * that the input does not have are not in the batch, except those whose default is a Date32.
    *
    * @throws EngineException naming input, line and column of what cannot be read
    */
@@ -169,7 +170,20 @@ public interface BatchReader extends AutoCloseable {
       TableDefinition table,
       Options given,
       BufferAllocator allocator) {
-    Options options = given.atThisMoment();
+    return OmittedDates.around(
+        ofFormat(format, in, name, table, given.atThisMoment(), allocator),
+        table,
+        given,
+        allocator);
+  }
+
+  private static BatchReader ofFormat(
+      DataFormat format,
+      InputStream in,
+      String name,
+      TableDefinition table,
+      Options options,
+      BufferAllocator allocator) {
     return switch (format) {
       case TSV,
           TSV_WITH_NAMES,
@@ -182,7 +196,7 @@ public interface BatchReader extends AutoCloseable {
           CSV_WITH_NAMES_AND_TYPES ->
           new SeparatedReader(format, in, name, table, options, allocator);
       case JSON_OBJECT_EACH_ROW, JSON_COLUMNS, JSON_COMPACT_COLUMNS, JSON_COLUMNS_WITH_METADATA ->
-          open(
+          ofFormat(
               JsonAsRows.formatOfRows(format),
               new JsonAsRows(format, in, name, RecordInput.MAX_RECORD_BYTES, options.settings()),
               name,
@@ -201,7 +215,7 @@ public interface BatchReader extends AutoCloseable {
           new JsonCompactReader(format, in, name, table, options, allocator);
       case CUSTOM_SEPARATED, CUSTOM_SEPARATED_WITH_NAMES, CUSTOM_SEPARATED_WITH_NAMES_AND_TYPES -> {
         CustomLayout layout = CustomLayout.of(options.settings());
-        yield open(
+        yield ofFormat(
             CustomAsRows.formatOfRows(format, layout),
             new CustomAsRows(
                 layout,

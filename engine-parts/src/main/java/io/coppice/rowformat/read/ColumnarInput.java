@@ -2,7 +2,6 @@ package io.coppice.rowformat.read;
 
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
-import io.coppice.expression.compile.Effects;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ResultVectors;
@@ -16,7 +15,6 @@ import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
-import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
@@ -24,9 +22,7 @@ import io.coppice.rowformat.columnar.ColumnarFile;
 import io.coppice.rowformat.columnar.ColumnarFile.RowRange;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +31,6 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
@@ -51,7 +46,7 @@ public final class ColumnarInput {
       "; the columns were inferred from other files, so give a structure or set schema_inference_mode = 'union'";
 
   private final ColumnarFile file;
-  private final TableDefinition table;
+
   private final String name;
   private final BatchReader.Options options;
   private final boolean nullAsDefault;
@@ -68,7 +63,6 @@ public final class ColumnarInput {
   public ColumnarInput(
       ColumnarFile file, String name, TableDefinition table, BatchReader.Options options) {
 
-    this.table = table;
     this.name = name;
     this.options = options;
     this.nullAsDefault = WholeFileInput.nullAsDefault(options);
@@ -91,6 +85,7 @@ public final class ColumnarInput {
         types.put(found.get(i).get().name(), found.get(i).get().type());
         DataType kept = WholeFileInput.readAs(found.get(i).get(), options);
         if (!kept.equals(found.get(i).get().type())
+            && options.settings().is(FormatSetting.DEFAULTS_FOR_OMITTED_FIELDS)
             && this.file.givenType(own.get(i), kept, nullAsDefault).nullable()) {
           defaulted.put(found.get(i).get().name(), kept);
         }
@@ -117,9 +112,16 @@ public final class ColumnarInput {
         && !file.mayHaveValues(column);
   }
 
-  /** The columns of the table that the file has. */
+  /** The columns of the table that the file has, in the types in which they are read. */
   public Map<String, DataType> types() {
-    return Collections.unmodifiableMap(types);
+    Map<String, DataType> read = new LinkedHashMap<>(types);
+    read.putAll(defaulted);
+    return read;
+  }
+
+  /** The columns that keep their NULLs, so that the caller puts their DEFAULT there. */
+  public Set<String> defaulted() {
+    return Set.copyOf(defaulted.keySet());
   }
 
   /** About how much memory some columns take for a row of a row group that has rows. */
@@ -130,7 +132,7 @@ public final class ColumnarInput {
 
   /** Whether a reader of some columns can begin in the middle of a row group at little cost. */
   public boolean canSkip(int group, List<String> columns) throws IOException {
-    for (String column : withInputs(columns)) {
+    for (String column : columns) {
       if (!file.canSkip(group, names.get(column))) {
         return false;
       }
@@ -295,54 +297,29 @@ public final class ColumnarInput {
   public ColumnarFile.GroupReader read(
       int group, List<String> columns, long rowsBefore, List<RowRange> ranges) throws IOException {
     Map<String, DataType> wanted = new LinkedHashMap<>();
-    List<String> all = withInputs(columns);
-    all.forEach(column -> wanted.put(names.get(column), readAs(column)));
+    columns.forEach(column -> wanted.put(names.get(column), readAs(column)));
     return new Converting(
         ranges.isEmpty()
             ? file.read(group, wanted, nullAsDefault)
             : file.read(group, wanted, nullAsDefault, ranges),
-        all,
-        columns.size(),
+        columns,
         rowsBefore);
-  }
-
-  /** Whether reading some columns may put a default like {@code rand()} in place of a NULL. */
-  public boolean hasRandomDefault(List<String> columns) {
-    return withInputs(columns).stream()
-        .filter(defaulted::containsKey)
-        .flatMap(column -> table.column(column).orElseThrow().expression().stream())
-        .anyMatch(value -> !Effects.isRepeatable(value));
   }
 
   private DataType readAs(String column) {
     return defaulted.getOrDefault(column, types.get(column));
   }
 
-  /** Some columns, and then the others of the file that their defaults need. */
-  private List<String> withInputs(List<String> columns) {
-    Set<String> computed = new HashSet<>(columns);
-    computed.retainAll(defaulted.keySet());
-    return computed.isEmpty()
-        ? columns
-        : Stream.concat(
-                columns.stream(),
-                TableDependencies.of(table).closure(computed, any -> true).stream()
-                    .filter(names::containsKey))
-            .distinct()
-            .toList();
-  }
-
-  /** Gives the columns of a row group in the types of the table. */
+  /** Gives the columns of a row group in their {@link #types}. */
   private final class Converting implements ColumnarFile.GroupReader {
     private final ColumnarFile.GroupReader from;
     private final List<String> wanted;
     private final List<DataType> given;
-    private final int shown;
+
     private List<BatchColumn> columns = List.of();
     private long rowsBefore;
 
-    Converting(ColumnarFile.GroupReader from, List<String> wanted, int shown, long rowsBefore) {
-      this.shown = shown;
+    Converting(ColumnarFile.GroupReader from, List<String> wanted, long rowsBefore) {
       this.from = from;
       this.wanted = wanted;
       this.rowsBefore = rowsBefore;
@@ -366,21 +343,8 @@ public final class ColumnarInput {
           throw DirectMemory.lacking(e, "reading " + name);
         }
       }
-      if (rows > 0 && !Collections.disjoint(defaulted.keySet(), wanted)) {
-        columns = withDefaults(rows, memory).subList(0, shown);
-      }
       rowsBefore += rows;
       return rows;
-    }
-
-    private List<BatchColumn> withDefaults(int rows, BatchMemory memory) {
-      return NullDefaults.ofFormat(table, options, memory.allocator())
-          .orElseThrow()
-          .filled(
-              wanted.stream().map(column -> ArrowMapping.field(column, readAs(column))).toList(),
-              columns,
-              rows,
-              memory);
     }
 
     private BatchColumn converted(

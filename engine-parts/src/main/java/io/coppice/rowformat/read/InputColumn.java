@@ -31,6 +31,13 @@ final class InputColumn {
     return table.columns().stream().filter(c -> c.defaultKind() == DefaultKind.DEFAULT).toList();
   }
 
+  /** Whether a column is one of the {@link #ordinary} ones. */
+  static boolean isExpected(ColumnDefinition column, BatchReader.Options options) {
+    return options.columns().isEmpty()
+        ? column.defaultKind() == DefaultKind.DEFAULT
+        : options.columns().contains(column.name());
+  }
+
   /**
    * The names of an input as the table spells them. The listener of the settings is told which are
    * skipped, and which columns are missing.

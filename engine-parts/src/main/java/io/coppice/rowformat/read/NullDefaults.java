@@ -27,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BaseVariableWidthVector;
@@ -46,6 +47,7 @@ public final class NullDefaults {
   private final boolean exact;
 
   private final boolean usesExpressions;
+  private final Predicate<ColumnDefinition> expected;
   private final BufferAllocator allocator;
 
   private NullDefaults(
@@ -53,18 +55,20 @@ public final class NullDefaults {
       Surroundings surroundings,
       boolean exact,
       boolean usesExpressions,
+      Predicate<ColumnDefinition> expected,
       BufferAllocator allocator) {
     this.allocator = allocator;
     this.table = table;
     this.surroundings = surroundings;
     this.exact = exact;
+    this.expected = expected;
     this.usesExpressions = usesExpressions;
   }
 
   /** For INSERT SELECT. */
   public static NullDefaults ofQuery(
       TableDefinition table, Surroundings surroundings, BufferAllocator allocator) {
-    return new NullDefaults(table, surroundings, false, true, allocator);
+    return new NullDefaults(table, surroundings, false, true, column -> false, allocator);
   }
 
   /** For data in a format; empty if its settings make NULL an error. */
@@ -77,6 +81,7 @@ public final class NullDefaults {
                 options.surroundings(),
                 true,
                 options.settings().is(FormatSetting.DEFAULTS_FOR_OMITTED_FIELDS),
+                column -> InputColumn.isExpected(column, options),
                 allocator))
         : Optional.empty();
   }
@@ -141,7 +146,7 @@ public final class NullDefaults {
       }
       SentValues sent = SentValues.of(rows, given.keySet(), usesExpressions ? missing : Map.of());
       if (usesExpressions) {
-        new MissingValues(table, surroundings, missing, rows, allocator).fill(given);
+        new MissingValues(table, surroundings, missing, expected, rows, allocator).fill(given);
       }
       return new SentBatch(List.copyOf(given.values()), sent);
     } catch (RuntimeException | Error e) {
@@ -150,14 +155,7 @@ public final class NullDefaults {
     }
   }
 
-  /** The same for borrowed columns. The result is valid until the memory is released. */
-  public List<BatchColumn> filled(
-      List<Field> fields, List<BatchColumn> columns, int rows, BatchMemory memory) {
-    return BatchColumn.of(
-        filledBatch(fields, columns, rows, memory).getFieldVectors(), rows, memory);
-  }
-
-  /** The same as a batch, which knows the values that were NULL. The memory owns its vectors. */
+  /** The same for borrowed columns. The memory owns the vectors of the result. */
   public VectorSchemaRoot filledBatch(
       List<Field> fields, List<BatchColumn> columns, int rows, BatchMemory memory) {
     List<FieldVector> copies = new ArrayList<>();

@@ -154,7 +154,14 @@ final class RowBatch {
         }
       }
       SentValues sent = SentValues.of(rows, given.keySet(), lacking);
-      new MissingValues(table, options.surroundings(), lacking, rows, allocator).fill(given);
+      new MissingValues(
+              table,
+              options.surroundings(),
+              lacking,
+              column -> InputColumn.isExpected(column, options),
+              rows,
+              allocator)
+          .fill(given);
       VectorSchemaRoot root = new SentBatch(new ArrayList<>(given.values()), sent);
       done = true;
       return root;

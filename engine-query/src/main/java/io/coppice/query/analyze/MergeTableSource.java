@@ -199,14 +199,14 @@ final class MergeTableSource extends DeclaredSource {
       context.read().cancellation().check();
       PlanNode rows = rows(table, analysis);
       ColumnSupply supply = supply(table, rows.types());
-      for (OutputColumn random : supply.randomColumns(names)) {
+      for (OutputColumn first : supply.computedFirst(names)) {
         PlanNode.Compute kept = PlanNode.Compute.of(rows);
         List<OutputColumn> all = new ArrayList<>(kept.columns());
         List<Expression> computed = new ArrayList<>(kept.expressions());
-        all.add(random);
-        computed.add(supply.value(random.name()));
+        all.add(first);
+        computed.add(supply.value(first.name()));
         rows = new PlanNode.Compute(rows, all, computed);
-        supply = supply.with(random);
+        supply = supply.with(first);
       }
       List<Expression> values = names.stream().map(supply::value).toList();
       parts.add(PlanNode.Project.of(rows, wanted, values, context.compiler(rows.types())));

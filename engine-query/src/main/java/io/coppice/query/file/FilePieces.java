@@ -12,6 +12,9 @@ import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.FileKeys;
 import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.statement.Column.DefaultKind;
@@ -91,8 +94,8 @@ final class FilePieces {
   /** The path columns that are needed, with a value for each file. */
   private final Map<String, Values> constants = new HashMap<>();
 
-  /** The same for the keys of directories that defaults name. */
-  private final Map<String, Values> keysInDefaults = new HashMap<>();
+  /** For each key of directories that defaults name, its value in each file, if it has one. */
+  private final Map<String, List<Optional<Expression>>> keysInDefaults = new HashMap<>();
 
   /** Rows of a file that one reader gives. */
   interface Piece {
@@ -169,11 +172,40 @@ final class FilePieces {
       }
     }
     if (!listed.isEmpty() && !files.isEmpty()) {
-      TableDependencies.of(table)
-          .named(table.columns().stream().flatMap(one -> one.expression().stream()).toList())
-          .stream()
-          .filter(paths.partitions()::containsKey)
-          .forEach(key -> keysInDefaults.put(key, paths.values(key, files)));
+      TableDependencies dependencies = TableDependencies.of(table);
+      Set<String> needed =
+          dependencies.closure(
+              stored.stream().map(OutputColumn::name).collect(Collectors.toSet()),
+              one -> !paths.has(one.name()));
+      for (String key :
+          dependencies.named(
+              table.columns().stream().flatMap(one -> one.expression().stream()).toList())) {
+        if (paths.partitions().containsKey(key)) {
+          keysInDefaults.put(
+              key,
+              files.stream().map(file -> valueOf(key, file, paths, needed.contains(key))).toList());
+        }
+      }
+    }
+  }
+
+  /**
+   * The value of a key for the defaults of a file. If the file has none, a needed key fails once a
+   * row takes such a default.
+   */
+  private static Optional<Expression> valueOf(
+      String key, FileEntry file, PathColumns paths, boolean needed) {
+    try {
+      return Optional.of(
+          ConstantExpressions.typed(paths.values(key, List.of(file)), 0, paths.type(key)));
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      Expression failure =
+          FunctionCall.of(
+              "throwIf",
+              FunctionCall.of("empty", new Literal.StringLiteral("")),
+              new Literal.StringLiteral(e.getMessage()));
+      return needed ? Optional.of(FunctionCall.of("toString", failure)) : Optional.empty();
     }
   }
 
@@ -186,14 +218,13 @@ final class FilePieces {
     all.replaceAll(
         one ->
             keysInDefaults.containsKey(one.name())
+                    && keysInDefaults.get(one.name()).get(file).isPresent()
                 ? new ColumnDefinition(
                     one.name(),
                     one.type(),
                     one.codec(),
-                    one.defaultKind(),
-                    Optional.of(
-                        ConstantExpressions.typed(
-                            keysInDefaults.get(one.name()), file, one.type())))
+                    DefaultKind.ALIAS, // computed only where a default needs it
+                    keysInDefaults.get(one.name()).get(file))
                 : one);
     return table.with(all, table.indexes());
   }

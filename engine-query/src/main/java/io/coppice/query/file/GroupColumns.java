@@ -21,7 +21,6 @@ import io.coppice.rowformat.read.ColumnarInput;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +30,7 @@ import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
  * Some of the wanted columns, for the row groups of one file. A column is read, has the file's one
- * value, or is computed from its default because the file lacks it. Immutable.
+ * value, or is computed from its default where the file lacks it or has NULL. Immutable.
  */
 final class GroupColumns {
   private final Context context;
@@ -42,11 +41,16 @@ final class GroupColumns {
   private final Schema schema;
   private final List<String> read;
   private final Schema readSchema;
-  private final Map<String, TypedExpression> missing = new HashMap<>();
-  private final List<RandomDefault> random = new ArrayList<>();
+  private final Map<String, TypedExpression> computed = new HashMap<>();
+  private final List<Step> steps = new ArrayList<>();
+  private final boolean random;
 
-  /** A column that is added to those read. The schema is that of the batch which has it. */
-  private record RandomDefault(TypedExpression value, Schema schema) {}
+  /**
+   * A column that is added to those read, or replaces one.
+   *
+   * @param schema of the batch that has it
+   */
+  private record Step(TypedExpression value, int place, Schema schema) {}
 
   /**
    * @param constants the values of the file's path
@@ -66,47 +70,55 @@ final class GroupColumns {
     Map<String, DataType> given = input.types();
     Set<String> names = new LinkedHashSet<>();
     ColumnSupply supply =
-        new ColumnSupply(
+        ColumnSupply.ofFile(
             new DeclaredColumns(TableName.of("file"), Optional.empty(), table.columns()),
             given,
-            Map.of());
-    Map<OutputColumn, TypedExpression> drawn = new LinkedHashMap<>();
-    for (OutputColumn column :
-        supply.randomColumns(
-            columns.stream()
-                .map(OutputColumn::name)
-                .filter(name -> !constants.containsKey(name) && !RowNumbers.isNamed(name, table))
-                .toList())) {
-      drawn.put(column, supply.compile(context, column.name()));
-      names.addAll(drawn.get(column).columns());
+            input.defaulted());
+    List<String> wanted =
+        columns.stream()
+            .map(OutputColumn::name)
+            .filter(name -> !constants.containsKey(name) && !RowNumbers.isNamed(name, table))
+            .toList();
+    List<OutputColumn> first = supply.computedFirst(wanted);
+    this.random = first.stream().map(OutputColumn::name).anyMatch(supply::isRandom);
+    List<TypedExpression> values = new ArrayList<>();
+    for (OutputColumn column : first) {
+      TypedExpression value = supply.compile(context, column.name());
+      values.add(value);
+      names.addAll(value.columns());
       supply = supply.with(column);
     }
-    for (OutputColumn column : columns) {
-      if (constants.containsKey(column.name()) || RowNumbers.isNamed(column.name(), table)) {
-        continue;
+    for (String name : wanted) {
+      if (supply.isComplete(name)) {
+        names.add(name);
+      } else {
+        computed.put(name, supply.compile(context, name));
+        names.addAll(computed.get(name).columns());
       }
-      if (given.containsKey(column.name())) {
-        names.add(column.name());
-        continue;
-      }
-      TypedExpression value = supply.compile(context, column.name());
-      missing.put(column.name(), value);
-      names.addAll(value.columns());
     }
     this.read = names.stream().filter(given::containsKey).toList();
     List<OutputColumn> present = new ArrayList<>();
     read.forEach(name -> present.add(new OutputColumn(name, given.get(name))));
     this.readSchema = Batches.schema(present);
-    drawn.forEach(
-        (column, value) -> {
-          present.add(column);
-          random.add(new RandomDefault(value, Batches.schema(present)));
-        });
+    for (int i = 0; i < first.size(); i++) {
+      int place = read.indexOf(first.get(i).name());
+      put(present, place, first.get(i));
+      steps.add(new Step(values.get(i), place, Batches.schema(present)));
+    }
+  }
+
+  /** Replaces an element, or adds one if the place is negative. */
+  private static <T> void put(List<T> list, int place, T element) {
+    if (place < 0) {
+      list.add(element);
+    } else {
+      list.set(place, element);
+    }
   }
 
   /** Whether a column depends on a random default. */
   boolean isRandom() {
-    return !random.isEmpty() || input.hasRandomDefault(read);
+    return random;
   }
 
   /** The columns of the file that they need. */
@@ -147,10 +159,10 @@ final class GroupColumns {
       int rows = reader.next(maxRows, memory);
       position = from + rows;
       ColumnBatch stored = new ColumnBatch(readSchema, reader.columns(), rows, results);
-      for (RandomDefault column : random) {
+      for (Step step : steps) {
         List<BatchColumn> more = new ArrayList<>(stored.columns());
-        more.add(column.value().column(new TypedExpression.Batch(stored, memory)));
-        stored = stored.with(column.schema(), more, rows);
+        put(more, step.place(), step.value().column(new TypedExpression.Batch(stored, memory)));
+        stored = stored.with(step.schema(), more, rows);
       }
       List<BatchColumn> all = new ArrayList<>(columns.size());
       for (OutputColumn column : columns) {
@@ -159,7 +171,7 @@ final class GroupColumns {
           all.add(RowNumbers.of(rowsBefore + from, rows, memory));
           continue;
         }
-        TypedExpression value = missing.get(column.name());
+        TypedExpression value = computed.get(column.name());
         all.add(
             constant != null
                 ? BatchColumn.repeating(constant, column.type(), rows, memory)

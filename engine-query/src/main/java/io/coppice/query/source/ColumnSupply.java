@@ -2,13 +2,16 @@ package io.coppice.query.source;
 
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.FilterRows;
@@ -19,6 +22,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,12 +37,39 @@ public final class ColumnSupply {
   private final Map<String, DataType> given;
   private final Map<String, Expression> constants;
 
+  /** The given columns whose NULLs stand for their DEFAULT. */
+  private final Set<String> defaulted;
+
+  /** Whether the rows are those of a file, where a missing Date32 is 1970-01-01. */
+  private final boolean ofFile;
+
   /**
    * @param given the columns of the rows
    * @param constants the values of hidden columns
    */
   public ColumnSupply(
       DeclaredColumns declared, Map<String, DataType> given, Map<String, Expression> constants) {
+    this(declared, given, constants, Set.of(), false);
+  }
+
+  /**
+   * The supply for the rows of a file.
+   *
+   * @param defaulted the given columns whose NULLs stand for their DEFAULT
+   */
+  public static ColumnSupply ofFile(
+      DeclaredColumns declared, Map<String, DataType> given, Set<String> defaulted) {
+    return new ColumnSupply(declared, given, Map.of(), defaulted, true);
+  }
+
+  private ColumnSupply(
+      DeclaredColumns declared,
+      Map<String, DataType> given,
+      Map<String, Expression> constants,
+      Set<String> defaulted,
+      boolean ofFile) {
+    this.defaulted = defaulted;
+    this.ofFile = ofFile;
     this.declared = declared;
     this.given = given;
     this.constants = constants;
@@ -59,18 +90,36 @@ public final class ColumnSupply {
       return constants.get(name);
     }
     ColumnDefinition column = found.get();
-    if (given.containsKey(name)) {
+    if (isComplete(name)) {
       return converted(column, given);
     }
+    Expression value =
+        ExpressionCompiler.stored(
+            column.expression().map(this::over).orElseGet(() -> defaultOfType(column)),
+            column.type());
+    if (!defaulted.contains(name)) {
+      return value;
+    }
+    Expression own = Expression.Identifier.of(name);
     return ExpressionCompiler.stored(
-        column
-            .expression()
-            .map(this::over)
-            .orElseGet(
-                () ->
-                    Expression.FunctionCall.of(
-                        "defaultValueOfTypeName", new Literal.StringLiteral(column.type().text()))),
+        FunctionCall.of(
+            "if", FunctionCall.of("isNull", own), value, FunctionCall.of("assumeNotNull", own)),
         column.type());
+  }
+
+  /** Whether a column is given, and needs no default. */
+  public boolean isComplete(String name) {
+    return given.containsKey(name) && !defaulted.contains(name);
+  }
+
+  private Expression defaultOfType(ColumnDefinition column) {
+    return ofFile
+            && column.stored()
+            && column.type().bare() == PlainType.DATE32
+            && !column.type().holdsNull()
+        ? new Literal.StringLiteral("1970-01-01")
+        : FunctionCall.of(
+            "defaultValueOfTypeName", new Literal.StringLiteral(column.type().text()));
   }
 
   /** An expression of declared columns, over the given ones. */
@@ -84,39 +133,60 @@ public final class ColumnSupply {
   }
 
   /**
-   * The missing columns with a default like {@code rand()} that some columns need, each after those
-   * that it names. Each must be computed once and then be {@linkplain #with given}, so that all
-   * defaults that name it see one value.
+   * The columns that must be computed and be {@linkplain #with given} before some others, each
+   * after those that it names. A default like {@code rand()} is one, so that all defaults that name
+   * it see one value. So is a column whose subcolumn a default names.
    */
-  public List<OutputColumn> randomColumns(List<String> names) {
-    List<OutputColumn> random = new ArrayList<>();
+  public List<OutputColumn> computedFirst(List<String> names) {
+    Set<String> ordered = new LinkedHashSet<>();
+    Set<String> first = new HashSet<>();
     Set<String> seen = new HashSet<>();
-    names.forEach(name -> collectRandom(name, seen, random));
-    return random;
+    names.forEach(name -> collect(name, seen, ordered, first));
+    return ordered.stream()
+        .filter(first::contains)
+        .map(name -> new OutputColumn(name, declared.column(name).orElseThrow().type()))
+        .toList();
   }
 
-  private void collectRandom(String name, Set<String> seen, List<OutputColumn> to) {
-    ColumnDefinition column = given.containsKey(name) ? null : declared.column(name).orElse(null);
-    if (column == null || column.expression().isEmpty() || !seen.add(name)) {
+  private void collect(String used, Set<String> seen, Set<String> ordered, Set<String> first) {
+    String name = TableDependencies.owner(used, one -> declared.column(one).isPresent());
+    ColumnDefinition column = isComplete(name) ? null : declared.column(name).orElse(null);
+    if (column == null) {
       return;
     }
-    Expression value = column.expression().get();
-    ExpressionRewriter.freeNames(value).forEach(used -> collectRandom(used.name(), seen, to));
-    if (column.defaultKind() != DefaultKind.ALIAS && !Effects.isRepeatable(value)) {
-      to.add(new OutputColumn(name, column.type()));
+    if (!name.equals(used) || isRandom(name)) {
+      first.add(name);
+    }
+    if (seen.add(name)) {
+      column.expression().stream()
+          .flatMap(value -> ExpressionRewriter.freeNames(value).stream())
+          .forEach(one -> collect(one.name(), seen, ordered, first));
+      ordered.add(name);
     }
   }
 
-  /** The supply for rows that have one more column. */
+  /** Whether a column has a default like {@code rand()}. */
+  public boolean isRandom(String name) {
+    return declared
+        .column(name)
+        .filter(column -> column.defaultKind() != DefaultKind.ALIAS)
+        .flatMap(ColumnDefinition::expression)
+        .filter(value -> !Effects.isRepeatable(value))
+        .isPresent();
+  }
+
+  /** The supply for rows that have all values of one more column. */
   public ColumnSupply with(OutputColumn column) {
     Map<String, DataType> more = new HashMap<>(given);
     more.put(column.name(), column.type());
-    return new ColumnSupply(declared, more, constants);
+    Set<String> left = new HashSet<>(defaulted);
+    left.remove(column.name());
+    return new ColumnSupply(declared, more, constants, left, ofFile);
   }
 
-  /** A declared column, compiled over the given ones. */
+  /** A declared column, compiled over the given ones. A default that no row takes cannot fail. */
   public TypedExpression compile(Context context, String name) {
-    return context.compiler(given).compile(value(name));
+    return context.compiler(given).compileGuarded(value(name));
   }
 
   /** The named columns of those rows for which a condition holds. The rows are taken over. */
@@ -125,15 +195,15 @@ public final class ColumnSupply {
     try {
       Rows input = from;
       ColumnSupply supply = this;
-      for (OutputColumn random : randomColumns(names)) {
+      for (OutputColumn first : computedFirst(names)) {
         ExpressionCompiler kept = context.compiler(input.types());
         List<OutputColumn> columns = new ArrayList<>(input.columns());
         List<TypedExpression> values = new ArrayList<>();
         columns.forEach(one -> values.add(kept.compile(Expression.Identifier.of(one.name()))));
-        columns.add(random);
-        values.add(supply.compile(context, random.name()));
+        columns.add(first);
+        values.add(supply.compile(context, first.name()));
         input = new ProjectRows(input, columns, values, context.allocator());
-        supply = supply.with(random);
+        supply = supply.with(first);
       }
       ExpressionCompiler compiler = context.compiler(input.types());
       Rows named =

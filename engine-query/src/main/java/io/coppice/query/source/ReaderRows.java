@@ -202,7 +202,11 @@ public final class ReaderRows implements Rows {
           ArrowMapping.field(column.name(), column.type()).createVector(context.allocator());
       made.add(vector);
       Vectors.reserve(vector, read.getRowCount());
-      Defaults.of(column.type()).appendMissing(vector, 0, read.getRowCount());
+      if (table.column(column.name()).filter(one -> !one.stored()).isPresent()) {
+        Defaults.of(column.type()).appendAbsent(vector, 0, read.getRowCount());
+      } else {
+        Defaults.of(column.type()).appendMissing(vector, 0, read.getRowCount());
+      }
       Vectors.finish(vector, read.getRowCount());
       return vector;
     }
