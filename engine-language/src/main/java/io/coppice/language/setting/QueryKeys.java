@@ -153,6 +153,11 @@ public final class QueryKeys {
           "use_skip_indexes",
           true,
           "A SELECT uses skip indexes. A search has its text index's tokenizer either way.");
+  public static final SettingKey<Boolean> USE_SKIP_INDEXES_IF_FINAL =
+      KEYS.flag(
+          "use_skip_indexes_if_final",
+          true,
+          "FINAL uses skip indexes, and also reads the granules that may have the same keys.");
   public static final SettingKey<Boolean> USE_COLUMNS_CACHE =
       KEYS.flag(
               "use_columns_cache",

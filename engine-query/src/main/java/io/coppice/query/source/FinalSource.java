@@ -2,6 +2,8 @@ package io.coppice.query.source;
 
 import io.coppice.base.error.Closing;
 import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.Hints;
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -16,6 +18,7 @@ import io.coppice.merge.run.FinalRanges.Piece;
 import io.coppice.merge.run.FinalRead;
 import io.coppice.merge.run.KeyRanges;
 import io.coppice.merge.run.MergeOptions;
+import io.coppice.merge.run.SharedKeys;
 import io.coppice.parts.aggregate.RewrittenStates;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.scan.BatchSink;
@@ -160,8 +163,7 @@ public final class FinalSource implements Source {
     try {
       Rows rows =
           new RowsWithResource(
-              merged(merged.stored, filter, merged.scan.over(held.parts()), held.parts()),
-              held.lease());
+              merged(merged.stored, filter, merged.over(held.parts()), held.parts()), held.lease());
       owned.set(0, rows);
       rows = merged.finish(rows);
       owned.clear();
@@ -189,7 +191,7 @@ public final class FinalSource implements Source {
     Scan.Source.Held held = merged.scan.hold();
     List<AutoCloseable> owned = new ArrayList<>(List.of(held.lease()));
     try {
-      Scan scan = merged.scan.over(held.parts());
+      Scan scan = merged.over(held.parts());
       List<Piece> pieces;
       try (PartStreams parts = openParts(scan, context.allocator())) {
         pieces = pieces(parts, held.parts(), Long.MAX_VALUE);
@@ -247,6 +249,7 @@ public final class FinalSource implements Source {
   private final class Merged {
     final List<String> stored;
     final Scan scan;
+    private final Optional<Expression> indexed;
     private final List<UnaryOperator<Rows>> steps = new ArrayList<>();
 
     Merged(List<String> wanted, Optional<Expression> filter) throws IOException {
@@ -256,7 +259,8 @@ public final class FinalSource implements Source {
       Needed.columns(late, FinalSource.this).forEach(name -> need(name, needed));
       stored = needed.stream().filter(name -> alias(name).isEmpty()).toList();
       Scan early = scan(stored, filter).batchRows(BATCH_ROWS).readingAhead(true);
-      plain.checkLimits(stored, early);
+      indexed = indexed(late);
+      plain.checkLimits(stored, indexed.map(early::where).orElse(early));
       scan = filter.map(early::nearKey).orElse(early);
       List<String> names = stored;
       for (String name : needed) { // an ALIAS is computed of merged rows
@@ -276,6 +280,23 @@ public final class FinalSource implements Source {
       if (!names.equals(wanted)) {
         steps.add(projection(names, wanted));
       }
+    }
+
+    /** The scan of held parts, without the granules that skip indexes make needless. */
+    Scan over(List<LoadedPart> held) throws IOException {
+      Scan all = scan.over(held);
+      if (indexed.isEmpty()) {
+        return all;
+      }
+      BufferAllocator allocator = context.allocator();
+      Map<String, List<GranuleRange>> chosen = all.chooseGranules(allocator);
+      Map<String, List<GranuleRange>> candidates =
+          all.where(indexed.get()).chooseGranules(allocator);
+      if (candidates.equals(chosen)) {
+        return all;
+      }
+      KeyRanges keys = new KeyRanges(definition, all.markCache(), allocator);
+      return all.granules(SharedKeys.with(held, chosen, candidates, acrossPartitions(), keys));
     }
 
     /** The wanted columns of the rows that pass, from the stored columns of all. */
@@ -357,6 +378,24 @@ public final class FinalSource implements Source {
     return early ? taken : late;
   }
 
+  /**
+   * What skip indexes are asked of the conditions that come after the merge. None of those may
+   * fail, because they then also see rows that {@link SharedKeys} has not replaced.
+   */
+  private Optional<Expression> indexed(List<Expression> late) {
+    SafeCalls safe = new SafeCalls(types());
+    List<Expression> asked = late.stream().filter(one -> !Hints.isHint(one)).toList();
+    boolean usable =
+        !definition.indexes().isEmpty()
+            && SharedKeys.serves(definition)
+            && QueryKeys.USE_SKIP_INDEXES.in(context.settings())
+            && QueryKeys.USE_SKIP_INDEXES_IF_FINAL.in(context.settings())
+            && asked.stream().allMatch(one -> Effects.isRepeatable(one) && safe.cannotFail(one))
+            && Needed.columns(late, this).stream()
+                .allMatch(name -> definition.column(name).isPresent() && alias(name).isEmpty());
+    return all(asked).filter(any -> usable && !Needed.columns(asked, this).isEmpty());
+  }
+
   private Scan scan(List<String> columns, Optional<Expression> filter) {
     Scan scan = plain.scan(FinalRead.columns(definition, columns));
     return PlanNode.Filter.both(before, all(conditions(filter, true)))
@@ -366,7 +405,8 @@ public final class FinalSource implements Source {
 
   /** Reports the parts and granules that would be read. */
   public ScanReport explain(Optional<Expression> filter) throws IOException {
-    Scan scan = scan(List.of(), filter);
+    Scan early = scan(List.of(), filter);
+    Scan scan = indexed(conditions(filter, false)).map(early::where).orElse(early);
     return filter.map(scan::nearKey).orElse(scan).explain(context.allocator());
   }
 
