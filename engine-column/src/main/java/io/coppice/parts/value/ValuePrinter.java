@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -36,6 +37,8 @@ import org.apache.arrow.vector.complex.ListVector;
  * thread may use it.
  */
 public abstract class ValuePrinter {
+  private static final boolean[] MAY_BE_ESCAPED_IN_JSON = mayBeEscapedInJson();
+
   /** How a value is quoted and escaped. */
   public enum Style {
     /** As {@code toString} gives it: nothing escaped. */
@@ -315,12 +318,14 @@ public abstract class ValuePrinter {
       }
       case CSV -> {
         to.put('"');
+        int start = offset;
         for (int i = offset; i < offset + length; i++) {
           if (bytes[i] == '"') {
-            to.put('"');
+            to.put(bytes, start, i + 1 - start);
+            start = i; // so it is copied twice
           }
-          to.put(bytes[i]);
         }
+        to.put(bytes, start, offset + length - start);
         to.put('"');
       }
       case JSON -> appendJson(bytes, offset, length, true, to);
@@ -362,11 +367,30 @@ public abstract class ValuePrinter {
     to.put(bytes, start, end - start);
   }
 
+  /** Copies bytes up to the first that JSON may escape, and returns its place or the end. */
+  private static int copyPlainJson(byte[] bytes, int from, int end, TextBytes to) {
+    int i = from;
+    while (i < end && !MAY_BE_ESCAPED_IN_JSON[bytes[i] & 0xFF]) {
+      i++;
+    }
+    to.put(bytes, from, i - from);
+    return i;
+  }
+
+  private static boolean[] mayBeEscapedInJson() {
+    boolean[] flags = new boolean[256];
+    Arrays.fill(flags, 0, 0x20, true);
+    flags['"'] = flags['\\'] = flags['/'] = flags[0xE2] = true;
+    return flags;
+  }
+
   private static void appendJson(
       byte[] bytes, int offset, int length, boolean escapesSlashes, TextBytes to) {
     to.put('"');
     int end = offset + length;
-    for (int i = offset; i < end; i++) {
+    for (int i = copyPlainJson(bytes, offset, end, to);
+        i < end;
+        i = copyPlainJson(bytes, i + 1, end, to)) {
       byte b = bytes[i];
       switch (b) {
         case '\b' -> to.put("\\b");
