@@ -69,6 +69,15 @@ record ConnectionUrl(
     }
     UserLogin login = new UserLogin(options.remove("user"), options.remove("password"));
     Optional<String> database = Optional.ofNullable(options.remove("database"));
+    String mode = QueryKeys.STANDARD_SQL.name();
+    if (flag(options.getOrDefault(mode, "0").toUpperCase(Locale.ROOT))) {
+      options.put(mode, "1");
+      options.putIfAbsent("transactions", "1");
+      options.putIfAbsent("standard_type_names", "1");
+      if (!options.containsKey(QueryKeys.SESSION_TIMEZONE.name())) {
+        options.putIfAbsent("jvm_timezone", "1");
+      }
+    }
     if (takeFlag(options, "jvm_timezone")) {
       Check.argument(
           options.put(QueryKeys.SESSION_TIMEZONE.name(), ZoneId.systemDefault().getId()) == null,

@@ -5,6 +5,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.Transaction;
 import io.coppice.engine.access.UserLimits;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Dialect;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.UseDatabase;
 import io.coppice.query.Session;
@@ -109,6 +110,11 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   boolean standardTypeNames() {
     return standardTypeNames;
+  }
+
+  /** Whether the session has {@code standard_sql}. */
+  boolean isStandard() {
+    return session.dialect() == Dialect.STANDARD;
   }
 
   String url() {

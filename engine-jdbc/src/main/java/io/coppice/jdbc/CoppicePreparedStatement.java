@@ -35,7 +35,8 @@ final class CoppicePreparedStatement extends ParameterSetters {
   @Override
   void set(int index, Object value) throws SQLException {
     requireOpen();
-    values[Errors.index("parameter", index, values.length)] = value;
+    values[Errors.index("parameter", index, values.length)] =
+        connection.isStandard() ? JdbcValues.withoutZone(value) : value;
   }
 
   @Override

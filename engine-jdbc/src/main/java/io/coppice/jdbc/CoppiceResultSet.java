@@ -22,12 +22,15 @@ import java.sql.Timestamp;
 import java.sql.Types;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.Calendar;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.arrow.vector.ipc.ArrowReader;
 
 /**
@@ -40,6 +43,7 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
   private final RowCursor cursor;
   private final int columnCount;
   private final long maxRows;
+  private final boolean standard;
   private final SqlType[] types;
   private final Map<String, Integer> labels = new HashMap<>();
   private volatile boolean closed;
@@ -53,6 +57,7 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
   CoppiceResultSet(CoppiceStatement statement, ResultBatches batches, long maxRows) {
     this.statement = statement;
     this.batches = batches;
+    this.standard = statement.connection.isStandard();
     this.maxRows = maxRows == 0 ? Long.MAX_VALUE : maxRows;
     columnCount = batches.columns.size();
     types = new SqlType[columnCount];
@@ -256,7 +261,18 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
     return type.isStringOrFixedString();
   }
 
+  /** Whether a column is a TIMESTAMP of standard SQL, which is a day and a time in no zone. */
+  private boolean isWithoutZone(int column) throws SQLException {
+    DataType type = type(column).type().bare();
+    return standard && type.isDateTime64() && type.zone().equals(Optional.of("UTC"));
+  }
+
   private ZonedDateTime local(int column, Calendar calendar) throws SQLException {
+    if (isWithoutZone(column)) {
+      return get(column, Instant.class)
+          .atZone(ZoneOffset.UTC)
+          .withZoneSameLocal(JdbcValues.zone(calendar));
+    }
     return isText(column)
         ? JdbcValues.parse(getString(column).replace("\0", ""), calendar)
         : get(column, Instant.class).atZone(JdbcValues.zone(calendar));
@@ -275,8 +291,13 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
     if (type(column).code() == Types.DATE) {
       return new Timestamp(getDate(column, calendar).getTime());
     }
+    if (calendar == null && isWithoutZone(column)) {
+      return Timestamp.valueOf(LocalDateTime.ofInstant(get(column, Instant.class), ZoneOffset.UTC));
+    }
     return Timestamp.from(
-        isText(column) ? local(column, calendar).toInstant() : get(column, Instant.class));
+        isText(column) || isWithoutZone(column)
+            ? local(column, calendar).toInstant()
+            : get(column, Instant.class));
   }
 
   @Override

@@ -455,10 +455,12 @@ class CoppiceStatement extends Unwrappable implements Statement {
     return connection;
   }
 
-  /** JDBC's own quoting would leave backslashes, which escape in this dialect. */
+  /** JDBC's own quoting would leave backslashes, which escape in ClickHouse's dialect. */
   @Override
   public final String enquoteLiteral(String value) {
-    return Identifiers.quoteString(value);
+    return connection.isStandard()
+        ? "'" + value.replace("'", "''") + "'"
+        : Identifiers.quoteString(value);
   }
 
   @Override
@@ -468,6 +470,9 @@ class CoppiceStatement extends Unwrappable implements Statement {
 
   @Override
   public final String enquoteIdentifier(String name, boolean always) {
+    if (connection.isStandard() && (always || !Identifiers.backQuoteIfNeeded(name).equals(name))) {
+      return '"' + name.replace("\"", "\"\"") + '"';
+    }
     return always ? Identifiers.backQuote(name) : Identifiers.backQuoteIfNeeded(name);
   }
 

@@ -19,6 +19,7 @@ import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.insert.Inserts;
+import io.coppice.query.standard.StandardValues;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,8 +53,15 @@ public final class InsertBatch {
       throw new EngineException(
           ErrorCode.NOT_IMPLEMENTED, "VALUES with parameters can only be inserted into a table");
     }
-    Storage table = session.storage(head.table().get());
-    List<ColumnDefinition> all = Inserts.columns(session.engine().route(table), head.columns());
+    boolean standard = prepared.isStandard();
+    Storage table =
+        standard
+            ? session.storageOfAnyCase(head.table().get())
+            : session.storage(head.table().get());
+    List<ColumnDefinition> all =
+        standard
+            ? StandardValues.columns(session.engine(), table, head.columns())
+            : Inserts.columns(session.engine().route(table), head.columns());
     for (List<Template.Cell> row : cells) {
       if (row.size() != all.size()) {
         throw EngineException.of(
@@ -67,7 +75,14 @@ public final class InsertBatch {
     List<Integer> given =
         IntStream.range(0, all.size()).filter(i -> !isDefault(cells, i)).boxed().toList();
     for (List<Template.Cell> row : cells) {
-      rows.add(given.stream().map(i -> source(row.get(i), all.get(i).type())).toList());
+      rows.add(
+          given.stream()
+              .map(
+                  i ->
+                      standard
+                          ? standardSource(row.get(i), all.get(i))
+                          : source(row.get(i), all.get(i).type()))
+              .toList());
     }
     List<ColumnDefinition> columns = given.stream().map(all::get).toList();
     buffer =
@@ -119,6 +134,20 @@ public final class InsertBatch {
       }
     }
     return values -> evaluated(cell.bind().apply(i -> prepared.expression(values, i)), column);
+  }
+
+  private Function<Object[], Object> standardSource(Template.Cell cell, ColumnDefinition column) {
+    if (cell.parameter() >= 0) {
+      Function<Object[], Object> given = source(cell, column.type());
+      return values -> StandardValues.stored(given.apply(values), column);
+    }
+    return values ->
+        evaluated(
+            StandardValues.stored(
+                cell.bind().apply(i -> prepared.expression(values, i)),
+                column,
+                session.surroundings()),
+            column.type());
   }
 
   private static Object constant(Literal literal, String text, DataType column) {

@@ -3,6 +3,7 @@ package io.coppice.query;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.parse.Dialect;
 import io.coppice.language.parse.Script;
 import io.coppice.language.parse.Template;
 import io.coppice.language.statement.Insert;
@@ -27,12 +28,15 @@ import java.util.Optional;
  */
 public final class Prepared {
   private final Session session;
+  private final Dialect dialect;
   private final Template template;
   private final List<List<Template.Cell>> rows;
 
   Prepared(Session session, String sql) {
     this.session = session;
-    template = ParsedQueries.template(sql);
+    dialect = session.dialect();
+    template =
+        dialect == Dialect.STANDARD ? new Template(sql, dialect) : ParsedQueries.template(sql);
     rows = template.rows();
   }
 
@@ -52,7 +56,9 @@ public final class Prepared {
     if (!insertsValues()) {
       Script.Item bound = template.bind(index -> expression(values, index));
       return session.executeBound(
-          AssignedParameters.occurIn(bound.statement()) ? bindAssigned(values) : bound);
+          !isStandard() && AssignedParameters.occurIn(bound.statement())
+              ? bindAssigned(values)
+              : bound);
     }
     InsertBatch batch = batch(values);
     batch.add(values);
@@ -124,7 +130,15 @@ public final class Prepared {
     return new InsertBatch(session, this, (Insert) head.statement(), rows);
   }
 
+  boolean isStandard() {
+    return dialect == Dialect.STANDARD;
+  }
+
   void requireCount(Object[] values) {
+    if (dialect != session.dialect()) {
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS, "standard_sql has changed since the statement was prepared");
+    }
     if (values.length != parameters().size()) {
       throw EngineException.of(
           values.length < parameters().size()

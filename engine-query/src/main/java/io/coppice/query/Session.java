@@ -15,6 +15,7 @@ import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
 import io.coppice.engine.access.UserLimits;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Dialect;
 import io.coppice.language.parse.Script;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.setting.ServerKeys;
@@ -48,6 +49,7 @@ import io.coppice.query.insert.InsertData;
 import io.coppice.query.settings.KnownSettings;
 import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.StagedSelect;
+import io.coppice.query.standard.StandardValues;
 import io.coppice.query.statement.Effect;
 import io.coppice.query.statement.Execution;
 import io.coppice.query.statement.ParsedQueries;
@@ -299,7 +301,7 @@ public final class Session {
    * @throws IllegalStateException when the engine is closed
    */
   public QueryResult execute(String sql) throws IOException {
-    return execute(ParsedQueries.one(sql));
+    return executeParsed(ParsedQueries.one(sql, dialect()));
   }
 
   /**
@@ -307,7 +309,7 @@ public final class Session {
    * read to its end bit by bit and left open. Data behind the statement comes first.
    */
   public QueryResult execute(String sql, InputStream data) throws IOException {
-    return execute(ParsedQueries.one(sql), data);
+    return executeParsed(ParsedQueries.one(sql, dialect()), data);
   }
 
   /** Parses a statement with parameters, {@code ?} or {@code {name:Type}}, to run it later. */
@@ -352,6 +354,31 @@ public final class Session {
 
   /** As {@link #execute(String, InputStream)}, for a statement of a script. */
   public QueryResult execute(Script.Item item, InputStream data) throws IOException {
+    return executeParsed(inDialect(item), data);
+  }
+
+  /** The way in which this session reads a text. */
+  @Internal
+  public Dialect dialect() {
+    return !forwarded && QueryKeys.STANDARD_SQL.in(state.settings())
+        ? Dialect.STANDARD
+        : Dialect.CLICKHOUSE;
+  }
+
+  /** A script does not know the session, so a standard statement is read again from its text. */
+  private Script.Item inDialect(Script.Item item) {
+    if (dialect() == Dialect.CLICKHOUSE) {
+      return item;
+    }
+    boolean ofValues =
+        item.data().isPresent() && item.text().matches("(?is).*(?<!FORMAT\\s)\\bVALUES");
+    Script.Item again =
+        ParsedQueries.one(
+            ofValues ? item.text() + " " + item.data().get() : item.text(), dialect());
+    return ofValues ? again : new Script.Item(again.statement(), item.text(), item.data());
+  }
+
+  private QueryResult executeParsed(Script.Item item, InputStream data) throws IOException {
     InputStream all =
         item.data().isEmpty() || item.data().get().isEmpty()
             ? data
@@ -449,6 +476,10 @@ public final class Session {
 
   /** Carries out a statement of a script, as {@link #execute(String)} does. */
   public QueryResult execute(Script.Item item) throws IOException {
+    return executeParsed(inDialect(item));
+  }
+
+  private QueryResult executeParsed(Script.Item item) throws IOException {
     if (state.parameters().isEmpty()) {
       return executeBound(item);
     }
@@ -702,6 +733,11 @@ public final class Session {
   /** A temporary table, or one of the catalog. */
   Storage storage(TableName name) {
     return temporary.find(name).orElseGet(() -> engine.storage(name.in(database())));
+  }
+
+  /** As {@link #storage}, for a name whose case does not count. */
+  Storage storageOfAnyCase(TableName name) {
+    return storage(StandardValues.table(engine, database(), temporary.names(), name));
   }
 
   Engine engine() {

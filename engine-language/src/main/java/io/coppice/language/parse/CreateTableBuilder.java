@@ -8,6 +8,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.expression.Literal.NullLiteral;
 import io.coppice.language.rewrite.StandardNames;
+import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
@@ -18,6 +19,7 @@ import io.coppice.language.type.DataType.NullableType;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -125,7 +127,7 @@ final class CreateTableBuilder {
       List<ClickHouseParser.TableClauseContext> clauses) {
     elements.forEach(this::element);
     Set<String> declared = columns.stream().map(Column::name).collect(Collectors.toSet());
-    if (!attaching) {
+    if (!attaching && !expressions.isStandard()) {
       columns.replaceAll(column -> StandardNames.replaced(column, declared::contains));
     }
     for (ParserRuleContext check : checks) {
@@ -339,6 +341,9 @@ final class CreateTableBuilder {
     ColumnClauses clauses = new ColumnClauses();
     clauses.type = Optional.ofNullable(type).map(expressions::type);
     nodes.forEach(clause -> clauses.add(name, clause));
+    if (expressions.isStandard() && type != null) {
+      clauses.markStandard(expressions.source(type));
+    }
     return clauses;
   }
 
@@ -390,6 +395,15 @@ final class CreateTableBuilder {
     ColumnClauses created() {
       type = type.map(AggregateNames::created);
       return this;
+    }
+
+    void markStandard(String writtenType) {
+      Map<String, Literal> marked = new LinkedHashMap<>(settings);
+      StandardDialect.length(writtenType).ifPresent(most -> marked.put(StandardNodes.LENGTH, most));
+      if (nullability.isEmpty()) {
+        marked.put(StandardNodes.MAY_BE_NULL, new Literal.BoolLiteral(true));
+      }
+      settings = marked;
     }
 
     Column column(String name) {
@@ -444,6 +458,8 @@ final class CreateTableBuilder {
         settings = expressions.settings(list.setting());
       } else if (node instanceof ClickHouseParser.ColumnKeyClauseContext) {
         keyColumns.add(column);
+      } else if (expressions.isStandard()) {
+        throw UnservedWords.error("COLLATE", node.getStart());
       }
       // COLLATE is read and, as by ClickHouse's MergeTree, has no effect.
     }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.antlr.v4.runtime.CharStream;
 import org.antlr.v4.runtime.CharStreams;
 import org.antlr.v4.runtime.CommonToken;
 import org.antlr.v4.runtime.CommonTokenStream;
@@ -42,8 +43,12 @@ final class Placeholder extends CommonToken {
   }
 
   /** The tokens of a text, with a placeholder for each parameter. */
-  static List<Token> tokens(String text) {
-    ClickHouseLexer lexer = new ClickHouseLexer(CharStreams.fromString(text));
+  static List<Token> tokens(String text, Dialect dialect) {
+    CharStream chars = CharStreams.fromString(text);
+    ClickHouseLexer lexer =
+        dialect == Dialect.STANDARD
+            ? new StandardLexer(StandardLexer.masked(text), chars)
+            : new ClickHouseLexer(chars);
     lexer.removeErrorListeners();
     CommonTokenStream stream = new CommonTokenStream(new QueryWords(lexer));
     stream.fill();

@@ -119,6 +119,12 @@ final class QueryBuilder {
         operands.size() == 1
             ? operands.get(0)
             : new Query.Union(operands, words.stream().map(QueryBuilder::operator).toList());
+    if (expressions.isStandard() && operands.size() > 1) {
+      boolean bareFirst = first != null || nodes.get(0).select() != null;
+      whole =
+          StandardDialect.whole(
+              (Query.Union) whole, bareFirst, nodes.get(nodes.size() - 1).select() != null);
+    }
     return ordered == null ? whole : sorted(whole, ordered);
   }
 
@@ -160,18 +166,22 @@ final class QueryBuilder {
         : all(new Select.Source.Table(tableName(node.tableName()), Optional.empty()));
   }
 
-  /** Each row is a tuple, because the table function takes a first string for its structure. */
   private Query.Body rows(ClickHouseParser.ValueRowsContext node) {
+    return rows(node.valueRow().stream().map(ClickHouseParser.ValueRowContext::arguments).toList());
+  }
+
+  /** Each row is a tuple, because the table function takes a first string for its structure. */
+  Query.Body rows(List<ClickHouseParser.ArgumentsContext> written) {
     Expression[] rows =
-        node.valueRow().stream()
-            .map(row -> expressions.arguments(row.arguments()))
+        written.stream()
+            .map(row -> row.direction().stream().map(expressions::withoutDirection).toList())
             .map(values -> new Expression.FunctionCall("tuple", List.of(), values, false))
             .toArray(Expression[]::new);
     return all(
         new Select.Source.Function(Expression.FunctionCall.of("values", rows), Optional.empty()));
   }
 
-  private static Select all(Select.Source source) {
+  static Select all(Select.Source source) {
     return Select.of(List.of(new Expression.Asterisk()), source);
   }
 

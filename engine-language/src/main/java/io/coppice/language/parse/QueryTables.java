@@ -284,7 +284,7 @@ public final class QueryTables {
   public static boolean isParameterized(Query.Body query) {
     String text = query.text(0);
     return text.contains("{")
-        && Placeholder.tokens(text).stream()
+        && Placeholder.tokens(text, Dialect.CLICKHOUSE).stream()
             .anyMatch(token -> token instanceof Placeholder place && !place.name.isEmpty());
   }
 

@@ -1,6 +1,7 @@
 package io.coppice.language.parse;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Insert;
@@ -23,6 +24,11 @@ import org.antlr.v4.runtime.misc.Interval;
 public final class Script {
   private final String text;
   private final CharStream chars;
+  private final Dialect dialect;
+
+  /** What the lexer reads. It has the positions of {@link #chars}. */
+  private final CharStream lexed;
+
   private int at;
   private int line = 1;
   private int lineStart;
@@ -30,10 +36,18 @@ public final class Script {
 
   /** A script of at most {@link Parser#MAX_TEXT_CHARS} characters. */
   public Script(String text) {
+    this(text, Dialect.CLICKHOUSE);
+  }
+
+  /** A script in a dialect. */
+  @Internal
+  public Script(String text, Dialect dialect) {
     Parser.bound(text);
     this.text = text;
     Heap.takingIfLarge(text.length());
     this.chars = CharStreams.fromString(text);
+    this.dialect = dialect;
+    this.lexed = dialect == Dialect.STANDARD ? StandardLexer.masked(text) : chars;
   }
 
   /**
@@ -51,7 +65,13 @@ public final class Script {
    * @throws EngineException SYNTAX_ERROR when there is none, or another behind it
    */
   public static Item one(String text) {
-    Script script = new Script(text);
+    return one(text, Dialect.CLICKHOUSE);
+  }
+
+  /** As {@link #one(String)}. In the standard dialect, the rows of VALUES are a query. */
+  @Internal
+  public static Item one(String text, Dialect dialect) {
+    Script script = new Script(text, dialect);
     Item item =
         script
             .next()
@@ -84,10 +104,12 @@ public final class Script {
       advance(end.getType() == Token.EOF ? chars.size() : end.getStopIndex() + 1);
       return Optional.of(new Item(byHand.get(), written, Optional.empty()));
     }
-    TreeBuilder builder = new TreeBuilder(text);
     if (first.getType() != ClickHouseParser.INSERT) {
       ClickHouseParser.OneStatementContext tree =
           Parser.tree(tokens, ClickHouseParser::oneStatement);
+      TreeBuilder builder =
+          new TreeBuilder(
+              text, StandardDialect.reads(tree.statement()) ? dialect : Dialect.CLICKHOUSE);
       Statement statement = new StatementBuilder(builder).statement(tree.statement());
       int stop = tree.statement().getStop().getStopIndex();
       advance(
@@ -96,8 +118,16 @@ public final class Script {
           new Item(statement, between(first.getStartIndex(), stop), Optional.empty()));
     }
     ClickHouseParser.OneInsertContext tree = Parser.tree(tokens, ClickHouseParser::oneInsert);
+    TreeBuilder builder = new TreeBuilder(text, dialect);
     Insert insert = new StatementBuilder(builder).insert(tree.insert());
     int stop = tree.insert().getStop().getStopIndex();
+    if (dialect == Dialect.STANDARD
+        && tree.insert().VALUES() != null
+        && tokens.LT(1).getText().equals("(")) {
+      insert =
+          StandardDialect.withRows(insert, new QueryBuilder(builder).rows(Template.rows(tokens)));
+      stop = tokens.LT(-1).getStopIndex();
+    }
     String written = between(first.getStartIndex(), stop);
     if (insert.infile().isEmpty() && insert.dataFormat().isPresent()) {
       boolean values = insert.dataFormat().get().equals("Values");
@@ -127,8 +157,9 @@ public final class Script {
   }
 
   private CommonTokenStream tokens() {
-    chars.seek(at);
-    ClickHouseLexer lexer = new ClickHouseLexer(chars);
+    lexed.seek(at);
+    ClickHouseLexer lexer =
+        dialect == Dialect.STANDARD ? new StandardLexer(lexed, chars) : new ClickHouseLexer(chars);
     lexer.removeErrorListeners();
     lexer.setLine(line);
     lexer.setCharPositionInLine(at - lineStart);

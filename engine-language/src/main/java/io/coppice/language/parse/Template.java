@@ -30,6 +30,7 @@ import org.antlr.v4.runtime.tree.ParseTree;
  */
 public final class Template {
   private final String text;
+  private final Dialect dialect;
   private final List<Token> tokens;
   private final List<Parameter> parameters = new ArrayList<>();
   private final Map<Token, Integer> indexes = new IdentityHashMap<>();
@@ -67,12 +68,20 @@ public final class Template {
    * @throws EngineException as {@link Parser} does; BAD_QUERY_PARAMETER if a name has two types
    */
   public Template(String text) {
+    this(text, Dialect.CLICKHOUSE);
+  }
+
+  /** Parses one statement of a dialect. */
+  @Internal
+  public Template(String text, Dialect dialect) {
+    this.dialect = dialect;
     Parser.bound(text);
     this.text = text;
-    tokens = text.contains("?") || text.contains("{") ? Placeholder.tokens(text) : List.of();
+    tokens =
+        text.contains("?") || text.contains("{") ? Placeholder.tokens(text, dialect) : List.of();
     boolean any = tokens.stream().anyMatch(token -> token instanceof Placeholder);
     tree = any ? parse(identifier -> identifier.name) : null;
-    plain = tree == null ? Optional.of(Script.one(text)) : Optional.empty();
+    plain = tree == null ? Optional.of(Script.one(text, dialect)) : Optional.empty();
     for (Token token : tokens) {
       if (tree != null && token instanceof Placeholder placeholder) {
         indexes.put(token, index(placeholder));
@@ -141,7 +150,7 @@ public final class Template {
     return parsed;
   }
 
-  private static List<ClickHouseParser.ArgumentsContext> rows(CommonTokenStream stream) {
+  static List<ClickHouseParser.ArgumentsContext> rows(CommonTokenStream stream) {
     List<ClickHouseParser.ArgumentsContext> rows = new ArrayList<>();
     do {
       expect(stream, "(");
@@ -208,7 +217,9 @@ public final class Template {
   }
 
   private TreeBuilder builder(IntFunction<Expression> values) {
-    return new TreeBuilder(text, place -> values.apply(indexes.get(place)));
+    boolean bound = tree.statement() == null || StandardDialect.reads(tree.statement());
+    return new TreeBuilder(
+        text, bound ? dialect : Dialect.CLICKHOUSE, place -> values.apply(indexes.get(place)));
   }
 
   /** The rows of an INSERT … VALUES that has parameters; none for other statements. */
@@ -225,6 +236,9 @@ public final class Template {
     return new Cell(
         node.getText(),
         single ? indexes.getOrDefault(node.getStart(), -1) : -1,
-        values -> StandardNames.replaced(builder(values).withoutDirection(node), name -> false));
+        values -> {
+          Expression value = builder(values).withoutDirection(node);
+          return dialect == Dialect.STANDARD ? value : StandardNames.replaced(value, name -> false);
+        });
   }
 }

@@ -19,6 +19,7 @@ import io.coppice.language.expression.Literal.NullLiteral;
 import io.coppice.language.expression.Literal.StringLiteral;
 import io.coppice.language.expression.QueryParameter;
 import io.coppice.language.expression.Window;
+import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.text.Quoted;
@@ -72,19 +73,31 @@ final class TreeBuilder {
 
   private final Function<Placeholder, Expression> bound;
 
+  private final boolean standard;
+
   TreeBuilder(String text) {
+    this(text, Dialect.CLICKHOUSE);
+  }
+
+  TreeBuilder(String text, Dialect dialect) {
     this(
         text,
+        dialect,
         placeholder -> {
           throw placeholder.misplaced();
         });
   }
 
   /** A builder for a text with parameters, whose expressions {@code bound} gives. */
-  TreeBuilder(String text, Function<Placeholder, Expression> bound) {
+  TreeBuilder(String text, Dialect dialect, Function<Placeholder, Expression> bound) {
+    this.standard = dialect == Dialect.STANDARD;
     this.bound = bound;
     this.text = text;
     this.singleChars = text.codePointCount(0, text.length()) == text.length();
+  }
+
+  boolean isStandard() {
+    return standard;
   }
 
   CreateTable createTable(ClickHouseParser.CreateTableContext tree) {
@@ -244,7 +257,7 @@ final class TreeBuilder {
     while (!chain.isEmpty()) {
       ClickHouseParser.ValueContext next = chain.pop();
       if (next instanceof ClickHouseParser.ConcatValueContext concat) {
-        joined.add("concat", false, value(concat.value(1)));
+        joined.add(standard ? StandardNodes.CONCAT : "concat", false, value(concat.value(1)));
       } else if (next instanceof ClickHouseParser.ComparisonValueContext comparison) {
         joined.set(compared(joined.get(), comparison, chain));
       } else {
@@ -302,7 +315,8 @@ final class TreeBuilder {
   }
 
   private Literal literal(ClickHouseParser.ValueContext node, String setting) {
-    if (!(value(node) instanceof Literal literal)) {
+    if (!((standard ? new TreeBuilder(text, Dialect.CLICKHOUSE, bound) : this).value(node)
+        instanceof Literal literal)) {
       throw SyntaxErrors.error(
           node.getStart(), "a number, a string or a bool for setting " + setting);
     }
@@ -327,10 +341,14 @@ final class TreeBuilder {
           && like.name().matches("(?i)(not)?i?like"))) {
         throw SyntaxErrors.error(escape.ESCAPE().getSymbol(), "LIKE before ESCAPE");
       }
-      return StandardForms.escaped(like, stringValue(escape.STRING().getSymbol()));
+      Expression mark = stringValue(escape.STRING().getSymbol());
+      return standard
+          ? FunctionCall.of(like.name(), like.arguments().get(0), like.arguments().get(1), mark)
+          : StandardForms.escaped(like, mark);
     }
     if (node instanceof ClickHouseParser.ZoneValueContext zone) {
-      return FunctionCall.of("toTimeZone", left, value(zone.value(1)));
+      return FunctionCall.of(
+          standard ? StandardNodes.AT_ZONE : "toTimeZone", left, value(zone.value(1)));
     }
     if (node instanceof ClickHouseParser.CastValueContext cast) {
       return castOf(left, cast, "");
@@ -447,7 +465,9 @@ final class TreeBuilder {
   /** The negative of a number; empty for another primary. */
   private Optional<Literal> negative(ClickHouseParser.PrimaryContext node) {
     if (node instanceof ClickHouseParser.NumberPrimaryContext number) {
-      return Optional.of(number(number.NUMBER().getSymbol(), "-"));
+      return exact(number).isPresent()
+          ? Optional.empty()
+          : Optional.of(number(number.NUMBER().getSymbol(), "-"));
     }
     boolean word =
         node instanceof ClickHouseParser.FractionPrimaryContext
@@ -459,6 +479,9 @@ final class TreeBuilder {
 
   private Expression castOf(
       Expression operand, ClickHouseParser.CastValueContext cast, String sign) {
+    if (standard) {
+      return StandardDialect.cast(operand, type(cast.castType()), source(cast.castType()));
+    }
     boolean textual =
         !(operand instanceof StringLiteral
                 || operand instanceof NullLiteral
@@ -498,9 +521,15 @@ final class TreeBuilder {
 
   // Primaries
 
+  /** The decimal that a number is in the standard dialect. */
+  private Optional<Expression> exact(ClickHouseParser.PrimaryContext number) {
+    return standard ? StandardDialect.decimal(number.getText()) : Optional.empty();
+  }
+
   private Expression primary(ClickHouseParser.PrimaryContext node) {
     if (node instanceof ClickHouseParser.NumberPrimaryContext number) {
-      return number(number.NUMBER().getSymbol(), "");
+      Literal plain = number(number.NUMBER().getSymbol(), "");
+      return exact(number).orElse(plain);
     }
     if (node instanceof ClickHouseParser.StringPrimaryContext string) {
       return stringValue(string.getStart());
@@ -519,13 +548,18 @@ final class TreeBuilder {
       return choice(choice);
     }
     if (node instanceof ClickHouseParser.CastPrimaryContext cast) {
+      if (standard && cast.dataType() != null) {
+        return StandardDialect.cast(
+            logical(cast.expression(0)), type(cast.dataType()), source(cast.dataType()));
+      }
       Expression target =
           cast.dataType() == null ? logical(cast.expression(1)) : typeLiteral(cast.dataType());
       return FunctionCall.of("CAST", logical(cast.expression(0)), target);
     }
     if (node instanceof ClickHouseParser.ExtractPrimaryContext extract) {
-      return StandardForms.extracted(
-          extract.identifier().getStart(), logical(extract.expression()));
+      Expression field =
+          StandardForms.extracted(extract.identifier().getStart(), logical(extract.expression()));
+      return standard ? StandardDialect.cast(field, "BIGINT") : field;
     }
     if (node instanceof ClickHouseParser.SubstringPrimaryContext substring) {
       return new FunctionCall(
@@ -555,9 +589,10 @@ final class TreeBuilder {
       return intervals(interval.STRING().getSymbol());
     }
     if (node instanceof ClickHouseParser.DatePrimaryContext date) {
-      return FunctionCall.of(
-          date.DATE() != null ? "toDate" : "toDateTime",
-          new StringLiteral(string(date.STRING().getSymbol())));
+      Literal written = new StringLiteral(string(date.STRING().getSymbol()));
+      return standard
+          ? StandardDialect.cast(written, date.getStart().getText())
+          : FunctionCall.of(date.DATE() != null ? "toDate" : "toDateTime", written);
     }
     if (node instanceof ClickHouseParser.TuplePrimaryContext tuple) {
       return tuple(tuple);
@@ -602,7 +637,7 @@ final class TreeBuilder {
       if (!fraction.NUMBER().getText().matches("[0-9]+([eE][+-]?[0-9]+)?")) {
         throw SyntaxErrors.error(fraction.getStop(), "the digits of a fraction");
       }
-      return new FloatLiteral(Double.parseDouble(fraction.getText()));
+      return exact(fraction).orElse(new FloatLiteral(Double.parseDouble(fraction.getText())));
     }
     if (node instanceof ClickHouseParser.MatchingColumnsPrimaryContext columns) {
       return columns(
@@ -963,7 +998,8 @@ final class TreeBuilder {
 
   DataType type(ParserRuleContext node) {
     TerminalNode zone = node.getToken(ClickHouseParser.TIME_ZONE, 0);
-    return TypeParser.parse(zone == null ? source(node) : StandardForms.timestamp(node, zone));
+    String name = zone == null ? source(node) : StandardForms.timestamp(node, zone);
+    return TypeParser.parse(standard ? StandardDialect.typeName(name) : name);
   }
 
   private StringLiteral typeLiteral(ParserRuleContext node) {

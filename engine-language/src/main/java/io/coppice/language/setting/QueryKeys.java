@@ -50,6 +50,12 @@ public final class QueryKeys {
               false,
               "FINAL combines rows only within each partition.")
           .with(CHANGES_CLAUSES, CHANGES_ROWS);
+  public static final SettingKey<Boolean> STANDARD_SQL =
+      KEYS.flag(
+              "standard_sql",
+              false,
+              "A statement of standard SQL has its standard meaning, or is refused.")
+          .with(SettingKey.Trait.OWN, NOT_SENT_WITH_QUERY, WHOLE_STATEMENT, READONLY_MAY_CHANGE);
   public static final SettingKey<Boolean> JOIN_USE_NULLS =
       KEYS.flag(
               "join_use_nulls",

@@ -6,10 +6,15 @@ import io.coppice.engine.view.TableVersion;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.Select;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.scan.Scan;
 import io.coppice.query.context.Context;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.plan.Relation;
 import java.io.IOException;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -33,6 +38,24 @@ public final class KnownColumns implements NameScope.Tables {
   /** The scope of a whole statement. */
   public static NameScope scope(Context context) {
     return NameScope.of(new KnownColumns(context));
+  }
+
+  /**
+   * The columns of a table or a table function.
+   *
+   * @param visible those that {@code *} stands for
+   * @param types of the hidden ones too
+   */
+  public record Typed(List<OutputColumn> visible, Map<String, DataType> types) {}
+
+  /** The columns of any source, with the errors that reading it would have. */
+  public static Typed typed(Context context, Select.Source source) {
+    try (Analysis analysis = new Analysis(true)) {
+      Relation relation = QueryPlanner.of(context).relation(source, analysis);
+      return new Typed(relation.visible(), relation.types());
+    } catch (IOException e) {
+      throw Subqueries.failed(e);
+    }
   }
 
   @Override

@@ -1,6 +1,9 @@
 package io.coppice.query.statement;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.transaction.TransactionErrors;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Query;
@@ -18,6 +21,7 @@ import io.coppice.query.insert.Inserts;
 import io.coppice.query.insert.OutputFiles;
 import io.coppice.query.resolve.StatementResolver;
 import io.coppice.query.shard.StagedSelect;
+import io.coppice.query.standard.StandardStatements;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -44,7 +48,36 @@ public record Execution(
    * @param entersHere false if another server has resolved the statement already
    */
   public StatementResult run(Statement given, boolean entersHere) throws IOException {
+    boolean standard = QueryKeys.STANDARD_SQL.in(context.settings());
+    if (entersHere && context.distributedDepth() == 0) {
+      if (standard != QueryKeys.STANDARD_SQL.in(session.settings())) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "%s decides how a statement is read, so its SETTINGS clause cannot change it; use SET",
+            QueryKeys.STANDARD_SQL);
+      }
+      if (standard) {
+        return runStandard(StandardStatements.named(context, given));
+      }
+    }
     return transaction.run(context, given, () -> resolveAndRun(given, entersHere));
+  }
+
+  private StatementResult runStandard(Statement named) throws IOException {
+    StandardStatements.refuseOtherSettings(StatementDeclarations.querySettings(named));
+    Context under =
+        StandardStatements.context(context, named, new DatabaseStatements(context).logs(named));
+    Execution execution = new Execution(under, session, transaction, data, stage, countsChanges);
+    return transaction.run(
+        under,
+        named,
+        () -> {
+          Statement bound = StandardStatements.bound(under, named);
+          under
+              .snapshot()
+              .release(); // the translation's own does not expect the statement's tables
+          return execution.resolveAndRun(bound, true);
+        });
   }
 
   private StatementResult resolveAndRun(Statement given, boolean entersHere) throws IOException {

@@ -3,6 +3,7 @@ package io.coppice.query.statement;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.coppice.base.bytes.Heap;
+import io.coppice.language.parse.Dialect;
 import io.coppice.language.parse.Script;
 import io.coppice.language.parse.Template;
 import io.coppice.language.statement.Insert;
@@ -10,9 +11,9 @@ import io.coppice.language.statement.Query;
 import java.util.Optional;
 
 /**
- * The syntax trees of recent queries, by their text. A tree depends on nothing but the text, so one
- * cache serves the process and is never invalidated. Of an INSERT into a table, the line above its
- * rows is kept. Other statements are not, because they seldom repeat and may hold rows or
+ * The syntax trees of recent queries, by their text. A tree depends only on its text and dialect,
+ * so one cache serves the process and is never invalidated. Of an INSERT into a table, the line
+ * above its rows is kept. Other statements are not, because they seldom repeat and may hold rows or
  * passwords. Thread-safe.
  */
 public final class ParsedQueries {
@@ -23,6 +24,8 @@ public final class ParsedQueries {
   private static final Cache<String, Script.Item> ITEMS = cache(40);
 
   private static final Cache<String, Script.Item> INSERTS = cache(40);
+
+  private static final Cache<String, Script.Item> STANDARD_ITEMS = cache(40);
 
   /** A template also holds its tokens and the parser's tree. */
   private static final Cache<String, Template> TEMPLATES = cache(200);
@@ -45,6 +48,22 @@ public final class ParsedQueries {
     }
     Script.Item item = Script.one(text);
     keep(text, item);
+    return item;
+  }
+
+  /** As {@link Script#one(String, Dialect)}. */
+  public static Script.Item one(String text, Dialect dialect) {
+    if (dialect == Dialect.CLICKHOUSE) {
+      return one(text);
+    }
+    boolean small = text.length() <= MAX_TEXT_CHARS;
+    Script.Item item = small ? STANDARD_ITEMS.getIfPresent(text) : null;
+    if (item == null) {
+      item = Script.one(text, dialect);
+      if (small && item.statement() instanceof Query) {
+        STANDARD_ITEMS.put(text, item);
+      }
+    }
     return item;
   }
 

@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Dialect;
 import io.coppice.language.parse.Script;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Quoted;
@@ -51,6 +52,18 @@ public record ClientStatement(Script.Item item, InputStream data) {
   public static ClientStatement read(
       Optional<String> query, InputStream all, Map<String, String> values, int mostBytes)
       throws IOException {
+    return read(query, all, values, mostBytes, Dialect.CLICKHOUSE);
+  }
+
+  /** The same for a session that may have {@code standard_sql}. */
+  public static ClientStatement read(
+      Optional<String> query,
+      InputStream all,
+      Map<String, String> values,
+      int mostBytes,
+      Dialect dialect)
+      throws IOException {
+    boolean cached = dialect == Dialect.CLICKHOUSE;
     boolean onlyRows = query.filter(ROWS_FOLLOW.asMatchPredicate()).isPresent();
     PushbackInputStream body = new PushbackInputStream(all);
     byte[] head = onlyRows ? new byte[0] : head(body, mostBytes);
@@ -63,7 +76,7 @@ public record ClientStatement(Script.Item item, InputStream data) {
             ? ByteText.of(head, 0, Math.max(0, lineEnd))
             : start.substring(0, start.length() - 1);
     Optional<Script.Item> repeated =
-        values.isEmpty() ? ParsedQueries.findInsert(line) : Optional.empty();
+        cached && values.isEmpty() ? ParsedQueries.findInsert(line) : Optional.empty();
     if (repeated.isPresent()) {
       return withRows(
           repeated.get(),
@@ -76,11 +89,17 @@ public record ClientStatement(Script.Item item, InputStream data) {
       throw tooLong(mostBytes, "");
     }
     String filled = filled(text, values);
-    Optional<Script.Item> known = cut ? Optional.empty() : ParsedQueries.find(filled);
+    if (!cached && !filled.equals(text)) {
+      // The values are quoted with backslashes, which would end their strings.
+      throw new EngineException(
+          ErrorCode.NOT_IMPLEMENTED,
+          "a server does not support query parameters with standard_sql");
+    }
+    Optional<Script.Item> known = cut || !cached ? Optional.empty() : ParsedQueries.find(filled);
     if (known.isPresent()) {
       return withoutRows(known.get(), body.read() >= 0);
     }
-    Script script = new Script(filled);
+    Script script = new Script(filled, dialect);
     Script.Item item;
     try {
       item =
@@ -97,11 +116,15 @@ public record ClientStatement(Script.Item item, InputStream data) {
         throw tooLong(mostBytes, "");
       }
       ClientStatement only = withoutRows(item, script.next().isPresent() || body.read() >= 0);
-      ParsedQueries.keep(filled, item);
+      if (cached) {
+        ParsedQueries.keep(filled, item);
+      }
       return only;
     }
     Script.Item insert = new Script.Item(item.statement(), item.text(), Optional.of(""));
-    ParsedQueries.keepInsert(line, insert);
+    if (cached) {
+      ParsedQueries.keepInsert(line, insert);
+    }
     return withRows(
         insert,
         new ByteArrayInputStream(ByteText.bytes(script.behindInsert())),

@@ -149,7 +149,8 @@ final class QueryCall {
                   ? Bodies.bounded(Bodies.unframed(bounded, engine.allocator()), mostBytes)
                   : bounded,
               session.parameters(asked.values()),
-              session.maxQueryBytes());
+              session.maxQueryBytes(),
+              session.dialect());
       Statement statement = text.item().statement();
       statementText = text.item().text();
       logged = session.logs(statement);

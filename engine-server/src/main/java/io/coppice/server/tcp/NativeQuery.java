@@ -7,6 +7,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.InsertResult;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Dialect;
 import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.setting.SettingKey;
@@ -205,7 +206,8 @@ final class NativeQuery implements AutoCloseable {
             Optional.empty(),
             new ByteArrayInputStream(ByteText.bytes(packet.text())),
             own.parameters(packet.parameters()),
-            own.maxQueryBytes());
+            own.maxQueryBytes(),
+            secondary() ? Dialect.CLICKHOUSE : own.dialect());
     Statement statement = withoutClientFiles(text.item().statement());
     if (secondary() && statement instanceof Query) {
       own.runFor(sent.keySet());

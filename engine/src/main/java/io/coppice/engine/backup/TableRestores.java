@@ -33,6 +33,7 @@ import io.coppice.engine.table.PartAdaptation;
 import io.coppice.engine.table.PartCopier;
 import io.coppice.engine.table.SharedTables;
 import io.coppice.engine.table.TableState;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Tables;
 import io.coppice.engine.view.ViewStorage;
@@ -542,6 +543,11 @@ record TableRestores(
       throws IOException {
     TableState table = storage.state();
     table.refuseIfReadOnly("restore");
+    if (!wanted.mustBeEmpty()
+        || !UniqueKey.holds(wanted.create())
+        || !wanted.create().primaryKey().equals(table.create().primaryKey())) {
+      UniqueKey.refuse(table, "a RESTORE beside other rows, or from another definition,");
+    }
     if (wanted.mustBeEmpty()) {
       requireFillable(storage, wanted); // while a refusal still leaves the staged parts
     }

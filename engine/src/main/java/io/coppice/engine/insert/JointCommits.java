@@ -11,12 +11,16 @@ import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.TablePublisher;
 import io.coppice.engine.table.TableState;
+import io.coppice.engine.table.UniqueKey;
+import io.coppice.parts.name.PartName;
 import java.io.IOException;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Commits the parts of an insert or a transaction to one plain table or several: it locks the
@@ -116,6 +120,11 @@ public final class JointCommits {
         for (PlainCommit commit : commits) {
           commit.lock();
         }
+        for (PlainCommit commit : commits) {
+          if (UniqueKey.holds(commit.table().create())) {
+            checkKeys(commit);
+          }
+        }
         step.run();
       } catch (IOException | RuntimeException | Error e) {
         try {
@@ -125,6 +134,31 @@ public final class JointCommits {
               unknown.code(), unknown.getMessage() + ": " + IoFailures.describe(e), e);
         }
         throw e;
+      }
+    }
+
+    /**
+     * Two views may bring parts to the same table, so the keys of one are sought in the other's.
+     */
+    private void checkKeys(PlainCommit commit) throws IOException {
+      Map<PartName, String> added = new LinkedHashMap<>();
+      Map<PartName, String> others = new LinkedHashMap<>();
+      Set<PartName> replaced = new HashSet<>();
+      for (PlainCommit one : commits) {
+        if (one.table().uuid().equals(commit.table().uuid())) {
+          List<PartName> names = one.number();
+          for (int i = 0; i < names.size(); i++) {
+            NewPart part = one.parts().get(i);
+            boolean adds = part.effect() == NewPart.Effect.ADDS;
+            (adds && one.equals(commit) ? added : others).put(names.get(i), part.directory());
+            if (!adds) {
+              replaced.add(part.written());
+            }
+          }
+        }
+      }
+      if (!added.isEmpty()) {
+        UniqueKey.checkNow(commit.table(), added, others, replaced);
       }
     }
 

@@ -9,6 +9,7 @@ import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.engine.table.PartCopier;
 import io.coppice.engine.table.TableState;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.version.JointPublications;
 import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Alter;
@@ -101,7 +102,9 @@ public final class LocalInserts {
             follow(part, known, temporary + "_following");
           }
         };
-    return new PlainCommit(table, added, table.commits().readLock(), following, publication);
+    Lock lock =
+        UniqueKey.holds(table.create()) ? table.commits().writeLock() : table.commits().readLock();
+    return new PlainCommit(table, added, lock, following, publication);
   }
 
   /** Lets a part follow the ALTERs that it has missed. */

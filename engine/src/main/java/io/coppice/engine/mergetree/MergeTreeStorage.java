@@ -36,6 +36,7 @@ import io.coppice.engine.table.RestoreReceipts;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.StorageContext;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
@@ -180,7 +181,11 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       public InsertResult finishWithIds(
           PartBuilder builder, Optional<CatalogLock.Step<PartIds>> id, TableInsert.Finish alone)
           throws IOException {
-        return merging() && id.isEmpty() && inserts().underWay() > GROUP_WRITERS
+        // One duplicate key would fail all inserts of a group.
+        return merging()
+                && id.isEmpty()
+                && inserts().underWay() > GROUP_WRITERS
+                && !UniqueKey.holds(create())
             ? groups.finish(begun, builder, partition -> DedupIds.Ids.NONE, alone)
             : alone.run();
       }
@@ -326,6 +331,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   private void alter(
       List<Alter.Command> commands, List<Alter.Command> rows, Map<String, Literal> settings)
       throws IOException {
+    UniqueKey.checkAlter(table, commands);
     Alteration planned = Alteration.of(create(), commands, table.profile(), settings);
     mutating.finishAffected(commands);
     AlterPreflight preflight = new AlterPreflight(table);
@@ -488,14 +494,18 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
           commands.stream().flatMap(one -> leaving(one).stream()).toList(),
           command instanceof Alter.DetachPartition);
     } else if (command instanceof Alter.AttachPartition attach) {
+      UniqueKey.refuse(table, "attaching parts");
       partitionCommands.attach(table, attach.partition(), settings);
     } else if (command instanceof Alter.ReplacePartition replace) {
+      UniqueKey.refuse(table, "copying a partition");
       AbstractMergeTreeStorage from =
           AbstractMergeTreeStorage.of(context.tables().storage(replace.from()));
       from.awaitMutated(replace.partition(), settings);
       partitionCommands.replace(table, from.table, replace);
     } else if (command instanceof Alter.MovePartitionToTable move) {
-      partitionCommands.move(table, moveTarget(move, MergeTreeStorage.class).table, move);
+      TableState target = moveTarget(move, MergeTreeStorage.class).table;
+      UniqueKey.refuse(target, "moving a partition");
+      partitionCommands.move(table, target, move);
     } else {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,

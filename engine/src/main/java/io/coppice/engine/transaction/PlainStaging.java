@@ -9,15 +9,21 @@ import io.coppice.engine.insert.EarlierAttempts;
 import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.KnownIds;
 import io.coppice.engine.insert.PartIds;
+import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.mergetree.MergeTreeStorage;
+import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.TableState;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The last step of a transaction's insert into one plain table. It drops the parts that the table
@@ -48,6 +54,7 @@ public final class PlainStaging implements TableInsert.Commit {
             all -> {
               TableWrites writes = all.writes(table);
               if (ids.isEmpty()) {
+                checkKeys(writes, written);
                 all.repeats.note(scope, false, !written.isEmpty());
                 return new TableInsert.Committed(
                     writes.added.add(temporary, written, Optional.empty()), List.of(), 0);
@@ -55,6 +62,7 @@ public final class PlainStaging implements TableInsert.Commit {
               List<PartName> names = written.stream().map(WrittenPart::name).toList();
               KnownIds.Sifted sifted =
                   writes.ids.sift(scope, names, ids, blocks.allClaims(), all.repeats);
+              checkKeys(writes, sifted.ofFresh(written));
               return writes.ids.add(
                   sifted,
                   writes.added.add(temporary, sifted.ofFresh(written), Optional.empty()),
@@ -62,12 +70,28 @@ public final class PlainStaging implements TableInsert.Commit {
             });
   }
 
+  /** The statement fails for a key that the transaction sees. The commit checks the others. */
+  private void checkKeys(TableWrites writes, List<WrittenPart> written) throws IOException {
+    if (UniqueKey.holds(table.create()) && !written.isEmpty()) {
+      Map<PartName, String> added = new LinkedHashMap<>();
+      written.forEach(
+          part ->
+              added.put(
+                  writes.added.numbered(part.name()), PlainCommit.prefix(temporary) + part.name()));
+      try (HeldTable rows = writes.hold()) {
+        UniqueKey.check(state, rows, added, Map.of(), Set.of());
+      }
+    }
+  }
+
   /** Gathers a small insert with others, unless it is deduplicated. */
   @Override
   public InsertResult finishWithIds(
       PartBuilder builder, Optional<CatalogLock.Step<PartIds>> ids, TableInsert.Finish alone)
       throws IOException {
-    if (ids.isPresent() || !scope.transaction().write(all -> gather(all, builder))) {
+    if (ids.isPresent()
+        || UniqueKey.holds(table.create())
+        || !scope.transaction().write(all -> gather(all, builder))) {
       return alone.run();
     }
     state.resources().statistics().count(Event.INSERTED_ROWS, builder.rowCount());

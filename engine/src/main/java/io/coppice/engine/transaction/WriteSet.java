@@ -12,6 +12,7 @@ import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.table.HeldTable;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.NullStorage;
@@ -291,6 +292,7 @@ public final class WriteSet {
           writes.drop(drop.partition());
         } else if (command instanceof Alter.ReplacePartition copy) {
           context.ddl().gate().admitParts(name);
+          UniqueKey.refuse(writes.table, "copying a partition");
           writes.replace(
               writes(changeable(copy.from())),
               copy.partition(),

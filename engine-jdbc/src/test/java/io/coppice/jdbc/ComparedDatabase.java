@@ -1,0 +1,110 @@
+package io.coppice.jdbc;
+
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/** A new database whose answers have one text for all products. */
+final class ComparedDatabase implements AutoCloseable {
+  static final String ERROR = "error";
+
+  private static final MathContext FLOAT_DIGITS = new MathContext(6);
+  private static final MathContext DIGITS = new MathContext(12);
+
+  final Connection connection;
+  private SQLException lastError;
+
+  private ComparedDatabase(String url) throws SQLException {
+    connection = DriverManager.getConnection(url);
+  }
+
+  static ComparedDatabase coppice() throws SQLException {
+    return new ComparedDatabase("jdbc:coppice:?standard_sql=true");
+  }
+
+  static ComparedDatabase duckDb() throws SQLException {
+    ComparedDatabase database = new ComparedDatabase("jdbc:duckdb:");
+    database.run("SET threads = 1");
+    return database;
+  }
+
+  static ComparedDatabase h2() throws SQLException {
+    return new ComparedDatabase("jdbc:h2:mem:;DEFAULT_NULL_ORDERING=LAST");
+  }
+
+  void run(String sql) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+
+  /** The error of the last answer that was {@link #ERROR}. */
+  SQLException lastError() {
+    return lastError;
+  }
+
+  /**
+   * The rows of a query, the count of a change, or {@link #ERROR}. Rows are sorted unless the
+   * statement ends in an ORDER BY.
+   */
+  String answer(String sql) {
+    try (Statement statement = connection.createStatement()) {
+      if (!statement.execute(sql)) {
+        return sql.matches("(?is)(INSERT|UPDATE|DELETE).*")
+            ? statement.getUpdateCount() + " changed"
+            : "done";
+      }
+      List<String> rows = new ArrayList<>();
+      try (ResultSet result = statement.getResultSet()) {
+        while (result.next()) {
+          List<String> values = new ArrayList<>();
+          for (int i = 1; i <= result.getMetaData().getColumnCount(); i++) {
+            values.add(text(result.getObject(i)));
+          }
+          rows.add(String.join(", ", values));
+        }
+      }
+      if (!sql.matches("(?is).*ORDER BY [^)]*")) {
+        Collections.sort(rows);
+      }
+      return rows.isEmpty() ? "no rows" : String.join("; ", rows);
+    } catch (SQLException e) {
+      lastError = e;
+      return ERROR;
+    }
+  }
+
+  private static String text(Object value) throws SQLException {
+    if (value instanceof java.sql.Array array) {
+      List<String> elements = new ArrayList<>();
+      for (Object element : (Object[]) array.getArray()) {
+        elements.add(text(element));
+      }
+      return elements.toString();
+    } else if (value instanceof java.sql.Timestamp time) {
+      return time.toLocalDateTime().toString();
+    } else if (value instanceof Number number && Double.isFinite(number.doubleValue())) {
+      BigDecimal exact = new BigDecimal(number.toString());
+      return (value instanceof Float
+              ? exact.round(FLOAT_DIGITS)
+              : value instanceof Double ? exact.round(DIGITS) : exact)
+          .stripTrailingZeros()
+          .toPlainString();
+    }
+    return value instanceof String text
+        ? "'" + text + "'"
+        : value == null ? "NULL" : value.toString();
+  }
+
+  @Override
+  public void close() throws SQLException {
+    connection.close();
+  }
+}

@@ -1,0 +1,317 @@
+package io.coppice.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.sql.Date;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.sql.Timestamp;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Calendar;
+import java.util.List;
+import java.util.Map;
+import java.util.TimeZone;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The setting {@code standard_sql}. DuckDB gives the right results. */
+class StandardSqlTest {
+  private static final List<String> NUMBERS =
+      List.of(
+          "TINYINT",
+          "SMALLINT",
+          "INTEGER",
+          "BIGINT",
+          "DECIMAL(9, 2)",
+          "DECIMAL(18, 4)",
+          "REAL",
+          "DOUBLE");
+
+  private ComparedDatabase coppice;
+  private ComparedDatabase duckDb;
+  private final List<String> differences = new ArrayList<>();
+
+  @BeforeEach
+  void open() throws SQLException {
+    coppice = ComparedDatabase.coppice();
+    duckDb = ComparedDatabase.duckDb();
+  }
+
+  @AfterEach
+  void close() throws SQLException {
+    coppice.close();
+    duckDb.close();
+  }
+
+  private void compare(String line) {
+    String[] halves = line.split(" => ", 2);
+    String expected = halves.length == 2 ? halves[1] : duckDb.answer(line);
+    String found = coppice.answer(halves[0]);
+    boolean failed = found.equals(ComparedDatabase.ERROR);
+    if (!found.equals(expected)
+        && !(failed && expected.equals("error " + coppice.lastError().getErrorCode()))) {
+      differences.add(
+          "%s%n  expected %s%n  found    %s"
+              .formatted(
+                  halves[0],
+                  expected.equals(ComparedDatabase.ERROR) ? duckDb.lastError() : expected,
+                  failed ? coppice.lastError() : found));
+    }
+  }
+
+  private void assertNoDifference() {
+    assertThat(String.join("\n", differences)).isEmpty();
+  }
+
+  @Test
+  void statementsHaveTheirStandardMeaning() throws IOException {
+    try (InputStream in = getClass().getResourceAsStream("standard-sql.txt")) {
+      new String(in.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> !line.isEmpty() && !line.startsWith("#"))
+          .forEach(this::compare);
+    }
+    assertNoDifference();
+  }
+
+  private void createNumbers() throws SQLException {
+    String columns =
+        IntStream.range(0, NUMBERS.size())
+            .mapToObj(i -> "c" + i + " " + NUMBERS.get(i))
+            .collect(Collectors.joining(", "));
+    for (ComparedDatabase database : List.of(coppice, duckDb)) {
+      database.run("CREATE TABLE n (id INT NOT NULL, " + columns + ")");
+      database.run(
+          "INSERT INTO n VALUES (1, 7, -3, 11, -5, 2.5, -0.125, 1.5, -2.25), (2, -4, 2, -4, 9, -4, 2, 2, 9), (3, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL)");
+    }
+  }
+
+  @Test
+  void operatorsTakeEachPairOfNumberTypes() throws SQLException {
+    createNumbers();
+    for (int left = 0; left < NUMBERS.size(); left++) {
+      for (int right = 0; right < NUMBERS.size(); right++) {
+        compare(
+            "SELECT id, a + b, a - b, a * b, a / b, a % b, a = b, a < b, a IN (b, 7), coalesce(a, b), nullif(a, b), CAST(a AS TYPE) FROM n"
+                .replaceAll("\\ba\\b", "c" + left)
+                .replaceAll("\\bb\\b", "c" + right)
+                .replace("TYPE", NUMBERS.get(right)));
+      }
+    }
+    assertNoDifference();
+  }
+
+  @Test
+  void anOverflowIsAnError() {
+    Map<String, String> greatest =
+        Map.of(
+            "TINYINT",
+            "127",
+            "SMALLINT",
+            "32767",
+            "INTEGER",
+            "2147483647",
+            "BIGINT",
+            "9223372036854775807");
+    greatest.forEach(
+        (type, value) -> {
+          compare("CREATE TABLE t (x %s)".formatted(type));
+          compare("INSERT INTO t VALUES (%s), (NULL)".formatted(value));
+          for (String item :
+              List.of(
+                  "x + 1",
+                  "x - 1",
+                  "x * x",
+                  "-x - 1",
+                  "-x - 2",
+                  "-(-x - 1)",
+                  "abs(-x - 1)",
+                  "sum(x) + sum(x)")) {
+            compare("SELECT " + item + " FROM t");
+          }
+          compare("INSERT INTO t SELECT x + 0.5 FROM t");
+          compare("INSERT INTO t VALUES (%s + 1.0)".formatted(value));
+          compare("DROP TABLE t");
+        });
+    assertNoDifference();
+  }
+
+  @Test
+  void aggregatesOfNoRowsAreNull() throws SQLException {
+    createNumbers();
+    List<String> functions =
+        List.of(
+            "count",
+            "sum",
+            "avg",
+            "min",
+            "max",
+            "stddev_samp",
+            "stddev_pop",
+            "var_samp",
+            "var_pop");
+    for (String column : List.of("id", "c0", "c3", "c4", "c5", "c6", "c7")) {
+      for (String form : List.of("%s(%s)", "%s(DISTINCT %s)", "%s(%s) FILTER (WHERE id > 2)")) {
+        String items =
+            functions.stream()
+                .map(function -> form.formatted(function, column))
+                .collect(Collectors.joining(", "));
+        for (String rest : List.of("", " WHERE id > 9", " GROUP BY id")) {
+          compare("SELECT " + items + " FROM n" + rest);
+        }
+      }
+      compare(
+          functions.stream()
+              .map(function -> function + "(" + column + ") OVER w")
+              .collect(
+                  Collectors.joining(
+                      ", ",
+                      "SELECT id, ",
+                      " FROM n WINDOW w AS (ORDER BY id ROWS BETWEEN 2 PRECEDING AND 1 PRECEDING)")));
+    }
+    assertNoDifference();
+  }
+
+  @Test
+  void resultsHaveStandardClassesAndLabels() throws SQLException {
+    coppice.run("CREATE TABLE t (Id INT, d DATE)");
+    coppice.run("INSERT INTO t VALUES (1, DATE '1960-05-01')");
+    try (Statement sql = coppice.connection.createStatement();
+        ResultSet row =
+            sql.executeQuery(
+                "SELECT a.ID, b.id, 1 AS One, a.id = 1, a.id + 1, 1.50, a.d, count(*), length('a') FROM t a, t b GROUP BY a.id, b.id, a.d")) {
+      assertThat(row.next()).isTrue();
+      ResultSetMetaData columns = row.getMetaData();
+      List<Object> values = new ArrayList<>();
+      List<String> labels = new ArrayList<>();
+      for (int i = 1; i <= columns.getColumnCount(); i++) {
+        values.add(row.getObject(i));
+        labels.add(columns.getColumnLabel(i));
+      }
+      assertThat(values)
+          .containsExactly(
+              1, 1, 1, true, 2, new BigDecimal("1.50"), Date.valueOf("1960-05-01"), 1L, 1L);
+      assertThat(labels)
+          .startsWith("Id", "Id", "One", "a.id = 1", "a.id + 1")
+          .contains("d", "count(*)");
+    }
+  }
+
+  @Test
+  void parametersAreConvertedAsLiteralsAre() throws SQLException {
+    coppice.run(
+        "CREATE TABLE Orders (id INT PRIMARY KEY, price DECIMAL(5, 2), at TIMESTAMP, day DATE, note VARCHAR, twice INT)");
+    Calendar tokyo = Calendar.getInstance(TimeZone.getTimeZone("Asia/Tokyo"));
+    Timestamp time = Timestamp.from(Instant.parse("2024-03-01T20:00:00.5Z"));
+    try (PreparedStatement insert =
+        coppice.connection.prepareStatement(
+            "INSERT INTO orders (ID, price, at, day, note, twice) VALUES (?, ?, ?, ?, 'a\\' || ?, ? * 2)")) {
+      for (int id = 1; id <= 2; id++) {
+        insert.setInt(1, id);
+        insert.setObject(2, id == 1 ? new BigDecimal("1.999") : (Object) 19.99);
+        insert.setTimestamp(3, time, tokyo);
+        insert.setDate(4, Date.valueOf("1960-05-01"));
+        insert.setString(5, id == 1 ? "'" : null);
+        insert.setInt(6, id);
+        insert.addBatch();
+      }
+      assertThat(insert.executeBatch()).containsExactly(1, 1);
+      assertThatThrownBy(insert::execute)
+          .hasMessageContaining("two rows with the primary key id = 2");
+      insert.setObject(1, null);
+      assertThatThrownBy(insert::execute).hasMessageContaining("NOT NULL");
+      insert.setInt(1, 3);
+      insert.setInt(2, 1000);
+      assertThatThrownBy(insert::execute).isInstanceOf(java.sql.SQLDataException.class);
+    }
+    assertThat(coppice.answer("SELECT * FROM orders"))
+        .isEqualTo(
+            "1, 2, 2024-03-02T05:00:00.500, 1960-05-01, 'a\\'', 2; 2, 19.99, 2024-03-02T05:00:00.500, 1960-05-01, NULL, 4");
+    try (PreparedStatement update =
+            coppice.connection.prepareStatement(
+                "UPDATE orders SET price = ? WHERE at = ? AND day = ? AND id = ANY(?)");
+        PreparedStatement query =
+            coppice.connection.prepareStatement(
+                "SELECT at, price FROM orders WHERE id = ? LIMIT ?")) {
+      update.setDouble(1, 0.125);
+      update.setTimestamp(2, time, tokyo);
+      update.setDate(3, Date.valueOf("1960-05-01"));
+      update.setObject(4, List.of(2, 3));
+      assertThat(update.executeUpdate()).isEqualTo(1);
+      for (int id : new int[] {1, 2, 1}) {
+        query.setInt(1, id);
+        query.setInt(2, 5);
+        try (ResultSet row = query.executeQuery()) {
+          assertThat(row.next()).isTrue();
+          assertThat(row.getTimestamp(1, tokyo)).isEqualTo(time);
+          assertThat(row.getBigDecimal(2)).isEqualByComparingTo(id == 1 ? "2" : "0.13");
+        }
+      }
+    }
+  }
+
+  @Test
+  void quotedTextsKeepTheirValues() throws SQLException {
+    String odd = "a\\' \"`\\";
+    try (Statement sql = coppice.connection.createStatement();
+        ResultSet row =
+            sql.executeQuery(
+                "SELECT " + sql.enquoteLiteral(odd) + " AS " + sql.enquoteIdentifier(odd, false))) {
+      assertThat(row.next()).isTrue();
+      assertThat(row.getString(odd)).isEqualTo(odd);
+    }
+  }
+
+  @Test
+  void theUrlTurnsTransactionsOn() throws SQLException {
+    coppice.run("CREATE TABLE t (id INT)");
+    coppice.connection.setAutoCommit(false);
+    coppice.run("INSERT INTO t VALUES (1)");
+    assertThat(coppice.answer("UPDATE t SET id = 2")).isEqualTo("1 changed");
+    coppice.connection.rollback();
+    assertThat(coppice.answer("SELECT count(*) FROM t")).isEqualTo("0");
+  }
+
+  @Test
+  void definitionsMeanTheSameWithoutTheSetting() throws SQLException {
+    coppice.run(
+        "CREATE TABLE t (id INT NOT NULL, s VARCHAR(3) DEFAULT 'ë\\', CONSTRAINT c CHECK (id * 0.1 <> 0.3))");
+    coppice.run(
+        "CREATE VIEW v AS SELECT -a.id AS id, length(a.s) AS n, b.id AS other FROM t a LEFT JOIN t b ON b.id = a.id + 1 WHERE a.id > 0 UNION SELECT 1, 2, NULL");
+    coppice.run(
+        "CREATE MATERIALIZED VIEW m ENGINE = MergeTree ORDER BY () AS SELECT upper(s) AS s FROM T");
+    coppice.run("SET standard_sql = 0");
+    coppice.run("INSERT INTO t (id) VALUES (1)");
+    assertThat(coppice.answer("INSERT INTO t (id) VALUES (3)")).isEqualTo(ComparedDatabase.ERROR);
+    assertThat(coppice.answer("SELECT * FROM v")).isEqualTo("-1, 2, NULL; 1, 2, NULL");
+    assertThat(coppice.answer("SELECT * FROM m")).isEqualTo("'Ë\\'");
+    assertThat(
+            coppice.answer(
+                "SELECT create_table_query FROM system.tables WHERE database = 'default'"))
+        .contains("lengthUTF8")
+        .doesNotContain("standard");
+    assertThat(coppice.answer("SELECT length('ë'), sum(id) FROM t WHERE id > 9")).isEqualTo("2, 0");
+  }
+
+  @Test
+  void aTranslationThatWouldExplodeIsRefused() {
+    String nested = "x";
+    for (int i = 0; i < 40; i++) {
+      nested = "nullif(" + nested + ", 1)";
+    }
+    compare("SELECT " + nested + " FROM (SELECT 2 AS x) t => error 168");
+    assertNoDifference();
+  }
+}

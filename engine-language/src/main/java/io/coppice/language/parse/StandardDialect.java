@@ -1,0 +1,178 @@
+package io.coppice.language.parse;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.StandardNodes;
+import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.type.DataType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** What {@link Dialect#STANDARD} reads otherwise than ClickHouse. Stateless. */
+final class StandardDialect {
+  private static final Pattern TYPE =
+      Pattern.compile("([A-Z][A-Z0-9 ]*?) ?(?:\\( ?([0-9]{1,9}) ?\\))?");
+  private static final Pattern CHARACTERS =
+      Pattern.compile("(NATIONAL |N)?(VARCHAR2?|CHAR(ACTER)?( VARYING)?)");
+  private static final Pattern DECIMAL = Pattern.compile("[0-9]*\\.[0-9]*|[0-9]{19,}");
+  private static final int MAX_DIGITS = 38;
+  private static final int FLOAT32_BITS = 24;
+
+  private StandardDialect() {}
+
+  /** Whether a statement is bound. The others exist only in ClickHouse, and keep its dialect. */
+  static boolean reads(ClickHouseParser.StatementContext node) {
+    return node.query() != null
+        || node.rowsQuery() != null
+        || node.createTable() != null
+        || node.createView() != null
+        || node.tableStatement() != null
+        || node.alter() != null
+        || node.describeStatement() != null
+        || node.explain() != null && reads(node.explain().statement());
+  }
+
+  /** The exact number that some digits are, unless they are a plain integer or have an exponent. */
+  static Optional<Expression> decimal(String written) {
+    String digits = written.replace("_", "");
+    return DECIMAL.matcher(digits).matches()
+            && digits.replaceFirst("^0+", "").replace(".", "").length() <= MAX_DIGITS
+        ? Optional.of(FunctionCall.of(StandardNodes.DECIMAL, new Literal.StringLiteral(digits)))
+        : Optional.empty();
+  }
+
+  /** ClickHouse's name for a type. */
+  static String typeName(String written) {
+    Matcher parts = parts(written);
+    if (!parts.matches() || written.equals("Int8")) {
+      return written;
+    }
+    Optional<String> size = Optional.ofNullable(parts.group(2));
+    String digits = size.orElse("6");
+    return switch (parts.group(1)) {
+      case "DATE" -> "Date32";
+      case "TIMESTAMP" -> "DateTime64(" + digits + ", 'UTC')";
+      case "TIMESTAMPTZ" -> "DateTime64(" + digits + ")";
+      case "TIME" -> size.map(scale -> "Time64(" + scale + ")").orElse("Time");
+      case "INT2" -> "Int16";
+      case "INT4" -> "Int32";
+      case "INT8" -> "Int64";
+      case "HUGEINT" -> "Int128";
+      case "FLOAT4" -> "Float32";
+      case "FLOAT8" -> "Float64";
+      case "FLOAT" -> Integer.parseInt(digits) > FLOAT32_BITS ? "Float64" : "Float32";
+      case "DECIMAL", "NUMERIC", "DEC" -> {
+        if (size.isEmpty()) {
+          throw EngineException.of(
+              ErrorCode.BAD_ARGUMENTS,
+              "%s needs a precision and a scale, as in DECIMAL(18, 2); databases differ on their"
+                  + " defaults",
+              written);
+        }
+        yield written;
+      }
+      default -> written;
+    };
+  }
+
+  /** The most characters that a type holds, if its name says so. */
+  static Optional<Literal> length(String written) {
+    Matcher parts = parts(written);
+    return parts.matches() && parts.group(2) != null && CHARACTERS.matcher(parts.group(1)).matches()
+        ? Optional.of(Literal.IntegerLiteral.of(Long.parseLong(parts.group(2))))
+        : Optional.empty();
+  }
+
+  private static Matcher parts(String type) {
+    return TYPE.matcher(type.toUpperCase(Locale.ROOT).replaceAll("\\s+", " "));
+  }
+
+  static Expression cast(Expression value, DataType type, String written) {
+    List<Expression> arguments =
+        new ArrayList<>(List.of(value, new Literal.StringLiteral(type.text())));
+    length(written).ifPresent(arguments::add);
+    return new FunctionCall(StandardNodes.CAST, List.of(), arguments, false);
+  }
+
+  static Expression cast(Expression value, String type) {
+    return cast(value, TypeParser.parse(typeName(type)), type);
+  }
+
+  /** An INSERT with the query that its rows of VALUES are. */
+  static Insert withRows(Insert head, Query.Body rows) {
+    return new Insert(
+        head.table(),
+        head.function(),
+        head.columns(),
+        head.infile(),
+        head.compression(),
+        head.settings(),
+        new Insert.Source.Rows(Query.of(rows)),
+        head.partitionBy());
+  }
+
+  /**
+   * A set operation to which the WITH of its first operand applies, and the ORDER BY and LIMIT of
+   * its last.
+   *
+   * @param bareFirst whether the first operand has no brackets
+   */
+  static Query.Body whole(Query.Union union, boolean bareFirst, boolean bareLast) {
+    List<Query.Body> operands = new ArrayList<>(union.operands());
+    List<Select.With> with = List.of();
+    if (bareFirst && operands.get(0) instanceof Select first) {
+      with = first.with();
+      operands.set(0, first.withItems(List.of(), first.items()));
+    }
+    Select plain = QueryBuilder.all(new Select.Source.Subquery(union, Optional.empty()));
+    Select ending = plain;
+    if (bareLast && operands.get(operands.size() - 1) instanceof Select last) {
+      ending = last;
+      operands.set(operands.size() - 1, withEnding(last, plain).withSettings(Map.of()));
+    }
+    Select all =
+        QueryBuilder.all(
+            new Select.Source.Subquery(
+                new Query.Union(operands, union.operators()), Optional.empty()));
+    Select whole = withEnding(all, ending).withItems(with, all.items());
+    return whole.equals(all) ? union : whole;
+  }
+
+  /** A SELECT with the ORDER BY, LIMIT and SETTINGS of another. */
+  private static Select withEnding(Select select, Select other) {
+    return new Select(
+        select.with(),
+        select.distinct(),
+        select.items(),
+        select.from(),
+        select.finalRead(),
+        select.sample(),
+        select.prewhere(),
+        select.where(),
+        select.groupBy(),
+        select.groupByAll(),
+        select.withTotals(),
+        select.having(),
+        other.orderBy(),
+        other.orderByAll(),
+        select.limitBy(),
+        other.limit(),
+        other.offset(),
+        other.withTies(),
+        other.settings(),
+        select.joins(),
+        select.subtotals(),
+        select.windows(),
+        select.qualify());
+  }
+}

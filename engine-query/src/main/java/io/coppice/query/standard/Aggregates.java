@@ -1,0 +1,241 @@
+package io.coppice.query.standard;
+
+import io.coppice.expression.call.AddedFunctions;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.expression.Window;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.aggregate.AggregateFunctions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Aggregate and window functions. Except for the counts, they are NULL for no rows. */
+final class Aggregates {
+  private static final Pattern NAME = Pattern.compile("(.+?)(Distinct)?(If)?");
+  private static final Map<String, String> STATISTICS =
+      Map.of(
+          "stddev",
+          "stddevSamp",
+          "stddev_samp",
+          "stddevSamp",
+          "stddev_pop",
+          "stddevPop",
+          "variance",
+          "varSamp",
+          "var_samp",
+          "varSamp",
+          "var_pop",
+          "varPop",
+          "covar_samp",
+          "covarSamp",
+          "covar_pop",
+          "covarPop",
+          "corr",
+          "corr");
+
+  /** A sum of fewer than 2^32 decimals with no more digits cannot overflow 38. */
+  private static final int SAFE_DIGITS = 28;
+
+  private final Calls calls;
+  private final Conversions conversions;
+
+  Aggregates(Calls calls) {
+    this.calls = calls;
+    this.conversions = new Conversions(calls);
+  }
+
+  /** Whether a written name is that of an aggregate function. */
+  static boolean isAggregate(String name) {
+    Matcher parts = NAME.matcher(name);
+    String base = parts.matches() ? parts.group(1).toLowerCase(Locale.ROOT) : name;
+    return !AddedFunctions.has(name)
+            && (STATISTICS.containsKey(base)
+                || base.matches(
+                    "count|sum|avg|min|max|median|every|bool_and|bool_or|string_agg|listagg|array_agg|any_value"))
+        || AggregateFunctions.known(name);
+  }
+
+  /**
+   * One call of an aggregate function.
+   *
+   * @param filter the condition of FILTER
+   */
+  private record Call(
+      boolean distinct, Optional<Value> filter, Optional<Window> window, boolean hasRows) {}
+
+  /**
+   * The translation of an aggregate function; empty if only ClickHouse has it.
+   *
+   * @param grouped whether each group has a row
+   */
+  Optional<Value> call(String name, List<Value> given, Optional<Window> window, boolean grouped) {
+    Matcher parts = NAME.matcher(name);
+    if (!parts.matches() || AddedFunctions.has(name)) {
+      return Optional.empty();
+    }
+    boolean filtered = parts.group(3) != null && !given.isEmpty();
+    List<Value> arguments =
+        given.subList(0, given.size() - (filtered ? 1 : 0)).stream()
+            .map(one -> one.isNull() ? conversions.to(one, PlainType.INT32) : one)
+            .toList();
+    Call call =
+        new Call(
+            parts.group(2) != null,
+            filtered
+                ? Optional.of(conversions.to(given.get(given.size() - 1), PlainType.BOOL))
+                : Optional.empty(),
+            window,
+            grouped && !filtered && window.isEmpty());
+    String base = parts.group(1).toLowerCase(Locale.ROOT);
+    if (base.equals("count")) {
+      return Optional.of(
+          Calls.cast("CAST", apply(call, "count", List.of(), arguments), PlainType.INT64));
+    } else if (STATISTICS.containsKey(base)) {
+      return Optional.of(statistic(call, STATISTICS.get(base), arguments));
+    } else if (arguments.isEmpty()) {
+      return Optional.empty();
+    }
+    Value value = arguments.get(0);
+    return Optional.ofNullable(
+        switch (base + "/" + arguments.size()) {
+          case "sum/1" -> sum(call, value);
+          case "avg/1" -> orNull(call, "avg", isNarrow(value.type()) ? value : real(value));
+          case "min/1", "max/1" -> orNull(call, base, value);
+          case "any_value/1" -> orNull(call, "any", value);
+          case "every/1", "bool_and/1" ->
+              orNull(call, "min", conversions.to(value, PlainType.BOOL));
+          case "bool_or/1" -> orNull(call, "max", conversions.to(value, PlainType.BOOL));
+          case "median/1" ->
+              apply(
+                  call,
+                  "quantileExactInclusive",
+                  List.of(new Literal.FloatLiteral(0.5)),
+                  List.of(conversions.nullable(real(value))));
+          case "listagg/1" -> joined(call, value, Value.of(""));
+          case "string_agg/1" -> joined(call, value, Value.of(","));
+          case "listagg/2", "string_agg/2" -> joined(call, value, arguments.get(1));
+          case "array_agg/1" -> collected(call, value);
+          default -> null;
+        });
+  }
+
+  private static boolean isNarrow(DataType type) {
+    return type.isIntegerOrBool() && type.widthBytes() <= Integer.BYTES
+        || type instanceof DataType.DecimalType decimal && decimal.precision() <= SAFE_DIGITS;
+  }
+
+  private Value real(Value value) {
+    if (!value.type().isNumber()) {
+      throw Refusals.types("an aggregate function of numbers", value);
+    }
+    return conversions.to(value, PlainType.FLOAT64);
+  }
+
+  private Value apply(
+      Call call, String function, List<Expression> parameters, List<Value> arguments) {
+    String name =
+        function + (call.distinct() ? "Distinct" : "") + (call.filter().isPresent() ? "If" : "");
+    Value result =
+        calls.any(
+            name, parameters, Stream.concat(arguments.stream(), call.filter().stream()).toList());
+    return over(result, call.window());
+  }
+
+  static Value over(Value call, Optional<Window> window) {
+    return window.isEmpty()
+        ? call
+        : Value.of(new Expression.Over((FunctionCall) call.sql(), window.get()), call.actual());
+  }
+
+  private Value orNull(Call call, String function, Value value) {
+    return apply(
+        call,
+        function,
+        List.of(),
+        List.of(call.hasRows() ? conversions.exact(value) : conversions.nullable(value)));
+  }
+
+  private Value sum(Call call, Value value) {
+    DataType type = value.type();
+    if (!type.isIntegerOrBool() && !type.isDecimal()) {
+      return orNull(call, "sum", real(value));
+    }
+    DataType result =
+        type.isDecimal()
+            ? new DataType.DecimalType(Types.maxDigits(type), type.scale())
+            : PlainType.INT128;
+    DataType wide =
+        type.isDecimal()
+            ? new DataType.DecimalType(Types.WORKING_DIGITS, type.scale())
+            : Types.signed(2 * type.widthBytes());
+    Value sum = orNull(call, "sum", isNarrow(type) ? value : conversions.to(value, wide));
+    return conversions.to(sum, result);
+  }
+
+  /** ClickHouse gives NaN where there are too few rows. */
+  private Value statistic(Call call, String function, List<Value> arguments) {
+    Value result =
+        apply(
+            call,
+            function,
+            List.of(),
+            arguments.stream().map(this::real).map(conversions::nullable).toList());
+    return calls.call("if", calls.test("isFinite", result), result, Value.NULL);
+  }
+
+  private Value joined(Call call, Value value, Value separator) {
+    if (separator.text().isEmpty()) {
+      throw Refusals.unsupported("a separator that is no literal");
+    }
+    return apply(
+        call,
+        "groupConcat",
+        List.of(separator.sql()),
+        List.of(conversions.nullable(conversions.to(value, PlainType.STRING))));
+  }
+
+  /** groupArray skips NULL, but no tuple that holds it. */
+  private Value collected(Call call, Value value) {
+    Value element = conversions.exact(value);
+    Value tuples = apply(call, "groupArray", List.of(), List.of(calls.call("tuple", element)));
+    return calls.call("tupleElement", tuples, Value.of(1));
+  }
+
+  /** The translation of a function that exists only over a window; empty for others. */
+  Optional<Value> window(String name, List<Value> arguments, Window window) {
+    String function = name.toLowerCase(Locale.ROOT);
+    if (function.matches("row_number|rank|dense_rank|denserank|ntile")) {
+      return Optional.of(
+          Calls.cast("CAST", over(name, arguments, window, PlainType.UINT64), PlainType.INT64));
+    } else if (function.matches("percent_rank|percentrank|cume_dist")) {
+      return Optional.of(over(name, arguments, window, PlainType.FLOAT64));
+    } else if (arguments.isEmpty()
+        || !function.matches(
+            "(lag|lead)(inframe)?|nth_value|(first|last)_value(_respect_nulls)?")) {
+      return Optional.empty();
+    }
+    List<Value> all = new ArrayList<>(arguments);
+    DataType common =
+        conversions.common(all.size() == 3 ? List.of(all.get(0), all.get(2)) : all.subList(0, 1));
+    DataType type = common == PlainType.NOTHING ? PlainType.INT32 : common;
+    for (int i = 0; i < all.size(); i += 2) {
+      all.set(i, conversions.nullable(conversions.to(all.get(i), type)));
+    }
+    String called = function.matches("(first|last)_value") ? function + "_respect_nulls" : name;
+    return Optional.of(over(called, all, window, Types.nullable(type, true)));
+  }
+
+  private static Value over(String function, List<Value> arguments, Window window, DataType type) {
+    FunctionCall call =
+        new FunctionCall(function, List.of(), arguments.stream().map(Value::sql).toList(), false);
+    return Value.of(new Expression.Over(call, window), type);
+  }
+}

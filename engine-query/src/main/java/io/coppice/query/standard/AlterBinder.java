@@ -1,0 +1,281 @@
+package io.coppice.query.standard;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Column;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.query.analyze.QueryPlanner;
+import io.coppice.query.exec.Rows;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Binds ALTER TABLE. It refuses what would change or fail to check the rows that exist. */
+final class AlterBinder {
+  private final Binding binding;
+  private final Alter alter;
+  private final TargetTable table;
+  private final ColumnBinder columns;
+
+  AlterBinder(Binding binding, Alter alter) {
+    this.binding = binding;
+    this.alter = alter;
+    this.table = TargetTable.of(binding.context(), alter.table());
+    Map<String, DataType> types = table.types();
+    for (Alter.Command command : alter.commands()) {
+      if (command instanceof Alter.AddColumn add) {
+        ColumnBinder.type(add.column(), false)
+            .ifPresent(type -> types.putIfAbsent(table.spelled(add.column().name()), type));
+      }
+    }
+    this.columns = new ColumnBinder(binding, table.name(), types);
+  }
+
+  Statement bind() {
+    return columns.rest(
+        new Alter(
+            alter.table(),
+            alter.commands().stream().flatMap(one -> commands(one).stream()).toList(),
+            alter.settings()));
+  }
+
+  private List<Alter.Command> commands(Alter.Command command) {
+    if (command instanceof Alter.AddColumn add) {
+      return add(add);
+    } else if (command instanceof Alter.ModifyColumn modify) {
+      return modify(modify);
+    } else if (command instanceof Alter.DropElement drop) {
+      return drop(drop);
+    }
+    return List.of(command(command));
+  }
+
+  private Alter.Command command(Alter.Command command) {
+    RowChanges rows = new RowChanges(binding);
+    if (command instanceof Alter.Update update) {
+      return rows.update(table, update);
+    } else if (command instanceof Alter.Delete delete) {
+      return new Alter.Delete(delete.partition(), rows.condition(table, delete.where()));
+    } else if (command instanceof Alter.AddConstraint add) {
+      return new Alter.AddConstraint(
+          validated(columns.constraint(add.constraint())), add.ifNotExists());
+    } else if (command instanceof Alter.ModifyQuery modify) {
+      return new Alter.ModifyQuery(
+          new QueryBinder(binding).bind(modify.query(), new Scope()).result(binding));
+    } else if (command instanceof Alter.RenameColumn rename) {
+      String from = table.spelled(rename.from());
+      return new Alter.RenameColumn(
+          from,
+          from.equalsIgnoreCase(rename.to()) ? rename.to() : table.spelled(rename.to()),
+          rename.ifExists());
+    } else if (command instanceof Alter.CommentColumn comment) {
+      return new Alter.CommentColumn(
+          table.spelled(comment.column()), comment.ifExists(), comment.comment());
+    } else if (command instanceof Alter.RemoveProperty remove) {
+      String column = table.spelled(remove.column());
+      if (remove.property() == Alter.Property.DEFAULT) {
+        requireStored(column);
+      }
+      return new Alter.RemoveProperty(column, remove.ifExists(), remove.property());
+    }
+    return command;
+  }
+
+  private List<Alter.Command> add(Alter.AddColumn add) {
+    Column written = named(add.column());
+    Column column = columns.column(written, ColumnBinder.type(written, false));
+    List<Alter.Command> commands =
+        new ArrayList<>(List.of(new Alter.AddColumn(column, add.ifNotExists(), add.place())));
+    if (table.types().containsKey(column.name())) {
+      return commands;
+    }
+    Optional<Expression> value = column.defaults().flatMap(Column.Default::expression);
+    if (value.isEmpty()
+        && column.type().filter(DataType::canBecomeNullable).isPresent()
+        && hasRow(new Literal.BoolLiteral(true))) {
+      throw Refusals.notNull(column.name());
+    }
+    if (column.kind() == DefaultKind.DEFAULT
+        && value
+            .filter(
+                one ->
+                    ExpressionRewriter.any(
+                        one,
+                        part ->
+                            part instanceof FunctionCall call
+                                && !ExpressionCompiler.deterministic(call.name())))
+            .isPresent()
+        && hasRow(new Literal.BoolLiteral(true))) {
+      throw Refusals.unsupported(
+          "a new column whose default would differ at each read of the existing rows");
+    }
+    ColumnBinder.length(written)
+        .ifPresent(
+            check -> {
+              value.ifPresent(
+                  given ->
+                      validated(
+                          new CreateTable.Constraint(
+                              check.name(),
+                              false,
+                              ExpressionRewriter.replaceNames(check.expression(), name -> given))));
+              commands.add(new Alter.AddConstraint(check, false));
+            });
+    return commands;
+  }
+
+  private Column named(Column column) {
+    return new Column(
+        table.spelled(column.name()),
+        column.type(),
+        column.defaults(),
+        column.comment(),
+        column.codecs(),
+        column.statistics(),
+        column.ttl(),
+        column.settings());
+  }
+
+  private List<Alter.Command> modify(Alter.ModifyColumn modify) {
+    Column written = named(modify.column());
+    if (modify.ifExists() && !table.types().containsKey(written.name())) {
+      return List.of(modify.with(columns.column(written, written.type())));
+    }
+    DataType old = table.column(written.name()).type();
+    DataType type =
+        written
+            .type()
+            .map(given -> Types.nullable(given, old.nullable() && ColumnBinder.mayBeNull(written)))
+            .orElse(old);
+    boolean widens =
+        type.bare().equals(old.bare())
+            || !type.bare().isFloat()
+                && Types.common(old.bare(), type.bare(), Types.WORKING_DIGITS)
+                    .equals(Optional.of(type.bare()))
+                && !type.bare().isInstant()
+            || type.bare() == PlainType.FLOAT64 && old.bare().isNumber();
+    if (!widens || old.nullable() && !type.nullable()) {
+      throw Refusals.unsupported(
+          "a change from "
+              + old.text()
+              + " to "
+              + type.text()
+              + ", which may not hold each value,");
+    }
+    if (written.defaults().isPresent()) {
+      requireStored(written.name());
+    }
+    List<Alter.Command> commands = new ArrayList<>();
+    if (written.type().isPresent()) {
+      checksOf(written.name())
+          .filter(ColumnBinder::isLength)
+          .map(AlterBinder::dropped)
+          .forEach(commands::add);
+    }
+    commands.add(modify.with(columns.column(written, Optional.of(type))));
+    ColumnBinder.length(written)
+        .ifPresent(check -> commands.add(new Alter.AddConstraint(validated(check), false)));
+    return commands;
+  }
+
+  /** The constraints of a column go with it. */
+  private List<Alter.Command> drop(Alter.DropElement drop) {
+    List<Alter.Command> commands = new ArrayList<>();
+    String name =
+        switch (drop.element()) {
+          case COLUMN -> table.spelled(drop.name());
+          case CONSTRAINT ->
+              Names.spelled(
+                  table.create().constraints().stream().map(CreateTable.Constraint::name).toList(),
+                  drop.name());
+          case INDEX ->
+              Names.spelled(
+                  table.create().indexes().stream().map(CreateTable.Index::name).toList(),
+                  drop.name());
+          default -> drop.name();
+        };
+    if (drop.element() == Alter.Element.COLUMN) {
+      checksOf(name).map(AlterBinder::dropped).forEach(commands::add);
+    }
+    commands.add(new Alter.DropElement(drop.element(), name, drop.ifExists()));
+    return commands;
+  }
+
+  private Stream<CreateTable.Constraint> checksOf(String column) {
+    return table.create().constraints().stream()
+        .filter(
+            one ->
+                Set.copyOf(ExpressionRewriter.freeNames(one.expression()))
+                    .equals(Set.of(Identifier.of(column))));
+  }
+
+  private static Alter.Command dropped(CreateTable.Constraint constraint) {
+    return new Alter.DropElement(Alter.Element.CONSTRAINT, constraint.name(), false);
+  }
+
+  private CreateTable.Constraint validated(CreateTable.Constraint constraint) {
+    if (!constraint.assume() && hasRow(RowChanges.violated(constraint.expression()))) {
+      throw EngineException.of(
+          ErrorCode.VIOLATED_CONSTRAINT,
+          "a row of table %s violates the new constraint %s",
+          table.name().text(),
+          constraint.name());
+    }
+    return constraint;
+  }
+
+  private boolean hasRow(Expression condition) {
+    Select all = Select.of(List.of(), new Select.Source.Table(alter.table(), Optional.empty()));
+    Value exists =
+        new BoundQuery(all, List.of(), true)
+            .hasRow(binding, any -> Value.of(condition, PlainType.UINT8));
+    try (Rows rows =
+        QueryPlanner.of(binding.context())
+            .plan((Query.Body) ((Expression.Subquery) exists.sql()).body())) {
+      return rows.next();
+    } catch (IOException e) {
+      throw new EngineException(
+          ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
+          "can't read table " + table.name().text() + ": " + e,
+          e);
+    }
+  }
+
+  /**
+   * A part that lacks a column reads its present default, so a new default would change its rows.
+   */
+  private void requireStored(String column) {
+    boolean lacking =
+        table.types().containsKey(column)
+            && table.column(column).stored()
+            && binding.context().storage(alter.table()).table().stream()
+                .flatMap(stored -> stored.activeParts().stream())
+                .filter(part -> !part.name().patch())
+                .flatMap(part -> part.loaded().stream())
+                .anyMatch(part -> part.rowCount() > 0 && !part.holds(column));
+    if (lacking) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "some rows do not store column %s yet, and would take its new default; first run OPTIMIZE TABLE %s FINAL",
+          column,
+          table.name().text());
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package io.coppice.query.standard;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.rewrite.StandardNodes;
+import io.coppice.language.rewrite.StatementRewriter;
+import io.coppice.language.statement.Column;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.TypeKind;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** Binds the columns and the CHECK constraints of a definition. */
+final class ColumnBinder {
+  private static final String LENGTH_CHECK = "length_of_";
+
+  private final Binding binding;
+  private final Scope scope;
+
+  /**
+   * @param types of all columns of the table
+   */
+  ColumnBinder(Binding binding, TableName table, Map<String, DataType> types) {
+    this.binding = binding;
+    this.scope = Scope.ofTable(table.in(binding.context().database()), types);
+  }
+
+  static boolean mayBeNull(Column column) {
+    return column.settings().containsKey(StandardNodes.MAY_BE_NULL);
+  }
+
+  /** The type of a column, which is Nullable unless it says otherwise. */
+  static Optional<DataType> type(Column column, boolean ofKey) {
+    return column
+        .type()
+        .map(
+            type ->
+                Types.nullable(
+                    type,
+                    mayBeNull(column)
+                        && !ofKey
+                        && type.kind() != TypeKind.ALIAS
+                        && !type.isJson()));
+  }
+
+  /** A column with its type, and its default converted to that. */
+  Column column(Column column, Optional<DataType> type) {
+    Map<String, Literal> settings = new LinkedHashMap<>(column.settings());
+    settings.keySet().removeIf(StandardNodes::isOne);
+    return new Column(
+        column.name(),
+        column.type().flatMap(any -> type),
+        column
+            .defaults()
+            .map(
+                given ->
+                    new Column.Default(
+                        given.kind(),
+                        given.expression().map(value -> value(value, column.name(), type)))),
+        column.comment(),
+        column.codecs(),
+        column.statistics(),
+        column.ttl(),
+        settings);
+  }
+
+  private Expression value(Expression written, String column, Optional<DataType> type) {
+    Value value = new ExpressionBinder(binding, scope).bind(written);
+    return type.map(known -> binding.conversions.stored(value, column, known))
+        .orElseGet(() -> binding.conversions.exact(value))
+        .sql();
+  }
+
+  /** The constraint of VARCHAR(n). */
+  static Optional<CreateTable.Constraint> length(Column column) {
+    return Optional.ofNullable(column.settings().get(StandardNodes.LENGTH))
+        .filter(any -> column.kind() == DefaultKind.DEFAULT)
+        .map(
+            most ->
+                new CreateTable.Constraint(
+                    LENGTH_CHECK + column.name(),
+                    false,
+                    orTrue(
+                        FunctionCall.operator(
+                            "lessOrEquals",
+                            FunctionCall.of("lengthUTF8", Identifier.of(column.name())),
+                            most))));
+  }
+
+  static boolean isLength(CreateTable.Constraint constraint) {
+    return constraint.name().startsWith(LENGTH_CHECK);
+  }
+
+  /** A standard CHECK accepts NULL. */
+  CreateTable.Constraint constraint(CreateTable.Constraint constraint) {
+    if (constraint.assume()) {
+      return new CreateTable.Constraint(constraint.name(), true, untyped(constraint.expression()));
+    }
+    Expression written =
+        constraint.expression() instanceof FunctionCall call
+                && call.name().equals("ifNull")
+                && call.arguments().size() == 2
+                && call.arguments().get(1).equals(Literal.IntegerLiteral.of(1))
+            ? call.arguments().get(0)
+            : constraint.expression();
+    Value holds = binding.comparisons.truth(new ExpressionBinder(binding, scope).bind(written));
+    return new CreateTable.Constraint(constraint.name(), false, orTrue(holds.sql()));
+  }
+
+  private static Expression orTrue(Expression condition) {
+    return FunctionCall.of("ifNull", condition, Literal.IntegerLiteral.of(1));
+  }
+
+  private Expression untyped(Expression written) {
+    return FromBinder.untyped(binding, scope, written);
+  }
+
+  /**
+   * Translates the standard syntax that is left in ClickHouse's own clauses, such as keys, indexes
+   * and TTL. What is translated already has none.
+   */
+  Statement rest(Statement statement) {
+    return new StatementRewriter() {
+      @Override
+      protected Expression expression(Expression written) {
+        return ExpressionRewriter.any(written, Expression.Subquery.class::isInstance)
+            ? written
+            : untyped(written);
+      }
+    }.statement(statement);
+  }
+}

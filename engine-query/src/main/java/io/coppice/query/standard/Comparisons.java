@@ -1,0 +1,233 @@
+package io.coppice.query.standard;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/** Comparisons, IN with a list, and the conditional expressions, in three-valued logic. */
+final class Comparisons {
+  static final Set<String> NAMES =
+      Set.of(
+          "equals",
+          "notEquals",
+          "less",
+          "lessOrEquals",
+          "greater",
+          "greaterOrEquals",
+          "isDistinctFrom",
+          "isNotDistinctFrom");
+
+  private final Calls calls;
+  private final Conversions conversions;
+
+  Comparisons(Calls calls) {
+    this.calls = calls;
+    this.conversions = new Conversions(calls);
+  }
+
+  /** One of {@link #NAMES}. */
+  Value compared(String function, Value left, Value right) {
+    if (left.type().isTuple() && left.type().contains(DataType::nullable)
+        || right.type().isTuple() && right.type().contains(DataType::nullable)) {
+      throw Refusals.unsupported(
+          "a comparison of tuples that may hold NULL and are not written out");
+    }
+    Value a = adapted(left, right.type());
+    Value b = adapted(right, left.type());
+    Optional<DataType> type = comparedAs(a.type(), b.type());
+    return type.isPresent()
+        ? calls.test(function, conversions.to(a, type.get()), conversions.to(b, type.get()))
+        : calls.test(function, a, b);
+  }
+
+  /** A comparison of two rows, which decides by the first elements that differ. */
+  Value rows(String function, List<Value> left, List<Value> right) {
+    Refusals.requireCount("a row", right.size(), left.size());
+    if (!function.startsWith("less") && !function.startsWith("greater")) {
+      boolean all = function.equals("equals") || function.equals("isNotDistinctFrom");
+      return chain(
+          all ? "and" : "or",
+          IntStream.range(0, left.size())
+              .mapToObj(i -> compared(function, left.get(i), right.get(i)))
+              .toList());
+    }
+    int last = left.size() - 1;
+    Value result = compared(function, left.get(last), right.get(last));
+    for (int i = last - 1; i >= 0; i--) {
+      Value tie = calls.test("and", compared("equals", left.get(i), right.get(i)), result);
+      result =
+          calls.test(
+              "or", compared(function.replace("OrEquals", ""), left.get(i), right.get(i)), tie);
+    }
+    return result;
+  }
+
+  /** A literal in the type of the other side, if that loses nothing. Indexes then apply. */
+  private Value adapted(Value value, DataType other) {
+    if (value.isNull()) {
+      return conversions.to(
+          value, other.canBecomeNullable() && other != PlainType.NOTHING ? other : PlainType.INT32);
+    }
+    if (value
+        .number()
+        .filter(number -> Types.isExact(other) && Conversions.holds(other, number))
+        .isPresent()) {
+      return conversions.to(value, other);
+    }
+    if (value.text().isEmpty()) {
+      return value;
+    }
+    String text = value.text().get();
+    if (other.isDateOrDate32()) {
+      return conversions.to(value, Times.hasTime(text) ? Types.TIMESTAMP : PlainType.DATE32);
+    } else if (other.isInstant()) {
+      boolean fraction = text.contains(".");
+      return conversions.to(
+          value,
+          other.isDateTime() && !fraction
+              ? value.type()
+              : new DataType.DateTime64Type(
+                  Math.max(other.scale(), fraction ? 6 : 0), other.zone()));
+    } else if (Types.isExact(other)) {
+      Value wide =
+          conversions.to(value, new DataType.DecimalType(Types.WORKING_DIGITS, Types.MAX_DIGITS));
+      BigDecimal number = wide.number().orElseThrow().stripTrailingZeros();
+      return adapted(Value.decimal(number.setScale(Math.max(0, number.scale()))), other);
+    }
+    return other.isNumber() ? conversions.to(value, other) : value;
+  }
+
+  /** The type that both sides need; empty if ClickHouse compares them rightly as they are. */
+  Optional<DataType> comparedAs(DataType a, DataType b) {
+    boolean exact =
+        a.isIntegerOrBool() && b.isIntegerOrBool()
+            || a.isDecimal() && b.isDecimal() && a.scale() == b.scale()
+            || Types.isText(a) && Types.isText(b)
+            || a.isDateOrDate32() && b.isDateOrDate32()
+            || a.isInstant() && b.isInstant() && Types.isWithoutZone(a) == Types.isWithoutZone(b);
+    return exact ? Optional.empty() : Types.common(a, b, Types.WORKING_DIGITS);
+  }
+
+  /** IN with a list. It is NULL if no member is equal and one is NULL. */
+  Value in(Value value, List<Value> members) {
+    List<Expression> set = new ArrayList<>();
+    List<Value> tests = new ArrayList<>();
+    for (Value written : members) {
+      ExpressionRewriter.announceChild(set.size() + tests.size());
+      Value member = adapted(written, value.type());
+      boolean same =
+          member.type().equals(value.type())
+                  && member.actual().bare().isInstant() == value.actual().bare().isInstant()
+                  && !value.type().isFloat()
+                  && !value.type().isContainer()
+              || member.type().isInteger() && value.type().isInteger()
+              || member.text().isPresent() && Types.isText(value.type());
+      if (same && member.constant() && !member.nullable()) {
+        set.add(member.sql());
+      } else {
+        tests.add(compared("equals", value, member));
+      }
+    }
+    if (!set.isEmpty()) {
+      Expression list =
+          set.size() == 1
+              ? new Expression.Parenthesized(set.get(0))
+              : new FunctionCall("tuple", List.of(), set, true);
+      tests.add(0, member("in", value, list));
+    }
+    return chain("or", tests);
+  }
+
+  /** ClickHouse's IN, which ignores the NULLs of its set. */
+  static Value member(String function, Value value, Expression set) {
+    return Value.of(
+            FunctionCall.operator(function, value.sql(), set),
+            Types.nullable(PlainType.UINT8, value.nullable()))
+        .as(PlainType.BOOL);
+  }
+
+  /** AND or OR of at least one operand. */
+  Value chain(String function, List<Value> operands) {
+    List<Value> truths = operands.stream().map(this::truth).toList();
+    return truths.size() == 1 ? truths.get(0) : calls.test(function, truths);
+  }
+
+  Value not(Value value) {
+    return calls.test("not", truth(value));
+  }
+
+  /** A condition. A number is true unless it is 0. */
+  Value truth(Value value) {
+    return conversions.to(value, PlainType.BOOL);
+  }
+
+  /** CASE, of conditions and results in turn, and a last result. */
+  Value choice(List<Value> arguments) {
+    List<Value> results = new ArrayList<>();
+    for (int i = 0; i < arguments.size(); i++) {
+      if (i % 2 == 1 || i == arguments.size() - 1) {
+        results.add(arguments.get(i));
+      }
+    }
+    List<Value> unified = conversions.unified(results);
+    List<Value> all = new ArrayList<>();
+    for (int i = 0; i < arguments.size(); i++) {
+      all.add(
+          i % 2 == 1 || i == arguments.size() - 1 ? unified.get(i / 2) : truth(arguments.get(i)));
+    }
+    return calls.call(all.size() == 3 ? "if" : "multiIf", all).as(unified.get(0).type());
+  }
+
+  /** CASE with an operand, which NULL never matches. */
+  Value choiceBy(Value operand, List<Value> arguments) {
+    List<Value> all = new ArrayList<>(arguments);
+    for (int i = 0; i < all.size() - 1; i += 2) {
+      all.set(i, compared("equals", operand, all.get(i)));
+    }
+    return choice(all);
+  }
+
+  /** A function whose result is one of its arguments, such as coalesce. */
+  Value oneOf(String function, List<Value> arguments) {
+    List<Value> unified = conversions.unified(arguments);
+    return unified.size() == 1 || unified.get(0).isNull()
+        ? unified.get(0)
+        : calls.call(function, unified).as(unified.get(0).type());
+  }
+
+  /** ClickHouse's coalesce computes all its arguments, so one that may fail needs a CASE. */
+  Value coalesce(List<Value> arguments) {
+    if (arguments.stream()
+        .skip(1)
+        .allMatch(
+            one ->
+                one.sql() instanceof Literal
+                    || one.sql() instanceof Identifier
+                    || one.number().isPresent())) {
+      return oneOf("coalesce", arguments);
+    }
+    List<Value> unified = conversions.unified(arguments);
+    List<Value> branches = new ArrayList<>();
+    for (int i = 0; i < unified.size() - 1; i++) {
+      Value value = unified.get(i);
+      branches.add(calls.test("isNotNull", arguments.get(i)));
+      branches.add(value.isNull() ? value : calls.call("assumeNotNull", value));
+    }
+    branches.add(unified.get(unified.size() - 1));
+    return choice(branches);
+  }
+
+  Value nullIf(Value value, Value other) {
+    return choice(List.of(compared("equals", value, other), Value.NULL, value));
+  }
+}

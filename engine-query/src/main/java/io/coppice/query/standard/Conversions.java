@@ -1,0 +1,264 @@
+package io.coppice.query.standard;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.math.RoundingMode;
+import java.util.List;
+import java.util.function.UnaryOperator;
+
+/**
+ * CAST, assignment and the conversion to a common type. A number is rounded to its new scale, and a
+ * value that does not fit is an error. A literal is converted at once.
+ */
+final class Conversions {
+  private static final int MAX_EXPONENT = 400;
+
+  private final Calls calls;
+  private final Times times;
+
+  Conversions(Calls calls) {
+    this.calls = calls;
+    this.times = new Times(calls);
+  }
+
+  /** The value in an expression that actually has its standard type. */
+  Value exact(Value value) {
+    if (value.actual().bare().equals(value.type())) {
+      return value;
+    }
+    if (value.type().isDateOrDate32()) {
+      throw Refusals.outOfRange(value.sql().text(), value.type());
+    }
+    return Calls.cast("CAST", value, value.type());
+  }
+
+  /** As {@link #exact}, and Nullable. An aggregate function of it is NULL for no rows. */
+  Value nullable(Value value) {
+    Value exact = exact(value);
+    return exact.nullable() || !exact.actual().canBecomeNullable()
+        ? exact
+        : calls.call("toNullable", exact);
+  }
+
+  /** The value as a column stores it. */
+  Value stored(Value value, String column, DataType type) {
+    if (value.isNull() && !type.holdsNull()) {
+      throw Refusals.notNull(column);
+    }
+    Value converted = value.isNull() ? value : cast(value, type.bare());
+    if (converted.type().isDateOrDate32()) {
+      converted = exact(converted);
+    }
+    return converted.nullable() && !type.holdsNull()
+        ? Value.of(Value.cast(converted.sql(), type), type)
+        : converted;
+  }
+
+  /** CAST, which also checks a decimal's precision. ClickHouse checks only its bytes. */
+  Value cast(Value value, DataType type) {
+    Value converted = to(value, type);
+    if (!type.isDecimal()
+        || converted.number().isPresent()
+        || value.isNull()
+        || fits(value.type(), type)) {
+      return converted;
+    }
+    Value limit = Value.of(BigInteger.TEN.pow(Types.wholeDigits(type)));
+    DataType wide = Types.decimal(Types.wholeDigits(type) + 1, type.scale(), Types.WORKING_DIGITS);
+    if (Types.wholeDigits(wide) == Types.wholeDigits(type)) {
+      return converted;
+    }
+    return calls.failingIf(
+        calls.call("greaterOrEquals", calls.call("abs", converted), to(limit, wide)),
+        "a number is out of the range of " + type.text(),
+        converted);
+  }
+
+  /** Rounding may add a digit. */
+  private static boolean fits(DataType from, DataType decimal) {
+    return Types.isExact(from)
+        && Types.wholeDigits(from) + (from.scale() > decimal.scale() ? 1 : 0)
+            <= Types.wholeDigits(decimal);
+  }
+
+  /** The value in another type, which has no Nullable. */
+  Value to(Value value, DataType type) {
+    DataType from = value.type();
+    if (from.equals(type)) {
+      return value;
+    } else if (value.isNull()) {
+      DataType nullable = Types.nullable(type, true);
+      if (!nullable.holdsNull()) {
+        throw Refusals.unsupported("NULL as a value of " + type.text());
+      }
+      return Value.constant(Value.cast(value.sql(), nullable), nullable);
+    } else if (type.isNumber() && type != PlainType.BOOL && value.number().isPresent()) {
+      return literal(value.number().get(), type);
+    } else if (Types.isExact(type) && value.text().isPresent()) {
+      return literal(number(value.text().get(), type), type);
+    } else if (type == PlainType.STRING) {
+      return text(exact(value));
+    } else if (type.isDateOrInstant()) {
+      return from.isStringOrFixedString() && value.text().isEmpty()
+          ? parsed(value, "2000-01-01", text -> times.to(text, type))
+          : times.to(value, type);
+    } else if (from.isStringOrFixedString() && type.canBecomeNullable()) {
+      return ofText(value, type);
+    } else if (type.isNumber()) {
+      return ofNumber(value, type);
+    }
+    return Calls.cast(type.isContainer() ? "accurateCast" : "CAST", exact(value), type);
+  }
+
+  private static BigDecimal number(String text, DataType type) {
+    try {
+      BigDecimal number = new BigDecimal(text.strip());
+      if (Math.abs((long) number.scale()) > MAX_EXPONENT) {
+        throw Refusals.outOfRange(text, type);
+      }
+      return number;
+    } catch (NumberFormatException e) {
+      throw new EngineException(ErrorCode.CANNOT_PARSE_TEXT, "'" + text + "' is not a number", e);
+    }
+  }
+
+  private static Value literal(BigDecimal number, DataType type) {
+    if (type.isFloat()) {
+      Value wide = Value.of(type == PlainType.FLOAT64 ? number.doubleValue() : number.floatValue());
+      return type == PlainType.FLOAT64 ? wide : Calls.cast("CAST", wide, type);
+    }
+    BigDecimal rounded = number.setScale(type.scale(), RoundingMode.HALF_UP);
+    if (!holds(type, rounded)) {
+      throw Refusals.outOfRange(number.toPlainString(), type);
+    }
+    return type.isDecimal()
+        ? Value.decimal(rounded, type)
+        : Value.of(rounded.toBigInteger()).as(type);
+  }
+
+  /** Whether an integer or decimal type holds a number exactly. */
+  static boolean holds(DataType type, BigDecimal number) {
+    return number.stripTrailingZeros().scale() <= type.scale()
+        && (type.isDecimal()
+            ? number.abs().compareTo(BigDecimal.TEN.pow(Types.wholeDigits(type))) < 0
+            : Types.holds(type, number.toBigInteger()));
+  }
+
+  private Value ofNumber(Value value, DataType type) {
+    DataType from = value.type();
+    if (!from.isNumber() && !from.isSemiStructured() && !from.isEnum()) {
+      throw Refusals.types("a conversion to " + type.text(), value);
+    } else if (type == PlainType.BOOL) {
+      return calls.test("notEquals", value, Value.of(0));
+    } else if (type.isFloat()) {
+      return Calls.cast("CAST", value, type);
+    } else if (from.isFloat() && type.isDecimal()) {
+      return ofText(calls.call("toString", value), type); // 19.99 is a little less in binary
+    } else if (from.isFloat() || from.scale() > type.scale()) {
+      // Rounding up may need a digit more.
+      Value roomy =
+          from.isFloat()
+              ? value
+              : Calls.cast(
+                  "CAST",
+                  value,
+                  Types.decimal(Types.wholeDigits(from) + 1, from.scale(), Types.WORKING_DIGITS));
+      return Calls.cast("accurateCast", calls.call("round", roomy, Value.of(type.scale())), type);
+    }
+    boolean widens =
+        type.isSignedInteger()
+                && from.isIntegerOrBool()
+                && Types.signedBytes(from) <= type.widthBytes()
+            || type.isDecimal() && fits(from, type);
+    return Calls.cast(widens ? "CAST" : "accurateCast", value, type);
+  }
+
+  private Value ofText(Value text, DataType type) {
+    if (!type.isNumber()) {
+      Value value = Calls.cast("CAST", text, type);
+      Value failed = calls.test("and", calls.test("isNull", value), calls.test("isNotNull", text));
+      return text.nullable()
+          ? calls.failingIf(failed, "a text is no value of " + type.text(), value)
+          : value;
+    }
+    return parsed(
+        text,
+        "0",
+        given -> {
+          Value digits = calls.call("trimBoth", given);
+          if (!type.isDecimal()) {
+            return Calls.cast(type.isInteger() ? "accurateCast" : "CAST", digits, type);
+          }
+          int scale = Math.min(Types.WORKING_DIGITS, type.scale() + 1);
+          Value wide =
+              Calls.cast("CAST", digits, new DataType.DecimalType(Types.WORKING_DIGITS, scale));
+          return ofNumber(wide, type);
+        });
+  }
+
+  /** ClickHouse's conversion of a Nullable text gives NULL where it fails, so none is converted. */
+  private Value parsed(Value text, String anyValid, UnaryOperator<Value> parse) {
+    if (!text.nullable()) {
+      return parse.apply(text);
+    }
+    Value value = parse.apply(calls.call("ifNull", text, Value.of(anyValid)));
+    return calls.call("if", calls.test("isNull", text), Value.NULL, value).as(value.type());
+  }
+
+  private Value text(Value value) {
+    DataType from = value.type();
+    if (from.isDecimal()) {
+      return calls.call("toDecimalString", value, Value.of(from.scale()));
+    }
+    Value text = calls.call("toString", value);
+    if (from.isFloat()) {
+      return calls.call("replaceRegexpOne", text, Value.of("^(-?[0-9]+)$"), Value.of("\\1.0"));
+    }
+    return from.scale() > 0
+        ? calls.call("replaceRegexpOne", text, Value.of("\\.?0+$"), Value.of(""))
+        : text;
+  }
+
+  /** The type of some values together. A string literal takes the type of the others. */
+  DataType common(List<Value> values) {
+    Value common = Value.NULL;
+    for (Value value : values) {
+      if (value.text().isEmpty()) {
+        Value before = common;
+        DataType type =
+            Types.common(before.type(), value.type(), Types.MAX_DIGITS)
+                .orElseGet(() -> ofClickHouse(before, value));
+        common = Value.of(value.sql(), type);
+      }
+    }
+    boolean anyText = values.stream().anyMatch(one -> one.text().isPresent());
+    return anyText && (common.isNull() || Types.isText(common.type()))
+        ? PlainType.STRING
+        : common.type();
+  }
+
+  private DataType ofClickHouse(Value a, Value b) {
+    DataType type =
+        calls.call("if", Value.of(a.sql(), PlainType.BOOL), a, Value.of(b.sql(), b.type())).type();
+    if (type.contains(DataType::isVariantOrDynamic)
+        && !a.type().isVariantOrDynamic()
+        && !b.type().isVariantOrDynamic()) {
+      throw EngineException.of(
+          ErrorCode.NO_COMMON_TYPE,
+          "%s and %s have no common type; write a CAST",
+          a.type().text(),
+          b.type().text());
+    }
+    return type;
+  }
+
+  /** The values in their common type. */
+  List<Value> unified(List<Value> values) {
+    DataType type = common(values);
+    return values.stream().map(one -> exact(to(one, type))).toList();
+  }
+}

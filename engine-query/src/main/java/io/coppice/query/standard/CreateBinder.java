@@ -1,0 +1,195 @@
+package io.coppice.query.standard;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.table.UniqueKey;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.statement.Column;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Definition;
+import io.coppice.language.statement.Select;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.table.ColumnDefinition;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Binds CREATE TABLE and CREATE VIEW. Used once. */
+final class CreateBinder {
+  private final Binding binding;
+  private final CreateTable create;
+  private final boolean temporary;
+
+  /** In small letters. */
+  private final Set<String> keyColumns = new HashSet<>();
+
+  CreateBinder(Binding binding, CreateTable create, boolean temporary) {
+    this.binding = binding;
+    this.create = create;
+    this.temporary = temporary;
+    Set<String> names = new HashSet<>();
+    Stream.of(
+            create.primaryKey().stream(),
+            create.partitionBy().stream(),
+            create.sampleBy().stream(),
+            create.orderBy().stream().map(CreateTable.SortingKey::expression),
+            create.ttl().stream().map(CreateTable.TtlElement::expression),
+            create.engine().stream().flatMap(engine -> engine.arguments().stream()))
+        .flatMap(expressions -> expressions)
+        .forEach(key -> key.collectNames(names));
+    names.forEach(name -> keyColumns.add(name.toLowerCase(Locale.ROOT)));
+  }
+
+  private boolean isKey(String column) {
+    return keyColumns.contains(column.toLowerCase(Locale.ROOT));
+  }
+
+  CreateTable bind() {
+    if (create.attach()) {
+      throw Refusals.unsupported("ATTACH with a definition");
+    }
+    requireDistinct(create.columns().stream().map(Column::name).toList());
+    Map<String, DataType> types = new LinkedHashMap<>();
+    create
+        .columns()
+        .forEach(
+            column ->
+                ColumnBinder.type(column, isKey(column.name()))
+                    .ifPresent(type -> types.put(column.name(), type)));
+    Optional<CreateTable.Source> source = create.source().map(given -> source(given, types));
+    ColumnBinder binder = new ColumnBinder(binding, create.name(), types);
+    List<Column> columns =
+        create.columns().stream()
+            .map(column -> binder.column(column, Optional.ofNullable(types.get(column.name()))))
+            .toList();
+    List<CreateTable.Constraint> constraints =
+        new ArrayList<>(create.constraints().stream().map(binder::constraint).toList());
+    if (create.view().isEmpty()) {
+      create.columns().forEach(column -> ColumnBinder.length(column).ifPresent(constraints::add));
+    }
+    boolean unique = create.primaryKey().isPresent() && create.engine().isEmpty();
+    if (unique) {
+      requireUniqueKey(types);
+      constraints.add(UniqueKey.MARK);
+    }
+    return (CreateTable)
+        binder.rest(
+            new CreateTable(
+                false,
+                create.orReplace(),
+                create.ifNotExists(),
+                create.database(),
+                create.table(),
+                create.uuid(),
+                columns,
+                create.indexes(),
+                create.projections(),
+                constraints,
+                unique ? Optional.of(new Definition(UniqueKey.ENGINE, List.of())) : create.engine(),
+                create.partitionBy(),
+                create.primaryKey(),
+                create.orderBy(),
+                create.sampleBy(),
+                create.ttl(),
+                create.settings(),
+                create.comment(),
+                source,
+                create.mustExist()));
+  }
+
+  private static void requireDistinct(List<String> columns) {
+    Set<String> seen = new HashSet<>();
+    for (String column : columns) {
+      if (!seen.add(column.toLowerCase(Locale.ROOT))) {
+        throw EngineException.of(ErrorCode.DUPLICATE_COLUMN, "column %s appears twice", column);
+      }
+    }
+  }
+
+  private void requireUniqueKey(Map<String, DataType> types) {
+    if (temporary
+        || create.view().isPresent()
+        || create.source().orElse(null) instanceof CreateTable.Source.Like) {
+      throw Refusals.unsupported("a unique PRIMARY KEY of a temporary table, a view or a copy");
+    }
+    List<Expression> key = create.primaryKey().orElseThrow().keyElements();
+    for (Expression element : key) {
+      if (!(element.bare() instanceof Identifier name)
+          || Optional.ofNullable(types.get(Names.spelled(types.keySet(), name.name())))
+              .filter(UniqueKey::takes)
+              .isEmpty()) {
+        throw Refusals.unsupported(
+            "a unique PRIMARY KEY with "
+                + element.text()
+                + ", which is no column of exact values without NULL,");
+      }
+    }
+    if (key.isEmpty()) {
+      throw Refusals.unsupported("a unique PRIMARY KEY without columns");
+    }
+  }
+
+  /**
+   * @param types gets the columns of the query if the statement declares none
+   */
+  private CreateTable.Source source(CreateTable.Source source, Map<String, DataType> types) {
+    if (source instanceof CreateTable.Source.View view) {
+      BoundQuery query = new QueryBinder(binding).bind(view.body(), new Scope());
+      return view.with(result(query, types), view.to());
+    }
+    if (!(source instanceof CreateTable.Source.Rows rows)) {
+      return source;
+    }
+    if (!create.columns().isEmpty()) {
+      List<ColumnDefinition> columns =
+          create.columns().stream()
+              .filter(column -> column.kind() == DefaultKind.DEFAULT)
+              .map(
+                  column ->
+                      ColumnDefinition.of(
+                          column.name(),
+                          Optional.ofNullable(types.get(column.name()))
+                              .orElseThrow(
+                                  () -> Refusals.unsupported("a column without a type before AS"))))
+              .toList();
+      return new CreateTable.Source.Rows(
+          new RowChanges(binding).stored(rows.body(), columns).result(binding), rows.empty());
+    }
+    BoundQuery query = new QueryBinder(binding).bind(rows.body(), new Scope());
+    return new CreateTable.Source.Rows(
+        result(
+            query.converted(binding, (i, value) -> column(query.fields().get(i).name(), value)),
+            types),
+        rows.empty());
+  }
+
+  private Value column(String name, Value given) {
+    Value value = given.isNull() ? binding.conversions.to(given, PlainType.INT32) : given;
+    return isKey(name)
+        ? binding.conversions.stored(value, name, value.type())
+        : binding.conversions.nullable(value);
+  }
+
+  private Select result(BoundQuery query, Map<String, DataType> types) {
+    requireDistinct(query.fields().stream().map(Field::name).toList());
+    if (create.columns().isEmpty()) {
+      query
+          .fields()
+          .forEach(
+              field ->
+                  types.put(
+                      field.name(),
+                      Types.nullable(field.value().type(), field.value().nullable())));
+    }
+    return query.result(binding);
+  }
+}

@@ -1,0 +1,485 @@
+package io.coppice.query.standard;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.call.AddedFunctions;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.Aliased;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.expression.QueryParameter;
+import io.coppice.language.expression.Window;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.rewrite.StandardNames;
+import io.coppice.language.statement.Query;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.expression.Regex;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
+import io.coppice.query.analyze.Subqueries;
+import io.coppice.query.clause.WindowPlan;
+import io.coppice.query.context.Context;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Resolves the names in the expressions of one scope, and has each call translated. */
+final class ExpressionBinder {
+  private final Binding binding;
+  private final Calls calls;
+  private final Scope own;
+
+  /** The scope of the query, or of a lambda in it. */
+  private Scope scope;
+
+  private final List<Scope> lambdas = new ArrayList<>();
+  private final List<Aliased> aliases = new ArrayList<>();
+  private final Set<String> expanding = new HashSet<>();
+  private final Map<String, Value> expanded = new HashMap<>();
+
+  /** The columns that {@code *} has stood for, by the names that stand for them now. */
+  private final Map<Expression, Field> pinned = new HashMap<>();
+
+  /** The keys that a subtotal makes NULL. There are none in the arguments of an aggregate. */
+  private Set<Expression> nullableKeys = Set.of();
+
+  private boolean grouped;
+  private int aggregateCount;
+  private int windowCount;
+  private int ownUses;
+  private int outerUses;
+
+  ExpressionBinder(Binding binding, Scope scope) {
+    this.binding = binding;
+    this.calls = binding.calls;
+    this.own = scope;
+    this.scope = scope;
+  }
+
+  /** Notes the aliases in an expression. A name means one only if no column has it. */
+  void collectAliases(Expression written) {
+    if (written instanceof Aliased aliased
+        && aliases.stream().noneMatch(one -> one.alias().equals(aliased.alias()))) {
+      aliases.add(aliased);
+    }
+    written.children().forEach(this::collectAliases);
+  }
+
+  /** Says that the next expressions are computed for groups. */
+  void afterGrouping(boolean eachHasRows, Set<Expression> keysOfSubtotals) {
+    grouped = eachHasRows;
+    nullableKeys = keysOfSubtotals;
+    if (!keysOfSubtotals.isEmpty()) {
+      expanded.clear();
+    }
+  }
+
+  boolean hasAggregates() {
+    return aggregateCount > 0;
+  }
+
+  boolean hasWindows() {
+    return windowCount > 0;
+  }
+
+  /** A condition of WHERE, ON or HAVING, for which NULL is as good as false. */
+  Value condition(Expression written) {
+    if (written.bare() instanceof FunctionCall call && !call.arguments().isEmpty()) {
+      if (call.name().equals("and") || call.name().equals("or")) {
+        return binding.bounded(
+            () ->
+                binding.comparisons.chain(
+                    call.name(), call.arguments().stream().map(this::condition).toList()));
+      }
+      if (InBinder.isIn(call)) {
+        return binding.bounded(() -> new InBinder(binding, this, call).bind(true));
+      }
+    }
+    return binding.comparisons.truth(bind(written));
+  }
+
+  Value bind(Expression written) {
+    if (written instanceof Literal literal) {
+      return literal(literal);
+    }
+    return binding.bounded(
+        () -> {
+          if (!nullableKeys.isEmpty()) {
+            Value ofRow = ofRows(() -> bind(written));
+            if (nullableKeys.contains(ofRow.sql())) {
+              return ofRow.orNull();
+            }
+          }
+          return node(written.bare());
+        });
+  }
+
+  private <T> T ofRows(Supplier<T> step) {
+    Set<Expression> keys = nullableKeys;
+    nullableKeys = Set.of();
+    try {
+      return step.get();
+    } finally {
+      nullableKeys = keys;
+    }
+  }
+
+  private static Value literal(Literal literal) {
+    if (literal instanceof Literal.IntegerLiteral number) {
+      return Value.of(number.value());
+    } else if (literal instanceof Literal.NullLiteral) {
+      return Value.NULL;
+    }
+    return Value.constant(
+        literal,
+        literal instanceof Literal.StringLiteral
+            ? PlainType.STRING
+            : literal instanceof Literal.BoolLiteral ? PlainType.BOOL : PlainType.FLOAT64);
+  }
+
+  private Value node(Expression written) {
+    if (written instanceof Literal literal) {
+      return literal(literal);
+    } else if (written instanceof Identifier name) {
+      return name(name);
+    } else if (written instanceof FunctionCall call) {
+      return StandardNames.call(call, word -> scope.column(word.parts()).isPresent())
+          .map(this::bind)
+          .orElseGet(() -> call(call));
+    } else if (written instanceof Expression.Over over) {
+      windowCount++;
+      return aggregate(over.function(), Optional.of(window(over.window())));
+    } else if (written instanceof Expression.Subquery subquery) {
+      return subquery(subquery);
+    }
+    List<Expression> columns = written instanceof Expression.Asterisk ? expand(written) : List.of();
+    if (columns.size() != 1) {
+      throw Refusals.unsupported(Names.label(written) + " in this place");
+    }
+    return bind(columns.get(0)); // as the parser writes ANY and ALL
+  }
+
+  BoundQuery query(Expression.Subquery subquery) {
+    return new QueryBinder(binding).bind((Query.Body) subquery.body(), scope);
+  }
+
+  private Value subquery(Expression.Subquery subquery) {
+    BoundQuery query = query(subquery);
+    if (subquery.exists()) {
+      return BoundQuery.exists(query.body(binding));
+    }
+    query =
+        query.converted(
+            binding, (i, one) -> one.isNull() ? binding.conversions.to(one, PlainType.INT32) : one);
+    List<Value> columns = query.values();
+    DataType type =
+        columns.size() == 1
+            ? Types.nullable(columns.get(0).type(), true)
+            : new DataType.TupleType(
+                columns.stream()
+                    .map(
+                        one ->
+                            new DataType.Element(
+                                Optional.empty(), Types.nullable(one.type(), one.nullable())))
+                    .toList());
+    return Value.of(new Expression.Subquery(query.body(binding), false), type);
+  }
+
+  // Names
+
+  /** The label of an item that has no alias. */
+  String label(Expression written) {
+    if (written.bare() instanceof Identifier name) {
+      return pinned.containsKey(name)
+          ? pinned.get(name).name()
+          : scope
+              .column(name.parts())
+              .filter(found -> found.subcolumn().isEmpty())
+              .map(found -> found.field().name())
+              .orElse(name.name());
+    }
+    return Names.label(written);
+  }
+
+  private Value name(Identifier name) {
+    if (pinned.containsKey(name)) {
+      ownUses++;
+      return pinned.get(name).value();
+    }
+    Optional<Scope.Found> found = scope.column(name.parts());
+    if (found.isPresent()) {
+      return column(found.get());
+    }
+    Optional<Aliased> alias =
+        Names.find(aliases, Aliased::alias, name.name()).or(() -> scope.value(name.name()));
+    if (alias.isPresent() && expanding.add(alias.get().alias())) {
+      String key = nullableKeys.isEmpty() + alias.get().alias();
+      Value value = expanded.containsKey(key) ? expanded.get(key) : bind(alias.get().inner());
+      expanded.put(key, value);
+      expanding.remove(alias.get().alias());
+      return value;
+    }
+    return binding
+        .functions
+        .word(name.name())
+        .or(() -> StandardNames.call(name, any -> false).map(this::bind))
+        .orElseThrow(
+            () ->
+                EngineException.of(ErrorCode.UNKNOWN_IDENTIFIER, "unknown column %s", name.text()));
+  }
+
+  private Value column(Scope.Found found) {
+    Value value = found.field().value();
+    if (found.scope() == own || lambdas.contains(found.scope())) {
+      ownUses++;
+    } else if (found.scope().isOfTable()) {
+      throw Refusals.unsupported("a subquery of UPDATE or DELETE that uses the changed row");
+    } else {
+      outerUses++;
+    }
+    if (found.subcolumn().isEmpty()) {
+      return value;
+    }
+    if (!(value.sql() instanceof Identifier column)) {
+      throw Refusals.unsupported("a subcolumn of a column of USING");
+    }
+    return Value.of(
+        new Identifier(Stream.concat(column.parts().stream(), found.subcolumn().stream()).toList()),
+        calls.subcolumn(value.actual(), found.subcolumn()));
+  }
+
+  /** The items that an item stands for. Only {@code *} and its like stand for others. */
+  List<Expression> expand(Expression item) {
+    if (!(item instanceof Expression.Asterisk) && !(item instanceof Expression.Columns)) {
+      return List.of(item);
+    }
+    Expression.Columns all =
+        item instanceof Expression.Columns columns
+            ? columns
+            : new Expression.Columns(Optional.empty(), Optional.empty(), List.of(), List.of());
+    if (!all.applied().isEmpty()) {
+      throw Refusals.unsupported("APPLY");
+    }
+    List<Field> fields =
+        all.qualifier().isEmpty()
+            ? own.fields
+            : own.source(List.of(all.qualifier().get()))
+                .orElseThrow(
+                    () ->
+                        EngineException.of(
+                            ErrorCode.UNKNOWN_IDENTIFIER,
+                            "%s: nothing is named %s here",
+                            item.text(),
+                            all.qualifier().get()))
+                .fields();
+    List<Expression> items = new ArrayList<>();
+    for (Field field : fields) {
+      String name = field.name();
+      if (field.hidden()
+          || all.except().stream().anyMatch(name::equalsIgnoreCase)
+          || all.matching().filter(pattern -> !Regex.of(pattern).isFoundIn(name)).isPresent()
+          || all.exceptMatching().stream().anyMatch(pattern -> Regex.of(pattern).isFoundIn(name))) {
+        continue;
+      }
+      Identifier standIn = new Identifier(List.of("", "*", Integer.toString(pinned.size())));
+      pinned.put(standIn, field);
+      items.add(
+          Names.find(all.replaced(), Aliased::alias, name)
+              .<Expression>map(one -> one)
+              .orElse(standIn));
+    }
+    return items;
+  }
+
+  // Calls
+
+  private Value call(FunctionCall call) {
+    List<Expression> written = call.arguments();
+    Optional<QueryParameter> parameter = QueryParameter.parse(call.name());
+    if (parameter.isPresent()) {
+      return Value.of(call, Parser.type(parameter.get().type()));
+    } else if (InBinder.isIn(call)) {
+      return new InBinder(binding, this, call).bind(false);
+    } else if (Comparisons.NAMES.contains(call.name()) && written.size() == 2) {
+      return comparison(call);
+    } else if (Aggregates.isAggregate(call.name())) {
+      return aggregate(call, Optional.empty());
+    } else if (call.name().equalsIgnoreCase("grouping")) {
+      Value[] keys =
+          ofRows(() -> written.stream().map(one -> key(bind(one))).toArray(Value[]::new));
+      return Calls.cast(
+          "CAST",
+          Value.of(Calls.known(PlainType.UINT64, "grouping", keys).sql(), PlainType.UINT64),
+          PlainType.INT64);
+    } else if (WindowPlan.needsWindow(call.name())) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS, "%s is a window function; it needs OVER", call.name());
+    }
+    List<Expression> items = written.stream().flatMap(one -> expand(one).stream()).toList();
+    List<Value> arguments = arguments(items);
+    return binding
+        .functions
+        .call(call.name(), arguments)
+        .orElseGet(() -> ofClickHouse(call, items, arguments));
+  }
+
+  /** A value as a key of GROUP BY or ORDER BY, where an integer literal would be a position. */
+  Value key(Value value) {
+    return value.sql() instanceof Literal.IntegerLiteral
+        ? Calls.cast("CAST", value, value.type())
+        : value;
+  }
+
+  private Value ofClickHouse(FunctionCall call, List<Expression> written, List<Value> arguments) {
+    List<Value> passed =
+        IntStream.range(0, arguments.size())
+            .mapToObj(i -> binding.functions.ofClickHouse(arguments.get(i), written.get(i)))
+            .toList();
+    List<Expression> parameters =
+        call.parameters().stream()
+            .map(one -> binding.functions.ofClickHouse(bind(one), one).sql())
+            .toList();
+    String name =
+        call.name().equalsIgnoreCase("row") && !AddedFunctions.has(call.name())
+            ? "tuple"
+            : call.name();
+    if (Functions.has(name, Trait.SERVER)) {
+      FunctionCall plain =
+          new FunctionCall(name, parameters, passed.stream().map(Value::sql).toList(), false);
+      Context context = binding.context();
+      return Value.of(
+          plain, context.compiler(Map.of()).typeOf(Subqueries.inSession(context, plain)));
+    }
+    return calls.any(name, parameters, passed);
+  }
+
+  /** The parameters of a lambda are the elements of the arrays behind it, or a map's entries. */
+  private List<Value> arguments(List<Expression> written) {
+    if (written.isEmpty() || !(written.get(0).bare() instanceof Expression.Lambda lambda)) {
+      return written.stream().map(this::bind).toList();
+    }
+    List<Value> all =
+        new ArrayList<>(written.subList(1, written.size()).stream().map(this::bind).toList());
+    List<DataType> types =
+        all.stream()
+            .filter(one -> one.type().isArray() || one.type().isMap())
+            .flatMap(one -> one.type().children().stream())
+            .toList();
+    if (types.size() != lambda.parameters().size()) {
+      throw Refusals.unsupported("a lambda whose parameters are not the elements of its arrays");
+    }
+    Scope around = scope;
+    scope = around.inner();
+    lambdas.add(scope);
+    List<String> names = new ArrayList<>();
+    for (String parameter : lambda.parameters()) {
+      // The same lambda has the same translation, so that it is found among the keys of a group.
+      String name = parameter + "'" + lambdas.size();
+      scope.fields.add(
+          new Field(parameter, Value.of(Identifier.of(name), types.get(names.size()))));
+      names.add(name);
+    }
+    Value body = binding.conversions.exact(bind(lambda.body()));
+    lambdas.remove(scope);
+    scope = around;
+    all.add(0, Value.of(new Expression.Lambda(names, body.sql()), body.actual()));
+    return all;
+  }
+
+  /** The elements of a row that is written out; empty for another expression. */
+  static Optional<List<Expression>> row(Expression written) {
+    return written.bare() instanceof FunctionCall call
+            && !call.arguments().isEmpty()
+            && (call.name().equals("tuple") || call.name().equalsIgnoreCase("row"))
+        ? Optional.of(call.arguments())
+        : Optional.empty();
+  }
+
+  List<Value> bindAll(List<Expression> written) {
+    return written.stream().map(this::bind).toList();
+  }
+
+  private Value comparison(FunctionCall call) {
+    Expression left = call.arguments().get(0);
+    Expression right = call.arguments().get(1);
+    if (row(left).isPresent() && row(right).isPresent()) {
+      return binding.comparisons.rows(
+          call.name(), bindAll(row(left).get()), bindAll(row(right).get()));
+    }
+    if (right instanceof FunctionCall quantifier
+        && quantifier.name().matches("(?i)ANY|SOME|ALL")
+        && quantifier.arguments().size() == 1) {
+      Value array = bind(quantifier.arguments().get(0));
+      if (array.type().isArray()) {
+        Value value = bind(left);
+        Value element = Value.of(array.sql(), array.type().children().get(0));
+        if (!value.isNull()
+            && !element.isNull()
+            && binding
+                .comparisons
+                .comparedAs(value.type(), element.type())
+                .filter(type -> !type.equals(value.type()) || !type.equals(element.type()))
+                .isPresent()) {
+          throw Refusals.types(quantifier.name(), value, element);
+        }
+        Expression test =
+            FunctionCall.operator(
+                call.name(), value.sql(), FunctionCall.of(quantifier.name(), array.sql()));
+        return Value.of(test, Types.nullable(PlainType.UINT8, true)).as(PlainType.BOOL);
+      }
+    }
+    return binding.comparisons.compared(call.name(), bind(left), bind(right));
+  }
+
+  private Value aggregate(FunctionCall call, Optional<Window> window) {
+    boolean counts = call.name().toLowerCase(Locale.ROOT).startsWith("count");
+    List<Expression> written =
+        call.arguments().stream()
+            .filter(one -> !(counts && one instanceof Expression.Asterisk))
+            .flatMap(one -> expand(one).stream())
+            .toList();
+    int ownBefore = ownUses;
+    int outerBefore = outerUses;
+    List<Value> arguments = window.isPresent() ? bindAll(written) : ofRows(() -> bindAll(written));
+    if (window.isEmpty()) {
+      aggregateCount++;
+      if (ownUses == ownBefore && outerUses > outerBefore) {
+        throw Refusals.unsupported(
+            "an aggregate function of nothing but the columns of an outer query");
+      }
+    }
+    Aggregates aggregates = new Aggregates(calls);
+    return window
+        .flatMap(one -> aggregates.window(call.name(), arguments, one))
+        .or(
+            () ->
+                call.parameters().isEmpty()
+                    ? aggregates.call(call.name(), arguments, window, grouped)
+                    : Optional.empty())
+        .orElseGet(() -> Aggregates.over(ofClickHouse(call, written, arguments), window));
+  }
+
+  Window window(Window written) {
+    Window bound = written.withExpressions(this::plain);
+    return new Window(
+        written.parent().map(name -> name.toLowerCase(Locale.ROOT)),
+        bound.partitionBy(),
+        bound.orderBy(),
+        bound.frame());
+  }
+
+  /** An expression for a clause that has ClickHouse's meaning. */
+  Expression plain(Expression written) {
+    return binding.functions.ofClickHouse(bind(written), written).sql();
+  }
+}

@@ -1,0 +1,288 @@
+package io.coppice.query.standard;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.Aliased;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.rewrite.StandardNodes;
+import io.coppice.language.statement.Join;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
+import io.coppice.query.analyze.KnownColumns;
+import io.coppice.query.analyze.TableFilters;
+import io.coppice.query.exec.OutputColumn;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.UnaryOperator;
+
+/**
+ * The FROM of one SELECT. Each table gets an alias of its own, and each join an ON, so that no name
+ * depends on ClickHouse's rules.
+ */
+final class FromBinder {
+  private final Binding binding;
+
+  /** What a query in FROM sees: the queries of WITH and the outer queries. */
+  private final Scope around;
+
+  private final Scope scope;
+  private final ExpressionBinder expressions;
+
+  /** The number of fields before the last comma, which binds less tightly than JOIN. */
+  private int beforeComma;
+
+  FromBinder(Binding binding, Scope around, Scope scope, ExpressionBinder expressions) {
+    this.binding = binding;
+    this.around = around;
+    this.scope = scope;
+    this.expressions = expressions;
+  }
+
+  /** Adds a table to the scope. */
+  Select.Source source(Select.Source written) {
+    if (written instanceof Select.Source.Subquery subquery) {
+      return derived(
+          new QueryBinder(binding).bind(subquery.body(), around).renamed(subquery.columns()),
+          written.alias());
+    }
+    if (written instanceof Select.Source.Function function) {
+      FunctionCall call = function.call();
+      if (ValuesBinder.isRows(call)) {
+        return derived(new ValuesBinder(binding, around).bind(call), written.alias());
+      }
+      if (call.name().equalsIgnoreCase("input")) {
+        throw Refusals.unsupported("input()");
+      }
+      return stored(
+          new Select.Source.Function(arguments(binding, call), Optional.empty()),
+          call.name(),
+          List.of(List.of(written.alias().orElse(call.name()))),
+          written.alias());
+    }
+    TableName name = ((Select.Source.Table) written).name();
+    Optional<Scope.NamedQuery> query =
+        name.database().isEmpty() ? around.query(name.table()) : Optional.empty();
+    if (query.isPresent()) {
+      String shown = written.alias().orElse(name.table());
+      String alias = binding.fresh(shown);
+      add(List.of(List.of(shown)), BoundQuery.references(alias, query.get().fields()));
+      return new Select.Source.Table(TableName.of(query.get().translated()), Optional.of(alias));
+    }
+    TableName table = binding.table(name);
+    if (table.database().isEmpty()
+        && binding.context().inputs().containsKey(table.table())
+        && binding.context().inputs().get(table.table()).objects().isEmpty()) {
+      throw Refusals.unsupported("an input that is a stream");
+    }
+    return stored(
+        new Select.Source.Table(table, Optional.empty()),
+        table.table(),
+        written
+            .alias()
+            .map(alias -> List.of(List.of(alias)))
+            .orElse(Scope.qualifiers(table.in(binding.context().database()))),
+        written.alias());
+  }
+
+  /** The call of a table function. Its names are no columns, and stay as they are. */
+  static FunctionCall arguments(Binding binding, FunctionCall call) {
+    return (FunctionCall)
+        ExpressionRewriter.withChildren(call, argument -> untyped(binding, new Scope(), argument));
+  }
+
+  /** An expression in ClickHouse's meaning, in which only standard syntax is translated. */
+  static Expression untyped(Binding binding, Scope scope, Expression written) {
+    if (written instanceof Expression.Subquery subquery) {
+      return new Expression.Subquery(
+          new QueryBinder(binding).bind((Query.Body) subquery.body(), new Scope()).result(binding),
+          subquery.exists());
+    } else if (written instanceof FunctionCall call && StandardNodes.isOne(call.name())) {
+      return new ExpressionBinder(binding, scope).plain(written);
+    } else if (written instanceof Identifier name) {
+      return Names.find(scope.fields, Field::name, name.name())
+          .filter(field -> !field.name().equals(name.name()))
+          .map(field -> field.value().sql())
+          .orElse(name);
+    }
+    return written instanceof Expression.Lambda lambda
+        ? new Expression.Lambda(lambda.parameters(), untyped(binding, new Scope(), lambda.body()))
+        : ExpressionRewriter.withChildren(written, child -> untyped(binding, scope, child));
+  }
+
+  private Select.Source derived(BoundQuery query, Optional<String> written) {
+    String alias = binding.fresh(written.orElse("_q"));
+    add(written.stream().map(List::of).toList(), BoundQuery.references(alias, query.fields()));
+    return new Select.Source.Subquery(query.body(binding), Optional.of(alias));
+  }
+
+  private Select.Source stored(
+      Select.Source source, String name, List<List<String>> qualifiers, Optional<String> written) {
+    String alias = binding.fresh(written.orElse(name));
+    if (written.isPresent()
+        && !TableFilters.of(binding.context(), source.as(written.get()))
+            .equals(TableFilters.of(binding.context(), source))) {
+      throw Refusals.unsupported("a filter of additional_table_filters for an alias");
+    }
+    KnownColumns.Typed columns = KnownColumns.typed(binding.context(), source);
+    Map<String, DataType> hidden = new LinkedHashMap<>(columns.types());
+    List<Field> fields = new ArrayList<>();
+    for (OutputColumn column : columns.visible()) {
+      hidden.remove(column.name());
+      fields.add(
+          new Field(
+              column.name(),
+              Value.of(new Identifier(List.of(alias, column.name())), column.type())));
+    }
+    hidden.forEach(
+        (column, type) ->
+            fields.add(
+                new Field(column, Value.of(new Identifier(List.of(alias, column)), type), true)));
+    add(qualifiers, fields);
+    return source.as(alias);
+  }
+
+  private void add(List<List<String>> qualifiers, List<Field> fields) {
+    scope.sources.add(new Scope.Source(qualifiers, new ArrayList<>(fields)));
+    scope.fields.addAll(fields);
+  }
+
+  Join join(Join written) {
+    if (written instanceof Join.Arrays arrays) {
+      return new Join.Arrays(arrays.left(), arrays.arrays().stream().map(this::element).toList());
+    }
+    Join.Table join = (Join.Table) written;
+    int leftCount = scope.fields.size();
+    boolean keepsRight = join.kind() == Join.Kind.RIGHT || join.kind() == Join.Kind.FULL;
+    if (join.kind() == Join.Kind.COMMA) {
+      beforeComma = leftCount;
+    } else if (keepsRight && beforeComma > 0) {
+      throw Refusals.unsupported("a RIGHT or FULL JOIN behind a comma");
+    }
+    Select.Source source = source(join.source());
+    List<int[]> pairs = pairs(join, leftCount);
+    Optional<Expression> on = join.on().map(condition -> expressions.condition(condition).sql());
+    if (join.natural() || !join.using().isEmpty()) {
+      on = Optional.of(using(join, pairs));
+    }
+    if (keepsRight) {
+      makeNullable(0, leftCount, scope.sources.subList(0, scope.sources.size() - 1));
+    }
+    if (join.kind() == Join.Kind.LEFT || join.kind() == Join.Kind.FULL) {
+      makeNullable(
+          leftCount,
+          scope.fields.size(),
+          scope.sources.subList(scope.sources.size() - 1, scope.sources.size()));
+    }
+    merge(join.kind(), pairs);
+    return new Join.Table(
+        join.kind(),
+        join.strictness(),
+        join.global(),
+        source,
+        join.finalRead(),
+        join.sample(),
+        on,
+        List.of());
+  }
+
+  /** The places among the fields of the two columns that each name of USING means. */
+  private List<int[]> pairs(Join.Table join, int leftCount) {
+    List<Field> left = scope.fields.subList(beforeComma, leftCount);
+    List<Field> right = scope.fields.subList(leftCount, scope.fields.size());
+    List<String> names =
+        !join.natural()
+            ? join.using()
+            : left.stream()
+                .filter(one -> !one.hidden())
+                .map(Field::name)
+                .filter(
+                    name ->
+                        Names.matching(right, Field::name, name).stream()
+                            .anyMatch(one -> !one.hidden()))
+                .toList();
+    return names.stream()
+        .map(name -> new int[] {beforeComma + place(left, name), leftCount + place(right, name)})
+        .toList();
+  }
+
+  private static int place(List<Field> side, String name) {
+    return side.indexOf(
+        Names.find(side, Field::name, name)
+            .orElseThrow(
+                () ->
+                    EngineException.of(
+                        ErrorCode.UNKNOWN_IDENTIFIER,
+                        "USING: a side of the join has no column %s",
+                        name)));
+  }
+
+  private Expression using(Join.Table join, List<int[]> pairs) {
+    List<Value> tests = new ArrayList<>();
+    for (int[] pair : pairs) {
+      boolean closest =
+          join.strictness().equals(Optional.of(Join.Strictness.ASOF))
+              && tests.size() == pairs.size() - 1;
+      tests.add(
+          binding.comparisons.compared(
+              closest ? "greaterOrEquals" : "equals",
+              scope.fields.get(pair[0]).value(),
+              scope.fields.get(pair[1]).value()));
+    }
+    return tests.isEmpty()
+        ? new Literal.BoolLiteral(true)
+        : binding.comparisons.chain("and", tests).sql();
+  }
+
+  private void makeNullable(int from, int to, List<Scope.Source> sources) {
+    UnaryOperator<Field> change = field -> field.with(field.value().orNull());
+    scope.fields.subList(from, to).replaceAll(change);
+    sources.forEach(source -> source.fields().replaceAll(change));
+  }
+
+  /** The columns of USING come once, before the others. */
+  private void merge(Join.Kind kind, List<int[]> pairs) {
+    List<Field> merged = new ArrayList<>();
+    TreeSet<Integer> places = new TreeSet<>();
+    for (int[] pair : pairs) {
+      Field left = scope.fields.get(pair[0]);
+      Value right = scope.fields.get(pair[1]).value();
+      merged.add(
+          kind == Join.Kind.FULL
+              ? left.with(binding.comparisons.oneOf("coalesce", List.of(left.value(), right)))
+              : kind == Join.Kind.RIGHT ? left.with(right) : left);
+      places.addAll(List.of(pair[0], pair[1]));
+    }
+    places.descendingSet().forEach(place -> scope.fields.remove((int) place));
+    scope.fields.addAll(beforeComma, merged);
+  }
+
+  /** An array of ARRAY JOIN. Without an alias, its element takes its name. */
+  private Expression element(Expression written) {
+    Value array = expressions.bind(written);
+    if (!array.type().isArray()) {
+      throw Refusals.unsupported("ARRAY JOIN of what is no array");
+    }
+    String alias = binding.fresh("_element");
+    Value element = Value.of(Identifier.of(alias), array.type().children().get(0));
+    if (written instanceof Aliased named) {
+      scope.fields.removeIf(field -> field.name().equalsIgnoreCase(named.alias()));
+      scope.fields.add(new Field(named.alias(), element, true));
+    } else {
+      UnaryOperator<Field> change =
+          field -> field.value().equals(array) ? field.with(element) : field;
+      scope.fields.replaceAll(change);
+      scope.sources.forEach(source -> source.fields().replaceAll(change));
+    }
+    return new Aliased(array.sql(), alias);
+  }
+}

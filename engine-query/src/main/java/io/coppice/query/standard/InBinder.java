@@ -1,0 +1,134 @@
+package io.coppice.query.standard;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** One IN or NOT IN. It is NULL if no member is equal and the value or a member is NULL. */
+final class InBinder {
+  private static final Set<String> NAMES = Set.of("in", "notIn", "globalIn", "globalNotIn");
+
+  private final Binding binding;
+  private final Calls calls;
+  private final Comparisons comparisons;
+  private final ExpressionBinder expressions;
+  private final FunctionCall call;
+
+  InBinder(Binding binding, ExpressionBinder expressions, FunctionCall call) {
+    this.binding = binding;
+    this.calls = binding.calls;
+    this.comparisons = binding.comparisons;
+    this.expressions = expressions;
+    this.call = call;
+  }
+
+  static boolean isIn(FunctionCall call) {
+    return NAMES.contains(call.name()) && call.arguments().size() == 2;
+  }
+
+  /**
+   * @param filters whether NULL is as good as false
+   */
+  Value bind(boolean filters) {
+    boolean negated = call.name().endsWith("otIn");
+    Expression left = call.arguments().get(0);
+    Expression right = call.arguments().get(1);
+    List<Value> row = expressions.bindAll(ExpressionBinder.row(left).orElse(List.of(left)));
+    Value found =
+        right.bare() instanceof Expression.Subquery query && !query.exists()
+            ? inQuery(row, expressions.query(query), filters && !negated)
+            : inList(row, right);
+    return negated ? comparisons.not(found) : found;
+  }
+
+  private Value inList(List<Value> row, Expression right) {
+    boolean isList =
+        right.bare() instanceof FunctionCall list
+            && (list.name().equals("tuple") || list.name().equals("array"));
+    List<Expression> members = isList ? right.bare().children() : List.of(right);
+    if (members.isEmpty()) {
+      return Value.constant(new Literal.BoolLiteral(false), PlainType.BOOL);
+    }
+    if (row.size() == 1) {
+      return comparisons.in(row.get(0), expressions.bindAll(members));
+    }
+    List<Expression> rows =
+        ExpressionBinder.row(members.get(0)).isPresent() ? members : List.of(right);
+    return comparisons.chain(
+        "or",
+        rows.stream()
+            .map(
+                one ->
+                    comparisons.rows(
+                        "equals",
+                        row,
+                        expressions.bindAll(ExpressionBinder.row(one).orElse(List.of(one)))))
+            .toList());
+  }
+
+  private Value inQuery(List<Value> given, BoundQuery written, boolean filters) {
+    Refusals.requireCount("the query behind IN", written.fields().size(), given.size());
+    List<Value> row = new ArrayList<>();
+    List<DataType> types = new ArrayList<>();
+    for (Value value : given) {
+      Value member = written.values().get(row.size());
+      DataType common = binding.conversions.common(List.of(value, member));
+      boolean alike = value.type().isInteger() && member.type().isInteger();
+      DataType type =
+          common == PlainType.NOTHING
+              ? PlainType.INT32
+              : comparisons
+                  .comparedAs(value.type(), member.type())
+                  .filter(DataType::isDecimal)
+                  .orElse(common);
+      types.add(alike ? member.type() : type);
+      row.add(alike ? value : binding.conversions.exact(binding.conversions.to(value, type)));
+    }
+    BoundQuery query =
+        written.converted(binding, (i, member) -> binding.conversions.to(member, types.get(i)));
+    boolean anyNull =
+        Stream.concat(row.stream(), query.values().stream()).anyMatch(Value::nullable);
+    Value subject = row.size() == 1 ? row.get(0) : calls.call("tuple", row);
+    Value found =
+        Comparisons.member(
+            call.name().startsWith("global") ? "globalIn" : "in",
+            subject,
+            new Expression.Subquery(query.body(binding), false));
+    if (!anyNull) {
+      return found;
+    }
+    if (row.size() > 1) {
+      if (!filters) {
+        throw Refusals.unsupported(
+            "NOT IN or the value of IN, for rows of a query that may hold NULL,");
+      }
+      // In a tuple, ClickHouse takes NULL for equal to NULL.
+      return comparisons.chain(
+          "and",
+          Stream.concat(
+                  row.stream().filter(Value::nullable).map(one -> calls.test("isNotNull", one)),
+                  Stream.of(found))
+              .toList());
+    }
+    return filters ? found : withUnknown(subject, query, found);
+  }
+
+  private Value withUnknown(Value subject, BoundQuery query, Value found) {
+    List<Value> unknown = new ArrayList<>();
+    if (query.values().get(0).nullable()) {
+      unknown.add(query.hasRow(binding, members -> calls.test("isNull", members.get(0))));
+    }
+    if (subject.nullable()) {
+      unknown.add(
+          calls.test("and", calls.test("isNull", subject), BoundQuery.exists(query.body(binding))));
+    }
+    Value otherwise = calls.call("if", comparisons.chain("or", unknown), Value.NULL, Value.of(0));
+    return calls.test("or", calls.call("ifNull", found, Value.of(0)), otherwise);
+  }
+}

@@ -1,0 +1,142 @@
+package io.coppice.query.standard;
+
+import io.coppice.language.expression.Expression.Aliased;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Binds queries: their WITH and their set operations. */
+final class QueryBinder {
+  private final Binding binding;
+
+  QueryBinder(Binding binding) {
+    this.binding = binding;
+  }
+
+  BoundQuery bind(Query.Body body, Scope outer) {
+    if (body instanceof Query.Union union) {
+      return union(
+          union.operands().stream().map(operand -> bind(operand, outer)).toList(),
+          union.operators());
+    }
+    Select select = (Select) body;
+    Scope scope = outer.inner();
+    List<Select.With> with = new ArrayList<>();
+    for (Select.With element : select.with()) {
+      if (element instanceof Select.With.Value value) {
+        scope.values.add(new Aliased(value.expression(), value.name()));
+      } else {
+        with.add(named((Select.With.Table) element, scope));
+      }
+    }
+    return new SelectBinder(binding, select, scope).bind(with);
+  }
+
+  /** It gets a new name, because ClickHouse would let an earlier query read it. */
+  private Select.With named(Select.With.Table query, Scope scope) {
+    String name = binding.fresh(query.name());
+    Optional<Select.With> recursive =
+        query.recursive() && query.body() instanceof Query.Union union
+            ? recursive(query, union, name, scope)
+            : Optional.empty();
+    if (recursive.isPresent()) {
+      return recursive.get();
+    }
+    BoundQuery bound = bind(query.body(), scope).renamed(query.columns());
+    scope.queries.add(new Scope.NamedQuery(query.name(), name, bound.fields()));
+    return new Select.With.Table(name, bound.body(binding));
+  }
+
+  /** The columns have the types of the first operand. Empty if the query does not read itself. */
+  private Optional<Select.With> recursive(
+      Select.With.Table query, Query.Union union, String name, Scope scope) {
+    Conversions conversions = binding.conversions;
+    BoundQuery first =
+        bind(union.operands().get(0), scope)
+            .renamed(query.columns())
+            .converted(
+                binding,
+                (i, value) ->
+                    conversions.nullable(
+                        value.isNull() ? conversions.to(value, PlainType.INT32) : value));
+    Scope.NamedQuery named = new Scope.NamedQuery(query.name(), name, first.fields());
+    Scope inside = scope.inner();
+    inside.queries.add(named);
+    List<BoundQuery> steps =
+        union.operands().stream().skip(1).map(operand -> bind(operand, inside)).toList();
+    if (!inside.read.contains(name)) {
+      return Optional.empty();
+    }
+    List<Query.Body> operands = new ArrayList<>(List.of(first.body(binding)));
+    for (BoundQuery step : steps) {
+      Refusals.requireCount(
+          "a step of " + query.name(), step.fields().size(), first.fields().size());
+      operands.add(
+          step.converted(binding, (i, value) -> ofStep(value, first.values().get(i)))
+              .body(binding));
+    }
+    scope.queries.add(named);
+    return Optional.of(
+        new Select.With.Table(
+            name,
+            new Query.Union(
+                operands, union.operators().stream().map(QueryBinder::explicit).toList()),
+            List.of(),
+            true));
+  }
+
+  private Value ofStep(Value value, Value first) {
+    DataType type = first.type();
+    if (Types.isExact(type) && (value.type().isFloat() || value.type().scale() > type.scale())) {
+      throw Refusals.types("a recursive query whose first operand would round", first, value);
+    }
+    return binding.conversions.nullable(binding.conversions.cast(value, type));
+  }
+
+  private static Query.Operator explicit(Query.Operator operator) {
+    return switch (operator) {
+      case UNION -> Query.Operator.UNION_DISTINCT;
+      case INTERSECT -> Query.Operator.INTERSECT_DISTINCT;
+      case EXCEPT -> Query.Operator.EXCEPT_DISTINCT;
+      default -> operator;
+    };
+  }
+
+  /** All operands get the same types. ClickHouse and the standard agree on the precedence. */
+  private BoundQuery union(List<BoundQuery> operands, List<Query.Operator> operators) {
+    List<Field> first = operands.get(0).fields();
+    operands.forEach(
+        one ->
+            Refusals.requireCount(
+                "an operand of a set operation", one.fields().size(), first.size()));
+    List<Field> fields = new ArrayList<>();
+    for (Field field : first) {
+      int place = fields.size();
+      List<Value> column = operands.stream().map(one -> one.fields().get(place).value()).toList();
+      DataType common = binding.conversions.common(column);
+      DataType type =
+          Types.nullable(
+              common == PlainType.NOTHING ? PlainType.INT32 : common,
+              column.stream().anyMatch(Value::nullable));
+      fields.add(field.with(Value.of(field.value().sql(), type)));
+    }
+    List<Query.Body> bodies =
+        operands.stream()
+            .<Query.Body>map(
+                one ->
+                    one.converted(
+                            binding,
+                            (i, value) ->
+                                binding.conversions.to(value, fields.get(i).value().type()))
+                        .body(binding))
+            .toList();
+    return BoundQuery.of(
+        binding,
+        new Query.Union(bodies, operators.stream().map(QueryBinder::explicit).toList()),
+        fields);
+  }
+}

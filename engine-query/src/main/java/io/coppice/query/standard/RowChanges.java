@@ -1,0 +1,186 @@
+package io.coppice.query.standard;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.PartitionId;
+import io.coppice.language.statement.Query;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.scan.Scan;
+import io.coppice.parts.table.ColumnDefinition;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Binds INSERT, UPDATE and DELETE. Each value is converted to the type of its column. */
+final class RowChanges {
+  private final Binding binding;
+
+  RowChanges(Binding binding) {
+    this.binding = binding;
+  }
+
+  Insert insert(Insert insert) {
+    Optional<Query> query =
+        insert.source() instanceof Insert.Source.Rows rows
+            ? Optional.of(rows.query())
+            : Optional.empty();
+    List<Insert.InsertColumn> listed = insert.columns();
+    Optional<BoundQuery> rows;
+    if (insert.table().isPresent()) {
+      List<ColumnDefinition> columns =
+          TargetTable.of(binding.context(), insert.table().get()).inserted(listed);
+      listed = named(columns);
+      rows = query.map(given -> stored(given.body(), columns));
+    } else {
+      rows = query.map(given -> new QueryBinder(binding).bind(given.body(), new Scope()));
+    }
+    return new Insert(
+        insert.table(),
+        insert.function().map(call -> FromBinder.arguments(binding, call)),
+        listed,
+        insert.infile(),
+        insert.compression(),
+        insert.settings(),
+        rows.<Insert.Source>map(
+                bound ->
+                    new Insert.Source.Rows(
+                        new Query(
+                            bound.result(binding),
+                            query.get().outfile(),
+                            query.get().settings(),
+                            query.get().format())))
+            .orElse(insert.source()),
+        insert.partitionBy().map(key -> FromBinder.untyped(binding, new Scope(), key)));
+  }
+
+  static List<Insert.InsertColumn> named(List<ColumnDefinition> columns) {
+    return columns.stream()
+        .<Insert.InsertColumn>map(column -> new Insert.InsertColumn.Named(column.name()))
+        .toList();
+  }
+
+  /** A query with its values as some columns store them. */
+  BoundQuery stored(Query.Body body, List<ColumnDefinition> columns) {
+    Optional<FunctionCall> values = ValuesBinder.rowsOf(body);
+    if (values.isPresent()) {
+      return new ValuesBinder(binding, new Scope()).bind(values.get(), columns);
+    }
+    BoundQuery query = new QueryBinder(binding).bind(body, new Scope());
+    Refusals.requireCount("the query of INSERT", query.fields().size(), columns.size());
+    // A row that LIMIT or HAVING leaves out must not fail.
+    return (query.plain() ? query : query.wrapped(binding))
+        .converted(
+            binding,
+            (i, value) ->
+                binding.conversions.stored(value, columns.get(i).name(), columns.get(i).type()));
+  }
+
+  /** The value that an expression or the word DEFAULT gives a column. */
+  static Value assigned(
+      Binding binding, ExpressionBinder expressions, Expression written, ColumnDefinition column) {
+    if (!(written instanceof Identifier word && word.name().equalsIgnoreCase("DEFAULT"))) {
+      return binding.conversions.stored(expressions.bind(written), column.name(), column.type());
+    }
+    if (TargetTable.needsValue(column)) {
+      throw Refusals.notNull(column.name());
+    }
+    Expression value =
+        column
+            .expression()
+            .orElse(
+                FunctionCall.of(
+                    "defaultValueOfTypeName", new Literal.StringLiteral(column.type().text())));
+    if (!ExpressionRewriter.freeNames(value).isEmpty()) {
+      throw Refusals.unsupported("DEFAULT for a column whose default uses other columns");
+    }
+    return Value.of(Value.cast(value, column.type()), column.type());
+  }
+
+  private ExpressionBinder over(TargetTable table) {
+    Map<String, DataType> types = table.types();
+    binding
+        .context()
+        .find(table.name())
+        .flatMap(TableVersion::present)
+        .ifPresent(
+            present -> Scan.virtualColumns(present.definition()).forEach(types::putIfAbsent));
+    return new ExpressionBinder(binding, Scope.ofTable(table.name(), types));
+  }
+
+  Expression condition(TargetTable table, Expression where) {
+    return over(table).condition(where).sql();
+  }
+
+  Alter.Update update(TargetTable table, Alter.Update update) {
+    ExpressionBinder expressions = over(table);
+    Map<String, Value> values = new LinkedHashMap<>();
+    for (CreateTable.Assignment set : update.assignments()) {
+      ColumnDefinition column = table.column(set.column());
+      if (values.put(
+              column.name(),
+              binding.conversions.exact(assigned(binding, expressions, set.expression(), column)))
+          != null) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS, "UPDATE sets column %s twice", column.name());
+      }
+    }
+    Map<String, Value> checked = new LinkedHashMap<>(values);
+    for (CreateTable.Constraint constraint : table.create().constraints()) {
+      Optional<String> first =
+          ExpressionRewriter.freeNames(constraint.expression()).stream()
+              .map(Identifier::name)
+              .filter(values::containsKey)
+              .findFirst();
+      if (!constraint.assume() && first.isPresent()) {
+        checked.compute(first.get(), (column, value) -> checked(constraint, values, value));
+      }
+    }
+    return new Alter.Update(
+        checked.entrySet().stream()
+            .map(set -> new CreateTable.Assignment(set.getKey(), set.getValue().sql()))
+            .toList(),
+        update.partition().map(this::partition),
+        expressions.condition(update.where()).sql());
+  }
+
+  /**
+   * ClickHouse checks a constraint only for inserts, so a new value checks it as it is computed.
+   */
+  private Value checked(CreateTable.Constraint constraint, Map<String, Value> values, Value value) {
+    Expression holds =
+        ExpressionRewriter.replaceNames(
+            constraint.expression(),
+            name -> values.containsKey(name.name()) ? values.get(name.name()).sql() : name);
+    if (ExpressionRewriter.any(
+        holds,
+        part -> part instanceof FunctionCall call && call.name().matches("rand.*|generate.*"))) {
+      throw Refusals.unsupported("a random value for a column with a CHECK");
+    }
+    return binding.calls.failingIf(
+        Value.of(violated(holds), PlainType.UINT8),
+        "constraint " + constraint.name() + " is violated",
+        value);
+  }
+
+  static Expression violated(Expression check) {
+    return FunctionCall.operator(
+        "not", FunctionCall.of("ifNull", check, Literal.IntegerLiteral.of(0)));
+  }
+
+  PartitionId partition(PartitionId partition) {
+    return partition instanceof PartitionId.Value given
+        ? new PartitionId.Value(FromBinder.untyped(binding, new Scope(), given.value()))
+        : partition;
+  }
+}

@@ -1,0 +1,193 @@
+package io.coppice.query.standard;
+
+import io.coppice.expression.call.AddedFunctions;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.rewrite.StandardNodes;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/** Chooses the translation of a call that has no aggregate, lambda or query. */
+final class ScalarFunctions {
+  private final Calls calls;
+  private final Conversions conversions;
+  private final Arithmetic arithmetic;
+  private final Comparisons comparisons;
+  private final Texts texts;
+
+  ScalarFunctions(Calls calls) {
+    this.calls = calls;
+    this.conversions = new Conversions(calls);
+    this.arithmetic = new Arithmetic(calls);
+    this.comparisons = new Comparisons(calls);
+    this.texts = new Texts(calls);
+  }
+
+  /** The translation; empty for a function that has ClickHouse's meaning. */
+  Optional<Value> call(String name, List<Value> arguments) {
+    if (AddedFunctions.has(name) || arguments.isEmpty()) {
+      return Optional.empty();
+    }
+    Value first = arguments.get(0);
+    Value last = arguments.get(arguments.size() - 1);
+    String lower = name.toLowerCase(Locale.ROOT);
+    return Optional.ofNullable(
+            switch (lower) {
+              case StandardNodes.DECIMAL -> decimal(new BigDecimal(first.text().orElseThrow()));
+              case StandardNodes.CAST -> cast(arguments);
+              case StandardNodes.CONCAT -> texts.joined(arguments);
+              case "concat" -> texts.concat(arguments);
+              case "and", "or" -> comparisons.chain(lower, arguments);
+              case "if", "multiif" ->
+                  arguments.size() % 2 == 1 && arguments.size() > 1
+                      ? comparisons.choice(arguments)
+                      : null;
+              case "casewithexpression" ->
+                  arguments.size() % 2 == 0 && arguments.size() > 2
+                      ? comparisons.choiceBy(first, arguments.subList(1, arguments.size()))
+                      : null;
+              case "coalesce", "ifnull" -> comparisons.coalesce(arguments);
+              case "greatest", "least" -> comparisons.oneOf(lower, arguments);
+              case "array" -> calls.call(lower, conversions.unified(arguments));
+              default ->
+                  arguments.size() == 1
+                      ? unary(name, first)
+                      : arguments.size() == 2 ? binary(name, first, last) : null;
+            })
+        .or(() -> texts.call(lower, arguments));
+  }
+
+  private static Value decimal(BigDecimal number) {
+    return number.scale() == 0 && number.precision() > 18
+        ? Value.of(number.toBigInteger())
+        : Value.decimal(number);
+  }
+
+  /** A CAST to VARCHAR(n) cuts a string off, and fails for another value that is too long. */
+  private Value cast(List<Value> arguments) {
+    DataType type = Parser.type(arguments.get(1).text().orElseThrow());
+    Value value = conversions.cast(arguments.get(0), type.bare());
+    if (arguments.size() == 3) {
+      Value most = arguments.get(2);
+      value =
+          Types.isText(arguments.get(0).type())
+              ? calls.call("substringUTF8", value, Value.of(1), most)
+              : calls.failingIf(
+                  calls.test("greater", calls.call("lengthUTF8", value), most),
+                  "a value is too long for its VARCHAR",
+                  value);
+    }
+    if (type.nullable()) {
+      return conversions.nullable(value);
+    }
+    // Unlike a literal, it does not take the type of another operand.
+    return value.text().isPresent()
+        ? calls.call("toString", value)
+        : value.type().isInteger() ? conversions.exact(value) : value;
+  }
+
+  private Value unary(String name, Value value) {
+    String lower = name.toLowerCase(Locale.ROOT);
+    if (name.startsWith("toInterval") && value.text().isPresent()) {
+      BigDecimal amount =
+          conversions
+              .to(value, new DataType.DecimalType(Types.MAX_DIGITS, 9))
+              .number()
+              .orElseThrow();
+      if (!Conversions.holds(PlainType.INT64, amount)) {
+        throw Refusals.unsupported("an interval with a fraction");
+      }
+      return calls.call(name, Value.of(amount.toBigInteger()));
+    } else if (name.startsWith("toInterval") && !value.type().isInteger()) {
+      throw Refusals.types("INTERVAL", value);
+    }
+    return switch (lower) {
+      case "not" -> comparisons.not(value);
+      case "isnull", "isnotnull" -> {
+        if (value.type().isTuple()) {
+          throw Refusals.unsupported("IS NULL of a row");
+        }
+        yield calls.test(name, value);
+      }
+      case "negate" -> arithmetic.negated(value);
+      case "abs" -> arithmetic.absolute(value);
+      case "round", "floor", "trunc" -> arithmetic.rounded(lower, value, Value.of(0));
+      case "ceil", "ceiling" -> arithmetic.rounded("ceil", value, Value.of(0));
+      case "sqrt" -> arithmetic.partial(lower, "less", value);
+      case "ln" -> arithmetic.partial("log", "lessOrEquals", value);
+      case "log", "log10" -> arithmetic.partial("log10", "lessOrEquals", value);
+      case "exp", "sin", "cos", "tan", "asin", "acos", "atan", "sinh", "cosh", "tanh" ->
+          calls.call(lower, arithmetic.real(lower, value));
+      case "cardinality" -> Calls.cast("CAST", calls.call("length", value), PlainType.INT64);
+      default -> null;
+    };
+  }
+
+  private Value binary(String name, Value left, Value right) {
+    if (Comparisons.NAMES.contains(name)) {
+      return comparisons.compared(name, left, right);
+    }
+    String lower = name.toLowerCase(Locale.ROOT);
+    return switch (lower) {
+      case "plus", "minus", "multiply", "divide", "modulo" -> arithmetic.binary(lower, left, right);
+      case "mod" -> arithmetic.binary("modulo", left, right);
+      case "round", "trunc" -> arithmetic.rounded(lower, left, right);
+      case "power", "pow" ->
+          calls.call("pow", arithmetic.real(lower, left), arithmetic.real(lower, right));
+      case "log" -> arithmetic.binary("divide", unary(lower, right), unary(lower, left));
+      case "nullif" -> comparisons.nullIf(left, right);
+      case "date_trunc" -> new Times(calls).truncated(left, right);
+      case StandardNodes.AT_ZONE -> atZone(left, right);
+      case "arrayelement" ->
+          left.type().isArray() ? calls.call("arrayElementOrNull", left, right) : null;
+      default -> null;
+    };
+  }
+
+  /** AT TIME ZONE turns a time of a zone into an instant, and an instant into such a time. */
+  private Value atZone(Value time, Value zone) {
+    if (!time.type().isInstant() || zone.text().isEmpty()) {
+      throw Refusals.unsupported("AT TIME ZONE without a timestamp and a literal zone");
+    }
+    int scale = time.type().scale();
+    DataType zoned = new DataType.DateTime64Type(scale, zone.text());
+    return Types.isWithoutZone(time.type())
+        ? Calls.cast(
+            "CAST",
+            conversions.to(time, zoned),
+            new DataType.DateTime64Type(scale, Optional.empty()))
+        : conversions.to(Calls.cast("CAST", time, zoned), Types.timestamp(scale));
+  }
+
+  /** The value of a word such as CURRENT_TIMESTAMP that has a fraction or no zone. */
+  Optional<Value> word(String name) {
+    return switch (name.toUpperCase(Locale.ROOT)) {
+      case "CURRENT_TIMESTAMP" -> Optional.of(calls.call("now64", Value.of(6)));
+      case "LOCALTIMESTAMP" ->
+          Optional.of(conversions.to(calls.call("now64", Value.of(6)), Types.TIMESTAMP));
+      default -> Optional.empty();
+    };
+  }
+
+  /** An argument as ClickHouse's own functions know it. A decimal literal is a Float64 there. */
+  Value ofClickHouse(Value argument, Expression written) {
+    Expression literal =
+        written.bare() instanceof FunctionCall call
+                && call.name().equals("negate")
+                && call.arguments().size() == 1
+            ? call.arguments().get(0)
+            : written;
+    if (literal.bare() instanceof FunctionCall call && call.name().equals(StandardNodes.DECIMAL)) {
+      return conversions.to(argument, PlainType.FLOAT64);
+    }
+    return argument.sql() instanceof Literal || argument.sql() instanceof Expression.Lambda
+        ? argument
+        : conversions.exact(argument);
+  }
+}

@@ -1,0 +1,189 @@
+package io.coppice.query.standard;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.Aliased;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.statement.Join;
+import io.coppice.language.statement.Select;
+import java.math.BigInteger;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Binds one SELECT. Aliases and positions are replaced by their expressions, so that no alias hides
+ * a column. Used once.
+ */
+final class SelectBinder {
+  private final Binding binding;
+  private final Select select;
+  private final ExpressionBinder expressions;
+  private final FromBinder tables;
+  private List<Expression> items = List.of();
+  private List<Field> fields = List.of();
+
+  /**
+   * @param around has the queries of the SELECT's WITH
+   */
+  SelectBinder(Binding binding, Select select, Scope around) {
+    this.binding = binding;
+    this.select = select;
+    Scope scope = around.inner();
+    this.expressions = new ExpressionBinder(binding, scope);
+    this.tables = new FromBinder(binding, around, scope, expressions);
+  }
+
+  BoundQuery bind(List<Select.With> with) {
+    StandardStatements.refuseOtherSettings(select.settings());
+    Optional<Select.Source> from = select.from().map(tables::source);
+    List<Join> joins = select.joins().stream().map(tables::join).toList();
+    items = select.items().stream().flatMap(item -> expressions.expand(item).stream()).toList();
+    if (items.isEmpty()) {
+      throw new EngineException(
+          ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED, "SELECT names no column that there is");
+    }
+    Stream.of(items, select.where().stream().toList(), select.groupBy())
+        .flatMap(List::stream)
+        .forEach(expressions::collectAliases);
+    Optional<Expression> prewhere = condition(select.prewhere());
+    Optional<Expression> where = condition(select.where());
+
+    GroupBinder groups =
+        new GroupBinder(
+            select,
+            key ->
+                expressions.key(expressions.bind(position(key).map(items::get).orElse(key))).sql());
+    boolean subtotals = groups.subtotals().isPresent();
+    expressions.afterGrouping(
+        !groups.keys().isEmpty() && !subtotals && !select.withTotals(),
+        subtotals ? Set.copyOf(groups.keys()) : Set.of());
+    fields =
+        items.stream()
+            .map(
+                item ->
+                    new Field(
+                        item instanceof Aliased aliased ? aliased.alias() : expressions.label(item),
+                        expressions.bind(item)))
+            .toList();
+    Optional<Expression> having = condition(select.having());
+    List<Select.NamedWindow> windows =
+        select.windows().stream()
+            .map(
+                one ->
+                    new Select.NamedWindow(
+                        one.name().toLowerCase(Locale.ROOT), expressions.window(one.window())))
+            .toList();
+    Optional<Expression> qualify = condition(select.qualify());
+    List<Select.OrderElement> order =
+        select.orderByAll()
+            ? select.orderBy()
+            : select.orderBy().stream().map(this::order).toList();
+    boolean grouped =
+        !groups.keys().isEmpty() || select.groupByAll() || expressions.hasAggregates();
+    if (!grouped
+        && (having.isPresent() || !select.groupBy().isEmpty() || select.subtotals().isPresent())) {
+      throw Refusals.unsupported("HAVING or GROUP BY () without a key or an aggregate function");
+    }
+    Select bound =
+        new Select(
+            with,
+            select.distinct(),
+            List.of(),
+            from,
+            select.finalRead(),
+            select.sample(),
+            prewhere,
+            where,
+            groups.keys(),
+            select.groupByAll(),
+            select.withTotals(),
+            having,
+            order,
+            select.orderByAll(),
+            select
+                .limitBy()
+                .map(
+                    by ->
+                        new Select.LimitBy(
+                            expressions.plain(by.limit()),
+                            by.offset().map(expressions::plain),
+                            by.by().stream().map(this::sortKey).toList())),
+            select.limit().map(expressions::plain),
+            select.offset().map(expressions::plain),
+            select.withTies(),
+            select.settings(),
+            joins,
+            groups.subtotals(),
+            windows,
+            qualify);
+    boolean plain =
+        !grouped
+            && !expressions.hasWindows()
+            && qualify.isEmpty()
+            && select.limitBy().isEmpty()
+            && select.limit().isEmpty()
+            && select.offset().isEmpty()
+            && order.stream().allMatch(one -> one.fill().isEmpty());
+    return new BoundQuery(bound, fields, plain);
+  }
+
+  private Optional<Expression> condition(Optional<Expression> written) {
+    return written.map(condition -> expressions.condition(condition).sql());
+  }
+
+  /** The index of the item that an integer literal stands for. */
+  private Optional<Integer> position(Expression written) {
+    if (!(written instanceof Literal.IntegerLiteral number)) {
+      return Optional.empty();
+    }
+    if (number.value().signum() <= 0
+        || number.value().compareTo(BigInteger.valueOf(items.size())) > 0) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "position %s is not one of the %d columns of SELECT",
+          number.value(),
+          items.size());
+    }
+    return Optional.of(number.value().intValue() - 1);
+  }
+
+  /** A plain name means a column of the result before one of a table. */
+  private Expression sortKey(Expression written) {
+    List<Value> named =
+        written.bare() instanceof Identifier name && name.parts().size() == 1
+            ? Names.matching(fields, Field::name, name.name()).stream()
+                .map(Field::value)
+                .distinct()
+                .toList()
+            : List.of();
+    if (named.size() > 1) {
+      throw EngineException.of(
+          ErrorCode.AMBIGUOUS_IDENTIFIER,
+          "ORDER BY %s: several columns have that name",
+          written.text());
+    }
+    Value value =
+        position(written)
+            .map(place -> fields.get(place).value())
+            .or(() -> named.stream().findFirst())
+            .orElseGet(() -> expressions.bind(written));
+    return expressions.key(binding.conversions.exact(value)).sql();
+  }
+
+  private Select.OrderElement order(Select.OrderElement element) {
+    if (element.fill().flatMap(Select.Fill::interpolate).isPresent()) {
+      throw Refusals.unsupported("INTERPOLATE");
+    }
+    return new Select.OrderElement(
+        sortKey(element.expression()),
+        element.descending(),
+        element.nullsFirst(),
+        element.collation(),
+        element.fill().map(fill -> fill.withBounds(expressions::plain)));
+  }
+}

@@ -1,0 +1,205 @@
+package io.coppice.query.standard;
+
+import io.coppice.engine.view.TableVersion;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.StatementRewriter;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.FormatKeys;
+import io.coppice.language.setting.InsertKeys;
+import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.setting.SettingKey;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CheckTable;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.CreateTemporaryTable;
+import io.coppice.language.statement.DeleteRows;
+import io.coppice.language.statement.DescribeTable;
+import io.coppice.language.statement.Drop;
+import io.coppice.language.statement.Exists;
+import io.coppice.language.statement.Explain;
+import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.OnCluster;
+import io.coppice.language.statement.OptimizeTable;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.Show;
+import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.statement.UpdateRows;
+import io.coppice.language.statement.UseDatabase;
+import io.coppice.query.context.Context;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/**
+ * Translates the statements of a session with {@code standard_sql}. First a statement is {@link
+ * #named} and gets its {@link #context}. It is {@link #bound} in its transaction. Stateless.
+ */
+public final class StandardStatements {
+  private static final Literal ON = Literal.IntegerLiteral.of(1);
+  private static final Literal OFF = Literal.IntegerLiteral.of(0);
+
+  /** The settings under which a translation has its meaning. */
+  private static final Map<SettingKey<?>, Literal> IMPLIED =
+      Map.of(
+          QueryKeys.JOIN_USE_NULLS, ON,
+          QueryKeys.GROUP_BY_USE_NULLS, ON,
+          QueryKeys.JOIN_DEFAULT_STRICTNESS, new Literal.StringLiteral("ALL"),
+          InsertKeys.INSERT_NULL_AS_DEFAULT, OFF,
+          FormatKeys.INPUT_FORMAT_NULL_AS_DEFAULT, OFF);
+
+  private StandardStatements() {}
+
+  /** The statement with its tables as the catalog spells them, except for those of its queries. */
+  public static Statement named(Context context, Statement statement) {
+    Binding binding = new Binding(context);
+    UnaryOperator<TableName> database =
+        name -> TableName.of(Names.database(context.engine(), name.table()));
+    if (statement instanceof OnCluster on) {
+      return new OnCluster(on.cluster(), named(context, on.statement()));
+    } else if (statement instanceof Insert s) {
+      return new Insert(
+          s.table().map(binding::table),
+          s.function(),
+          s.columns(),
+          s.infile(),
+          s.compression(),
+          s.settings(),
+          s.source(),
+          s.partitionBy());
+    } else if (statement instanceof UseDatabase use) {
+      return new UseDatabase(Names.database(context.engine(), use.database()));
+    } else if (statement instanceof Drop drop && drop.database()) {
+      return drop.of(drop.names().stream().map(database).toList());
+    } else if (statement instanceof Exists s) {
+      return new Exists(
+          s.database(),
+          s.database() ? database.apply(s.name()) : binding.table(s.name()),
+          s.format(),
+          s.kind());
+    } else if (statement instanceof Show s
+        && (s.kind() == Show.Kind.CREATE_TABLE
+            || s.kind() == Show.Kind.CREATE_VIEW
+            || s.kind() == Show.Kind.COLUMNS)) {
+      return new Show(
+          s.kind(), s.full(), s.name().map(binding::table), s.filter(), s.format(), s.settings());
+    }
+    return new StatementRewriter() {
+      @Override
+      protected TableName table(TableName name) {
+        return binding.table(name);
+      }
+    }.statement(statement);
+  }
+
+  /**
+   * The context with the settings that a translation needs. An UPDATE or DELETE of a plain table
+   * gets a transaction of its own, because a value that fails must leave all rows as they were.
+   *
+   * @param logged whether the statement goes through the log of a Replicated database
+   */
+  public static Context context(Context context, Statement named, boolean logged) {
+    Map<String, Literal> all = new LinkedHashMap<>(context.settings());
+    IMPLIED.forEach(
+        (key, value) -> {
+          if (!key.agrees(all, Map.of(key.name(), value))) {
+            all.put(key.name(), value);
+          }
+        });
+    // The types of files are found twice, and must be the same.
+    all.putIfAbsent(FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name(), OFF);
+    Optional<TableName> changed =
+        named instanceof UpdateRows update
+            ? Optional.of(update.table())
+            : named instanceof DeleteRows delete ? Optional.of(delete.table()) : Optional.empty();
+    if (!logged
+        && changed
+            .filter(name -> !context.isOfSession(name))
+            .flatMap(context::find)
+            .filter(StandardStatements::isPlain)
+            .isPresent()) {
+      all.put(ChangeKeys.IMPLICIT_TRANSACTION.name(), ON);
+    }
+    return context.under(all);
+  }
+
+  private static boolean isPlain(TableVersion table) {
+    String engine = table.create().engineName();
+    return engine.endsWith("MergeTree") && !engine.startsWith("Replicated");
+  }
+
+  /** Refuses a SETTINGS clause that would undo a part of the translation. */
+  public static void refuseOtherSettings(Map<String, Literal> clause) {
+    IMPLIED.forEach(
+        (key, value) -> {
+          if (key.given(clause).isPresent() && !key.agrees(clause, Map.of(key.name(), value))) {
+            throw Refusals.unsupported("this value of " + key.name());
+          }
+        });
+  }
+
+  /** The statement in ClickHouse's dialect. */
+  public static Statement bound(Context context, Statement statement) {
+    Binding binding = new Binding(context);
+    RowChanges rows = new RowChanges(binding);
+    if (statement instanceof Query query) {
+      return new Query(
+          result(binding, query.body()), query.outfile(), query.settings(), query.format());
+    } else if (statement instanceof Insert insert) {
+      return rows.insert(insert);
+    } else if (statement instanceof UpdateRows update) {
+      return new UpdateRows(
+          update.table(),
+          rows.update(TargetTable.of(context, update.table()), update.update()),
+          update.settings());
+    } else if (statement instanceof DeleteRows delete) {
+      return new DeleteRows(
+          delete.table(),
+          delete.partition().map(rows::partition),
+          rows.condition(TargetTable.of(context, delete.table()), delete.where()),
+          delete.settings());
+    } else if (statement instanceof CreateTable create) {
+      return create.dictionary().isPresent()
+          ? create
+          : new CreateBinder(binding, create, false).bind();
+    } else if (statement instanceof CreateTemporaryTable create) {
+      return new CreateTemporaryTable(new CreateBinder(binding, create.table(), true).bind());
+    } else if (statement instanceof Alter alter) {
+      return new AlterBinder(binding, alter).bind();
+    } else if (statement instanceof OnCluster on) {
+      return new OnCluster(on.cluster(), bound(context, on.statement()));
+    } else if (statement instanceof Explain explain) {
+      return new Explain(
+          explain.kind(), explain.settings(), bound(context, named(context, explain.statement())));
+    } else if (statement instanceof DescribeTable describe) {
+      return new DescribeTable(
+          described(binding, describe.source()), describe.settings(), describe.format());
+    } else if (statement instanceof CheckTable check) {
+      return new CheckTable(
+          binding.table(check.table()),
+          check.partition().map(rows::partition),
+          check.settings(),
+          check.format());
+    }
+    return statement instanceof OptimizeTable optimize
+        ? new ColumnBinder(binding, optimize.table(), Map.of()).rest(optimize)
+        : statement;
+  }
+
+  private static Select result(Binding binding, Query.Body body) {
+    return new QueryBinder(binding).bind(body, new Scope()).result(binding);
+  }
+
+  private static Select.Source described(Binding binding, Select.Source source) {
+    if (source instanceof Select.Source.Table table) {
+      return new Select.Source.Table(binding.table(table.name()), table.alias());
+    }
+    return source instanceof Select.Source.Subquery query
+        ? query.withBody(result(binding, query.body()))
+        : new Select.Source.Function(
+            FromBinder.arguments(binding, ((Select.Source.Function) source).call()),
+            source.alias());
+  }
+}

@@ -1,0 +1,72 @@
+package io.coppice.query.standard;
+
+import io.coppice.engine.Engine;
+import io.coppice.engine.Storage;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.table.ColumnDefinition;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.math.RoundingMode;
+import java.time.LocalDateTime;
+import java.util.List;
+import java.util.Optional;
+
+/** The translation of a prepared INSERT … VALUES, whose rows are gathered before it runs. */
+public final class StandardValues {
+  private StandardValues() {}
+
+  /** A table's name as the catalog spells it. */
+  public static TableName table(
+      Engine engine, String database, List<String> temporary, TableName written) {
+    return Names.table(engine, database, temporary, written);
+  }
+
+  /** The columns that an INSERT lists. */
+  public static List<ColumnDefinition> columns(
+      Engine engine, Storage table, List<Insert.InsertColumn> listed) {
+    return TargetTable.of(engine, table).inserted(listed);
+  }
+
+  /** The constant expression that gives a column its value. */
+  public static Expression stored(
+      Expression written, ColumnDefinition column, Surroundings surroundings) {
+    Binding binding = new Binding(surroundings, Optional.empty());
+    return binding
+        .conversions
+        .exact(
+            RowChanges.assigned(
+                binding, new ExpressionBinder(binding, new Scope()), written, column))
+        .sql();
+  }
+
+  /** The value of a parameter, rounded to the scale of its column. The insert checks its range. */
+  public static Object stored(Object value, ColumnDefinition column) {
+    if (value == null && !column.type().holdsNull()) {
+      throw Refusals.notNull(column.name());
+    }
+    DataType type = column.type().bare();
+    if (value instanceof LocalDateTime time && type.isDateTime64()) {
+      int unit = BigInteger.TEN.pow(9 - type.scale()).intValue();
+      return time.withNano(time.getNano() / unit * unit);
+    } else if (value instanceof Number number && type == PlainType.FLOAT32) {
+      return number.floatValue();
+    } else if (!Types.isExact(type)) {
+      return value;
+    } else if (value instanceof BigDecimal number && number.scale() > type.scale()) {
+      return number.precision() - number.scale() < -type.scale()
+          ? BigDecimal.ZERO
+          : number.setScale(type.scale(), RoundingMode.HALF_UP);
+    }
+    return (value instanceof Double || value instanceof Float)
+            && Double.isFinite(((Number) value).doubleValue())
+        ? new BigDecimal(value.toString())
+            .setScale(
+                type.scale(), type.isDecimal() ? RoundingMode.HALF_UP : RoundingMode.HALF_EVEN)
+        : value;
+  }
+}

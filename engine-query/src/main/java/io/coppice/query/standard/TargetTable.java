@@ -1,0 +1,90 @@
+package io.coppice.query.standard;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Engine;
+import io.coppice.engine.Storage;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.language.access.Privilege;
+import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.context.Context;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The table that a statement writes to or alters. */
+record TargetTable(TableName name, CreateTable create, List<ColumnDefinition> columns) {
+  static TargetTable of(Context context, TableName name) {
+    Optional<Storage> temporary = context.scope().temporary().find(name);
+    if (temporary.isPresent()) {
+      return of(context.engine(), temporary.get());
+    }
+    // The errors of the translation name columns, and come before the check of the statement.
+    context.access().require(Privilege.named("SHOW TABLES"), context.accessPath(name));
+    TableVersion table = context.find(name).orElseGet(() -> context.table(name));
+    return new TargetTable(name.in(context.database()), table.create(), table.columns());
+  }
+
+  static TargetTable of(Engine engine, Storage table) {
+    return new TargetTable(
+        table.name().in("default"), table.create(), engine.route(table).definition().columns());
+  }
+
+  /** A column's name as the table spells it, if it has the column. */
+  String spelled(String column) {
+    return Names.find(columns, ColumnDefinition::name, column)
+        .map(ColumnDefinition::name)
+        .orElse(column);
+  }
+
+  ColumnDefinition column(String written) {
+    return Names.find(columns, ColumnDefinition::name, written)
+        .orElseThrow(
+            () ->
+                EngineException.of(
+                    ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
+                    "table %s has no column %s",
+                    name.text(),
+                    written));
+  }
+
+  Map<String, DataType> types() {
+    Map<String, DataType> types = new LinkedHashMap<>();
+    columns.forEach(column -> types.put(column.name(), column.type()));
+    return types;
+  }
+
+  /** The columns that an INSERT lists. It must list those that are NOT NULL and have no default. */
+  List<ColumnDefinition> inserted(List<Insert.InsertColumn> listed) {
+    List<ColumnDefinition> plain =
+        columns.stream().filter(column -> column.defaultKind() == DefaultKind.DEFAULT).toList();
+    List<ColumnDefinition> found = new ArrayList<>(listed.isEmpty() ? plain : List.of());
+    for (Insert.InsertColumn element : listed) {
+      if (element instanceof Insert.InsertColumn.AllExcept all) {
+        plain.stream()
+            .filter(one -> all.except().stream().noneMatch(one.name()::equalsIgnoreCase))
+            .forEach(found::add);
+      } else {
+        found.add(column(((Insert.InsertColumn.Named) element).name()));
+      }
+    }
+    for (ColumnDefinition column : plain) {
+      if (needsValue(column) && !found.contains(column)) {
+        throw Refusals.notNull(column.name());
+      }
+    }
+    return found;
+  }
+
+  /** An array cannot be NULL, so it is empty by default. */
+  static boolean needsValue(ColumnDefinition column) {
+    return column.expression().isEmpty() && column.type().canBecomeNullable();
+  }
+}

@@ -1,0 +1,171 @@
+package io.coppice.query.standard;
+
+import io.coppice.language.type.PlainType;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The functions of strings. They count characters, where ClickHouse's count bytes. */
+final class Texts {
+  private static final String ASCII = "^[\\x00-\\x7F]*$";
+
+  private final Calls calls;
+  private final Conversions conversions;
+
+  Texts(Calls calls) {
+    this.calls = calls;
+    this.conversions = new Conversions(calls);
+  }
+
+  /** The translation of a call by its name in small letters; empty if it needs none. */
+  Optional<Value> call(String name, List<Value> arguments) {
+    if (arguments.isEmpty()
+        || !(arguments.get(0).isNull() || Types.isText(arguments.get(0).type()))) {
+      return Optional.empty(); // such as the length of an array
+    }
+    Value text = string(arguments.get(0));
+    List<Value> rest = arguments.subList(1, arguments.size());
+    return Optional.ofNullable(
+        switch (name + "/" + arguments.size()) {
+          case "length/1", "char_length/1", "character_length/1" ->
+              count(calls.call("lengthUTF8", text));
+          case "octet_length/1" -> count(calls.call("length", text));
+          case "upper/1", "ucase/1" -> calls.call("upperUTF8", text);
+          case "lower/1", "lcase/1" -> calls.call("lowerUTF8", text);
+          case "reverse/1" -> calls.call("reverseUTF8", text);
+          case "position/2", "strpos/2", "instr/2" ->
+              Calls.cast(
+                  "CAST", calls.call("positionUTF8", text, string(rest.get(0))), PlainType.INT64);
+          case "substring/2", "substr/2", "substring/3", "substr/3" -> substring(text, rest);
+          case "left/2", "right/2" -> calls.call(name + "UTF8", text, integer(rest.get(0)));
+          case "lpad/2", "lpad/3", "rpad/2", "rpad/3" ->
+              withArguments(name.equals("lpad") ? "leftPadUTF8" : "rightPadUTF8", text, rest);
+          case "overlay/3", "overlay/4" -> overlay(text, rest);
+          case "trimboth/2", "trimleft/2", "trimright/2" -> trimmed(name, text, rest.get(0));
+          case "like/2",
+              "ilike/2",
+              "notlike/2",
+              "notilike/2",
+              "like/3",
+              "ilike/3",
+              "notlike/3",
+              "notilike/3" ->
+              like(name, text, rest);
+          default -> null;
+        });
+  }
+
+  private Value withArguments(String function, Value text, List<Value> rest) {
+    return calls.any(function, List.of(), Stream.concat(Stream.of(text), rest.stream()).toList());
+  }
+
+  private Value string(Value value) {
+    return conversions.to(value, PlainType.STRING);
+  }
+
+  private Value integer(Value value) {
+    return conversions.to(value, PlainType.INT32);
+  }
+
+  private static Value count(Value unsigned) {
+    return Calls.cast("CAST", unsigned, PlainType.INT64);
+  }
+
+  /** The operator {@code ||}, which is NULL if an operand is. */
+  Value joined(List<Value> operands) {
+    return operands.stream().anyMatch(one -> one.type().isArray())
+        ? calls.call("arrayConcat", operands)
+        : calls.call("concat", operands.stream().map(this::string).toList());
+  }
+
+  /** The function concat, which skips NULL. */
+  Value concat(List<Value> arguments) {
+    return joined(
+        arguments.stream()
+            .map(one -> one.nullable() ? calls.call("ifNull", string(one), Value.of("")) : one)
+            .toList());
+  }
+
+  /** The positions before the first character count towards the length. */
+  private Value substring(Value text, List<Value> bounds) {
+    Value start = integer(bounds.get(0));
+    boolean inside = start.number().filter(number -> number.signum() > 0).isPresent();
+    Value first = inside ? start : atLeast(start, 1);
+    if (bounds.size() == 1) {
+      return calls.call("substringUTF8", text, first);
+    }
+    Value length = integer(bounds.get(1));
+    if (length.number().filter(number -> number.signum() >= 0).isEmpty()) {
+      length =
+          calls.failingIf(
+              calls.test("less", length, Value.of(0)),
+              "the length of a substring is negative",
+              length);
+    }
+    if (!inside) {
+      length = atLeast(calls.call("minus", calls.call("plus", start, length), first), 0);
+    }
+    return calls.call("substringUTF8", text, first, length);
+  }
+
+  /** ClickHouse's greatest would skip NULL. */
+  private Value atLeast(Value value, int least) {
+    return calls.call(
+        "if",
+        calls.test("less", value, Value.of(least)),
+        Value.of(least),
+        Calls.cast("CAST", value, PlainType.INT64));
+  }
+
+  private Value overlay(Value text, List<Value> rest) {
+    Value placed = string(rest.get(0));
+    Value start = integer(rest.get(1));
+    Value length = rest.size() > 2 ? integer(rest.get(2)) : count(calls.call("lengthUTF8", placed));
+    return joined(
+        List.of(
+            substring(text, List.of(Value.of(1), calls.call("minus", start, Value.of(1)))),
+            placed,
+            substring(text, List.of(calls.call("plus", start, length)))));
+  }
+
+  /** ClickHouse trims bytes, and takes only constant ones. */
+  private Value trimmed(String name, Value text, Value characters) {
+    String set =
+        characters
+            .text()
+            .orElseThrow(() -> Refusals.unsupported("TRIM of characters that are no literal"));
+    if (set.isEmpty()) {
+      return text;
+    }
+    String side = name.equals("trimboth") ? "Both" : name.equals("trimleft") ? "Left" : "Right";
+    if (set.matches(ASCII)) {
+      return calls.call("trim" + side, text, characters);
+    }
+    String any =
+        set.codePoints().mapToObj("\\x{%X}"::formatted).collect(Collectors.joining("", "[", "]+"));
+    Value left =
+        side.equals("Right")
+            ? text
+            : calls.call("replaceRegexpOne", text, Value.of("^" + any), Value.of(""));
+    return side.equals("Left")
+        ? left
+        : calls.call("replaceRegexpOne", left, Value.of(any + "$"), Value.of(""));
+  }
+
+  /** Without ESCAPE, a backslash in a pattern is an ordinary character. */
+  private Value like(String name, Value text, List<Value> rest) {
+    String function = name.replace("notlike", "notLike").replace("notilike", "notILike");
+    Value pattern = string(rest.get(0));
+    if (rest.size() == 2) {
+      return calls.test(function, text, pattern, rest.get(1));
+    }
+    return calls.test(
+        function,
+        text,
+        pattern
+            .text()
+            .map(literal -> Value.of(literal.replace("\\", "\\\\")))
+            .orElseGet(() -> calls.call("replaceAll", pattern, Value.of("\\"), Value.of("\\\\"))));
+  }
+}

@@ -1,0 +1,155 @@
+package io.coppice.query.standard;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
+import java.math.BigInteger;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The standard's rules for types, in terms of ClickHouse's types. Stateless. */
+final class Types {
+  static final int MAX_DIGITS = 38;
+
+  /** The digits in which a decimal is computed before it is narrowed. */
+  static final int WORKING_DIGITS = 76;
+
+  static final DataType TIMESTAMP = timestamp(6);
+
+  private static final List<PlainType> SIGNED =
+      List.of(
+          PlainType.INT8,
+          PlainType.INT16,
+          PlainType.INT32,
+          PlainType.INT64,
+          PlainType.INT128,
+          PlainType.INT256);
+  private static final List<PlainType> UNSIGNED =
+      List.of(PlainType.UINT8, PlainType.UINT16, PlainType.UINT32, PlainType.UINT64);
+
+  private Types() {}
+
+  /** The narrowest signed integer of at least so many bytes, or the widest. */
+  static DataType signed(int bytes) {
+    return SIGNED.stream()
+        .filter(one -> one.widthBytes() >= bytes)
+        .findFirst()
+        .orElse(PlainType.INT256);
+  }
+
+  static DataType unsigned(int bytes) {
+    return UNSIGNED.stream().filter(one -> one.widthBytes() >= bytes).findFirst().orElseThrow();
+  }
+
+  /** The bytes of a signed integer that holds all values of an integer type. */
+  static int signedBytes(DataType integer) {
+    return integer.isSignedInteger() || integer == PlainType.BOOL
+        ? integer.widthBytes()
+        : 2 * integer.widthBytes();
+  }
+
+  static boolean holds(DataType integer, BigInteger value) {
+    int bits = 8 * integer.widthBytes();
+    return integer.isSignedInteger()
+        ? value.bitLength() < bits
+        : value.signum() >= 0 && value.bitLength() <= bits;
+  }
+
+  static boolean isExact(DataType type) {
+    return type.isInteger() || type.isDecimal();
+  }
+
+  static boolean isText(DataType type) {
+    return type.isStringOrFixedString() || type.isEnum();
+  }
+
+  /** The digits before the point that an integer or a decimal may have. */
+  static int wholeDigits(DataType exact) {
+    return exact instanceof DataType.DecimalType decimal
+        ? decimal.precision() - decimal.scale()
+        : BigInteger.ONE
+            .shiftLeft(8 * exact.widthBytes() - (exact.isSignedInteger() ? 1 : 0))
+            .toString()
+            .length();
+  }
+
+  /** A decimal type of at most {@code maxDigits}. */
+  static DataType decimal(int wholeDigits, int scale, int maxDigits) {
+    if (scale > maxDigits) {
+      throw EngineException.of(
+          ErrorCode.DECIMAL_OVERFLOW,
+          "a result would have %d digits after the point, and %d is the most",
+          scale,
+          maxDigits);
+    }
+    return new DataType.DecimalType(Math.max(1, Math.min(maxDigits, wholeDigits + scale)), scale);
+  }
+
+  /** TIMESTAMP WITHOUT TIME ZONE. It is in UTC, which has every time of every day. */
+  static DataType timestamp(int scale) {
+    return new DataType.DateTime64Type(scale, Optional.of("UTC"));
+  }
+
+  static boolean isWithoutZone(DataType type) {
+    return type.isDateTime64() && type.zone().equals(Optional.of("UTC"));
+  }
+
+  static DataType nullable(DataType type, boolean nullable) {
+    if (!nullable || !type.canBecomeNullable()) {
+      return type;
+    }
+    return type instanceof DataType.LowCardinalityType low
+        ? new DataType.LowCardinalityType(new DataType.NullableType(low.inner()))
+        : new DataType.NullableType(type);
+  }
+
+  /** The type that holds the values of two standard types; empty if there is none. */
+  static Optional<DataType> common(DataType a, DataType b, int maxDigits) {
+    if (a.equals(b) || b == PlainType.NOTHING) {
+      return Optional.of(a);
+    } else if (a == PlainType.NOTHING) {
+      return Optional.of(b);
+    } else if (a.isNumber() && b.isNumber()) {
+      return Optional.of(commonNumber(a, b, maxDigits));
+    } else if (isText(a) && isText(b)) {
+      return Optional.of(PlainType.STRING);
+    } else if (a.isDateOrDate32() && b.isDateOrDate32()) {
+      return Optional.of(PlainType.DATE32);
+    } else if (a.isDateOrInstant() && b.isDateOrInstant()) {
+      Optional<String> zone =
+          Stream.of(a, b)
+              .filter(one -> one.isInstant() && !isWithoutZone(one))
+              .findFirst()
+              .orElse(TIMESTAMP)
+              .zone();
+      return Optional.of(new DataType.DateTime64Type(Math.max(a.scale(), b.scale()), zone));
+    }
+    return Optional.empty();
+  }
+
+  private static DataType commonNumber(DataType a, DataType b, int maxDigits) {
+    if (a.isFloat() || b.isFloat()) {
+      return a == PlainType.FLOAT64 || b == PlainType.FLOAT64
+          ? PlainType.FLOAT64
+          : PlainType.FLOAT32;
+    }
+    return a.isDecimal() || b.isDecimal()
+        ? decimal(
+            Math.max(wholeDigits(a), wholeDigits(b)),
+            Math.max(a.scale(), b.scale()),
+            Math.max(maxDigits, maxDigits(a, b)))
+        : signed(Math.max(signedBytes(a), signedBytes(b)));
+  }
+
+  /** The most digits of a result. It is higher only for ClickHouse's Decimal256. */
+  static int maxDigits(DataType... operands) {
+    return Stream.of(operands)
+            .anyMatch(
+                one ->
+                    one instanceof DataType.DecimalType decimal && decimal.precision() > MAX_DIGITS)
+        ? WORKING_DIGITS
+        : MAX_DIGITS;
+  }
+}

@@ -1,0 +1,199 @@
+package io.coppice.query.statement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Appender;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.Transaction;
+import io.coppice.query.Session;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The primary key of a table that {@code standard_sql} has created without an ENGINE clause. */
+class UniqueKeyTest {
+  @TempDir Path directory;
+  private Engine engine;
+  private Session standard;
+  private Session plain;
+
+  @BeforeEach
+  void open() throws IOException {
+    engine = Engine.open(EngineConfig.at(directory.resolve("data")).withBackgroundThreads(0));
+    plain = new Session(engine);
+    standard = new Session(engine);
+    standard.update("SET standard_sql = 1");
+    standard.update("CREATE TABLE IF NOT EXISTS t (id INT PRIMARY KEY, v INT)");
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  private List<Integer> ids() throws IOException {
+    return plain.query(Integer.class, "SELECT id FROM t ORDER BY id");
+  }
+
+  private static void assertDuplicate(ThrowingCallable write) {
+    assertThatThrownBy(write).hasMessageContaining("two rows with the primary key");
+  }
+
+  @Test
+  void holdsForEverySessionAndAfterARestart() throws IOException {
+    standard.update("INSERT INTO t VALUES (1, 1), (2, 2)");
+    close();
+    open();
+    assertDuplicate(() -> plain.update("INSERT INTO t VALUES (3, 0), (2, 0)"));
+    assertDuplicate(() -> plain.update("INSERT INTO t FORMAT CSV 1,0"));
+    assertDuplicate(() -> plain.update("INSERT INTO t SELECT 7, number FROM numbers(2)"));
+    assertDuplicate(() -> plain.update("INSERT INTO t SETTINGS async_insert = 1 VALUES (1, 0)"));
+    assertDuplicate(
+        () -> {
+          try (Appender appender = engine.table("t").appender()) {
+            appender.append(1, 0);
+            appender.flush();
+          }
+        });
+    plain.update("DELETE FROM t WHERE id = 1");
+    plain.update("INSERT INTO t VALUES (1, 5)");
+    assertThat(ids()).containsExactly(1, 2);
+  }
+
+  @Test
+  void holdsAcrossBlocksPartitionsAndViews() throws IOException {
+    assertDuplicate(
+        () ->
+            plain.update(
+                "INSERT INTO t SELECT number % 20000, 0 FROM numbers(20001) SETTINGS max_insert_block_size = 9000, min_insert_block_size_rows = 9000"));
+    standard.update("CREATE TABLE parted (id INT PRIMARY KEY, v INT) PARTITION BY v");
+    assertDuplicate(() -> plain.update("INSERT INTO parted VALUES (1, 1), (1, 2)"));
+    plain.update("CREATE TABLE source (id Int32) ENGINE = Null");
+    plain.update("CREATE MATERIALIZED VIEW a TO t AS SELECT id FROM source");
+    plain.update("CREATE MATERIALIZED VIEW b TO t AS SELECT id * 2 AS id FROM source");
+    assertDuplicate(() -> plain.update("INSERT INTO source VALUES (0)"));
+    plain.update("INSERT INTO source VALUES (1)");
+    assertThat(ids()).containsExactly(1, 2);
+  }
+
+  @Test
+  void holdsForEachTypeOfKey() throws IOException {
+    Map<String, List<String>> values =
+        Map.of(
+            "VARCHAR", List.of("'a'", "x'ff'", "x'fe'"),
+            "FixedString(2)", List.of("'a'", "'ab'"),
+            "DECIMAL(5, 2)", List.of("1.5", "1.51"),
+            "DATE", List.of("'1960-05-01'", "'2200-01-01'"),
+            "TIMESTAMP", List.of("'1800-05-01 00:00:00.5'", "'1800-05-01 00:00:00.6'"),
+            "DateTime('Asia/Tokyo')", List.of("'2020-05-01 00:00:00'", "'2020-05-01 00:00:01'"),
+            "BOOLEAN", List.of("TRUE", "FALSE"),
+            "HUGEINT", List.of("-1", "99999999999999999999"),
+            "Enum8('a' = 1, 'b' = 2)", List.of("'a'", "'b'"),
+            "UUID",
+                List.of(
+                    "'00000000-0000-0000-0000-000000000001'",
+                    "'00000000-0000-0001-0000-000000000000'"));
+    for (Map.Entry<String, List<String>> type : values.entrySet()) {
+      standard.update(
+          "CREATE OR REPLACE TABLE k (a %s, b INT, PRIMARY KEY (a, b))".formatted(type.getKey()));
+      for (String value : type.getValue()) {
+        standard.update("INSERT INTO k VALUES (%s, 1), (%s, 900)".formatted(value, value));
+        assertDuplicate(() -> standard.update("INSERT INTO k VALUES (%s, 900)".formatted(value)));
+      }
+    }
+  }
+
+  @Test
+  void aTransactionChecksAtEachStatementAndAtItsCommit() throws IOException {
+    standard.update("INSERT INTO t VALUES (1, 1), (2, 2)");
+    try (Transaction transaction = standard.begin()) {
+      standard.update("DELETE FROM t WHERE id = 1");
+      standard.update("INSERT INTO t VALUES (1, 7), (3, 3)");
+      transaction.commit();
+    }
+    try (Transaction transaction = standard.begin()) {
+      standard.update("INSERT INTO t VALUES (4, 4)");
+      assertDuplicate(() -> standard.update("INSERT INTO t VALUES (4, 5)"));
+    }
+    try (Transaction transaction = standard.begin()) {
+      standard.update("INSERT INTO t VALUES (5, 5), (6, 6)");
+      plain.update("INSERT INTO t VALUES (5, 0)");
+      assertDuplicate(transaction::commit);
+    }
+    assertThat(ids()).containsExactly(1, 2, 3, 5);
+  }
+
+  @Test
+  void ofConcurrentInsertsOneWins() throws Exception {
+    int keyCount = 15;
+    Callable<Integer> writer =
+        () -> {
+          Session session = new Session(engine);
+          int stored = 0;
+          for (int id = 0; id < keyCount; id++) {
+            try {
+              stored += (int) session.update("INSERT INTO t VALUES (?, 0)", id);
+            } catch (EngineException e) {
+              assertThat(e.code()).isEqualTo(ErrorCode.VIOLATED_CONSTRAINT);
+            }
+          }
+          return stored;
+        };
+    ExecutorService threads = Executors.newFixedThreadPool(4);
+    try {
+      int stored = 0;
+      for (Future<Integer> one : threads.invokeAll(Collections.nCopies(4, writer))) {
+        stored += one.get();
+      }
+      assertThat(stored).isEqualTo(keyCount);
+    } finally {
+      threads.shutdown();
+    }
+    assertThat(ids()).hasSize(keyCount).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void waysOfWritingWithoutACheckAreRefused() throws IOException {
+    standard.update("INSERT INTO t VALUES (1, 1)");
+    plain.update("CREATE TABLE other (id Int32, v Nullable(Int32)) ENGINE = MergeTree ORDER BY id");
+    plain.update("INSERT INTO other VALUES (1, 1), (1, 2)");
+    String backup = "File('" + directory.resolve("backup").toString().replace('\\', '/') + "')";
+    plain.update("BACKUP TABLE t, TABLE other TO " + backup);
+    for (String statement :
+        List.of(
+            "ALTER TABLE t ATTACH PARTITION ALL",
+            "ALTER TABLE t ATTACH PARTITION tuple() FROM other",
+            "ALTER TABLE t REPLACE PARTITION tuple() FROM other",
+            "ALTER TABLE t REPLACE PARTITION tuple() FROM other SETTINGS implicit_transaction = 1",
+            "ALTER TABLE other MOVE PARTITION tuple() TO TABLE t",
+            "ALTER TABLE other ADD CONSTRAINT coppice_unique_primary_key ASSUME 1",
+            "RESTORE TABLE t FROM " + backup + " SETTINGS allow_non_empty_tables = 1")) {
+      assertThatThrownBy(() -> plain.update(statement), statement).hasMessageContaining("unique");
+    }
+    assertThat(ids()).containsExactly(1);
+    plain.update("DROP TABLE t");
+    plain.update("RESTORE TABLE t FROM " + backup);
+    assertDuplicate(() -> plain.update("INSERT INTO t VALUES (1, 2)"));
+  }
+
+  @Test
+  void aTableWithAnEngineKeepsItsSortingKey() throws IOException {
+    standard.update("CREATE TABLE sorted (id INT PRIMARY KEY) ENGINE = MergeTree");
+    assertThat(standard.update("INSERT INTO sorted VALUES (1), (1)")).isEqualTo(2);
+  }
+}
