@@ -10,6 +10,8 @@ import java.sql.RowIdLifetime;
 abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
   abstract boolean hasTransactions();
 
+  abstract boolean isStandard();
+
   @Override
   public final boolean allProceduresAreCallable() {
     return false;
@@ -82,7 +84,7 @@ abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
 
   @Override
   public final boolean supportsMixedCaseIdentifiers() {
-    return true;
+    return !isStandard();
   }
 
   @Override
@@ -97,7 +99,7 @@ abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
 
   @Override
   public final boolean storesMixedCaseIdentifiers() {
-    return false;
+    return isStandard();
   }
 
   @Override

@@ -463,6 +463,11 @@ final class CoppiceDatabaseMetaData extends Capabilities {
   }
 
   @Override
+  boolean isStandard() {
+    return connection.isStandard();
+  }
+
+  @Override
   boolean hasTransactions() {
     return connection.hasTransactions();
   }

@@ -3,6 +3,7 @@ package io.coppice.jdbc;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Template;
+import io.coppice.parts.row.ZonedDay;
 import io.coppice.query.InsertBatch;
 import io.coppice.query.Prepared;
 import io.coppice.query.QueryResult;
@@ -36,7 +37,7 @@ final class CoppicePreparedStatement extends ParameterSetters {
   void set(int index, Object value) throws SQLException {
     requireOpen();
     values[Errors.index("parameter", index, values.length)] =
-        connection.isStandard() ? JdbcValues.withoutZone(value) : value;
+        value instanceof ZonedDay day && connection.isStandard() ? day.day() : value;
   }
 
   @Override

@@ -24,6 +24,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.Calendar;
@@ -373,6 +374,15 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
       return type.cast(getDate(column));
     } else if (type == Time.class) {
       return type.cast(getTime(column));
+    }
+    if ((type == Instant.class || type == OffsetDateTime.class || type == ZonedDateTime.class)
+        && isWithoutZone(column)
+        && !isNull(column)) {
+      ZonedDateTime time = get(column, LocalDateTime.class).atZone(batches.zone);
+      return type.cast(
+          type == Instant.class
+              ? time.toInstant()
+              : type == ZonedDateTime.class ? time : time.toOffsetDateTime());
     }
     return type == Array.class ? type.cast(getArray(column)) : get(column, type);
   }

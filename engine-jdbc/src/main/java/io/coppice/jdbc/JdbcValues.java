@@ -84,13 +84,6 @@ final class JdbcValues {
     return value instanceof CharSequence ? value.toString() : value;
   }
 
-  /** In standard SQL a Date and a Timestamp are what their calendar shows, in no zone. */
-  static Object withoutZone(Object value) {
-    return value instanceof ZonedDay day
-        ? day.day()
-        : value instanceof ZonedDateTime time ? time.toLocalDateTime() : value;
-  }
-
   private static Object time(java.util.Date value, Calendar calendar) {
     if (value instanceof Date day) {
       return new ZonedDay(

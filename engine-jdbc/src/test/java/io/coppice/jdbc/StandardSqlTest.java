@@ -15,6 +15,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.sql.Timestamp;
 import java.time.Instant;
+import java.time.LocalDateTime;
 import java.util.ArrayList;
 import java.util.Calendar;
 import java.util.List;
@@ -257,6 +258,45 @@ class StandardSqlTest {
           assertThat(row.next()).isTrue();
           assertThat(row.getTimestamp(1, tokyo)).isEqualTo(time);
           assertThat(row.getBigDecimal(2)).isEqualByComparingTo(id == 1 ? "2" : "0.13");
+        }
+      }
+    }
+  }
+
+  @Test
+  void timesKeepTheirValuesInAnyZone() throws SQLException {
+    coppice.run("SET session_timezone = 'America/New_York'");
+    coppice.run("CREATE TABLE t (plain TIMESTAMP, zoned TIMESTAMP WITH TIME ZONE)");
+    Instant instant = Instant.parse("2024-03-01T20:00:00Z");
+    Calendar tokyo = Calendar.getInstance(TimeZone.getTimeZone("Asia/Tokyo"));
+    for (boolean ofCalendar : new boolean[] {true, false}) {
+      coppice.run("DELETE FROM t");
+      try (PreparedStatement insert =
+              coppice.connection.prepareStatement("INSERT INTO t VALUES (?, ?)");
+          PreparedStatement query =
+              coppice.connection.prepareStatement(
+                  "SELECT plain, zoned, plain = zoned FROM t WHERE plain = ? AND zoned = ?")) {
+        for (PreparedStatement statement : List.of(insert, query)) {
+          for (int i = 1; i <= 2; i++) {
+            if (ofCalendar) {
+              statement.setTimestamp(i, Timestamp.from(instant), tokyo);
+            } else {
+              statement.setObject(i, instant);
+            }
+          }
+        }
+        insert.execute();
+        try (ResultSet row = query.executeQuery()) {
+          assertThat(row.next()).isTrue();
+          assertThat(row.getObject(1, LocalDateTime.class))
+              .hasToString(ofCalendar ? "2024-03-02T05:00" : "2024-03-01T15:00");
+          assertThat(
+                  ofCalendar
+                      ? row.getTimestamp(1, tokyo).toInstant()
+                      : row.getObject(1, Instant.class))
+              .isEqualTo(instant);
+          assertThat(row.getTimestamp(2).toInstant()).isEqualTo(instant);
+          assertThat(row.getBoolean(3)).isEqualTo(!ofCalendar);
         }
       }
     }

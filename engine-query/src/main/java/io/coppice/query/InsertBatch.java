@@ -139,7 +139,7 @@ public final class InsertBatch {
   private Function<Object[], Object> standardSource(Template.Cell cell, ColumnDefinition column) {
     if (cell.parameter() >= 0) {
       Function<Object[], Object> given = source(cell, column.type());
-      return values -> StandardValues.stored(given.apply(values), column);
+      return values -> StandardValues.stored(given.apply(values), column, session.zone());
     }
     return values ->
         evaluated(

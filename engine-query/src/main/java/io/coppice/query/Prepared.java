@@ -8,6 +8,7 @@ import io.coppice.language.parse.Script;
 import io.coppice.language.parse.Template;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.type.DataType;
+import io.coppice.query.standard.StandardValues;
 import io.coppice.query.statement.ParsedQueries;
 import java.io.IOException;
 import java.util.IdentityHashMap;
@@ -164,7 +165,8 @@ public final class Prepared {
       }
       return type.isPresent()
           ? BoundValues.typed(value, type.get(), session.zone())
-          : BoundValues.untyped(value, template.use(index));
+          : BoundValues.untyped(
+              isStandard() ? StandardValues.compared(value) : value, template.use(index));
     } catch (EngineException e) {
       throw e.within(described(index));
     }

@@ -109,7 +109,10 @@ public final class Script {
           Parser.tree(tokens, ClickHouseParser::oneStatement);
       TreeBuilder builder =
           new TreeBuilder(
-              text, StandardDialect.reads(tree.statement()) ? dialect : Dialect.CLICKHOUSE);
+              text,
+              dialect == Dialect.STANDARD && StandardDialect.reads(tree.statement())
+                  ? dialect
+                  : Dialect.CLICKHOUSE);
       Statement statement = new StatementBuilder(builder).statement(tree.statement());
       int stop = tree.statement().getStop().getStopIndex();
       advance(

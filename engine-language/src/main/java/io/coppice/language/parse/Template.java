@@ -217,7 +217,9 @@ public final class Template {
   }
 
   private TreeBuilder builder(IntFunction<Expression> values) {
-    boolean bound = tree.statement() == null || StandardDialect.reads(tree.statement());
+    boolean bound =
+        dialect == Dialect.STANDARD
+            && (tree.statement() == null || StandardDialect.reads(tree.statement()));
     return new TreeBuilder(
         text, bound ? dialect : Dialect.CLICKHOUSE, place -> values.apply(indexes.get(place)));
   }

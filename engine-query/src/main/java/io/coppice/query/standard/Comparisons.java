@@ -95,9 +95,9 @@ final class Comparisons {
       return conversions.to(
           value,
           other.isDateTime() && !fraction
-              ? value.type()
+              ? other
               : new DataType.DateTime64Type(
-                  Math.max(other.scale(), fraction ? 6 : 0), other.zone()));
+                  Math.max(other.scale(), fraction ? 6 : 0), Types.zone(other)));
     } else if (Types.isExact(other)) {
       Value wide =
           conversions.to(value, new DataType.DecimalType(Types.WORKING_DIGITS, Types.MAX_DIGITS));
@@ -200,7 +200,7 @@ final class Comparisons {
   /** A function whose result is one of its arguments, such as coalesce. */
   Value oneOf(String function, List<Value> arguments) {
     List<Value> unified = conversions.unified(arguments);
-    return unified.size() == 1 || unified.get(0).isNull()
+    return unified.size() == 1
         ? unified.get(0)
         : calls.call(function, unified).as(unified.get(0).type());
   }

@@ -8,6 +8,7 @@ import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.RoundingMode;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
@@ -95,7 +96,8 @@ final class Conversions {
       if (!nullable.holdsNull()) {
         throw Refusals.unsupported("NULL as a value of " + type.text());
       }
-      return Value.constant(Value.cast(value.sql(), nullable), nullable);
+      return new Value(
+          Value.cast(value.sql(), nullable), nullable, type, value.constant(), Optional.empty());
     } else if (type.isNumber() && type != PlainType.BOOL && value.number().isPresent()) {
       return literal(value.number().get(), type);
     } else if (Types.isExact(type) && value.text().isPresent()) {

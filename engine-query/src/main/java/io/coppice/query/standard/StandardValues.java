@@ -12,12 +12,22 @@ import io.coppice.parts.table.ColumnDefinition;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.RoundingMode;
+import java.time.Instant;
 import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.TemporalAccessor;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /** The translation of a prepared INSERT … VALUES, whose rows are gathered before it runs. */
 public final class StandardValues {
+  private static final DateTimeFormatter WITH_OFFSET =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSSSSSxxxxx", Locale.ROOT);
+
   private StandardValues() {}
 
   /** A table's name as the catalog spells it. */
@@ -45,14 +55,13 @@ public final class StandardValues {
   }
 
   /** The value of a parameter, rounded to the scale of its column. The insert checks its range. */
-  public static Object stored(Object value, ColumnDefinition column) {
+  public static Object stored(Object value, ColumnDefinition column, ZoneId zone) {
     if (value == null && !column.type().holdsNull()) {
       throw Refusals.notNull(column.name());
     }
     DataType type = column.type().bare();
-    if (value instanceof LocalDateTime time && type.isDateTime64()) {
-      int unit = BigInteger.TEN.pow(9 - type.scale()).intValue();
-      return time.withNano(time.getNano() / unit * unit);
+    if (type.isDateTime64()) {
+      return time(value, type, zone);
     } else if (value instanceof Number number && type == PlainType.FLOAT32) {
       return number.floatValue();
     } else if (!Types.isExact(type)) {
@@ -68,5 +77,29 @@ public final class StandardValues {
             .setScale(
                 type.scale(), type.isDecimal() ? RoundingMode.HALF_UP : RoundingMode.HALF_EVEN)
         : value;
+  }
+
+  /** An instant in a column without a zone is the time that it is in the session's zone. */
+  private static Object time(Object value, DataType type, ZoneId zone) {
+    long unit = BigInteger.TEN.pow(9 - type.scale()).longValue();
+    if (value instanceof LocalDateTime time) {
+      return time.minusNanos(time.getNano() % unit);
+    }
+    if (value instanceof Instant || value instanceof OffsetDateTime) {
+      return time(Instant.from((TemporalAccessor) value).atZone(zone), type, zone);
+    }
+    if (!(value instanceof ZonedDateTime time)) {
+      return value;
+    }
+    ZonedDateTime cut = time.minusNanos(time.getNano() % unit);
+    return Types.isWithoutZone(type) ? cut.toLocalDateTime() : cut;
+  }
+
+  /**
+   * The value of a parameter elsewhere. A time with its offset fits a column with or without a
+   * zone.
+   */
+  public static Object compared(Object value) {
+    return value instanceof ZonedDateTime time ? WITH_OFFSET.format(time) : value;
   }
 }

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 final class Times {
   private static final Pattern LITERAL =
       Pattern.compile(
-          "(\\d{4})-(\\d\\d?)-(\\d\\d?)(?:[ T](\\d\\d?):(\\d\\d)(?::(\\d\\d)(?:\\.(\\d{1,9}))?)?)? ?(Z|[+-]\\d\\d(?::?\\d\\d)?)?");
+          "(\\d{4})-(\\d\\d?)-(\\d\\d?)(?:[ T](\\d\\d?):(\\d\\d)(?::(\\d\\d)(?:\\.(\\d{1,9}))?)?)? ?(Z|[+-]\\d\\d(?::?\\d\\d){0,2})?");
   private static final String TEXT = "^\\d{4}-\\d\\d-\\d\\d([ T]\\d\\d:\\d\\d:\\d\\d(\\.\\d+)?)?$";
   private static final DateTimeFormatter PRINTED =
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSSSSS", Locale.ROOT);
@@ -113,8 +113,7 @@ final class Times {
     Matcher parts = LITERAL.matcher(text.strip());
     LocalDateTime time;
     try {
-      if (!parts.matches()
-          || parts.group(8) != null && (type.isDateOrDate32() || Types.isWithoutZone(type))) {
+      if (!parts.matches()) {
         throw new DateTimeException("expected a form like 2024-01-02 03:04:05");
       }
       String nanos = (Objects.requireNonNullElse(parts.group(7), "") + "000000000").substring(0, 9);
@@ -127,7 +126,8 @@ final class Times {
               field(parts, 5),
               field(parts, 6),
               Integer.parseInt(nanos));
-      if (type.isInstant()) {
+      // As in PostgreSQL, a type without a zone ignores an offset.
+      if (type.isInstant() && !Types.isWithoutZone(type)) {
         ZoneId zone = ZoneId.of(parts.group(8) != null ? parts.group(8) : zone(type));
         time = LocalDateTime.ofInstant(time.atZone(zone).toInstant(), ZoneOffset.UTC);
       }
@@ -189,7 +189,7 @@ final class Times {
         date
             ? to(left, Types.TIMESTAMP)
             : left.type().isDateTime()
-                ? Calls.cast("CAST", left, new DataType.DateTime64Type(0, left.type().zone()))
+                ? Calls.cast("CAST", left, new DataType.DateTime64Type(0, Types.zone(left.type())))
                 : left;
     Value result = calls.call(function, start, interval);
     if (date && wholeDays) {

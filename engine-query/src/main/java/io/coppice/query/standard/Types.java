@@ -96,6 +96,11 @@ final class Types {
     return type.isDateTime64() && type.zone().equals(Optional.of("UTC"));
   }
 
+  /** The zone of a DateTime64 that stands for a time. A DateTime in UTC remains an instant. */
+  static Optional<String> zone(DataType time) {
+    return time.zone().map(name -> time.isDateTime() && name.equals("UTC") ? "Etc/UTC" : name);
+  }
+
   static DataType nullable(DataType type, boolean nullable) {
     if (!nullable || !type.canBecomeNullable()) {
       return type;
@@ -119,11 +124,11 @@ final class Types {
       return Optional.of(PlainType.DATE32);
     } else if (a.isDateOrInstant() && b.isDateOrInstant()) {
       Optional<String> zone =
-          Stream.of(a, b)
-              .filter(one -> one.isInstant() && !isWithoutZone(one))
-              .findFirst()
-              .orElse(TIMESTAMP)
-              .zone();
+          zone(
+              Stream.of(a, b)
+                  .filter(one -> one.isInstant() && !isWithoutZone(one))
+                  .findFirst()
+                  .orElse(TIMESTAMP));
       return Optional.of(new DataType.DateTime64Type(Math.max(a.scale(), b.scale()), zone));
     }
     return Optional.empty();
