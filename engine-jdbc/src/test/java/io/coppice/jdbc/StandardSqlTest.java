@@ -3,6 +3,11 @@ package io.coppice.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Engine;
+import io.coppice.language.parse.Script;
+import io.coppice.query.Session;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
@@ -20,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Calendar;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TimeZone;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -303,6 +309,55 @@ class StandardSqlTest {
   }
 
   @Test
+  void translatedConditionsUseThePrimaryIndex() throws SQLException {
+    coppice.run("CREATE TABLE t (d DATE PRIMARY KEY) SETTINGS index_granularity = 10");
+    coppice.run("INSERT INTO t SELECT DATE '1960-01-01' + CAST(number AS INT) FROM numbers(100)");
+    for (String condition :
+        List.of(
+            "d = '1960-01-15'",
+            "d IN (DATE '1960-01-15', '1960-01-16')",
+            "d = DATE '1959-12-15' + INTERVAL '1' MONTH",
+            "d = '1960-01-15' OR d > CURRENT_DATE - 30")) {
+      assertThat(coppice.answer("EXPLAIN indexes = 1 SELECT * FROM t WHERE " + condition))
+          .contains("Granules: 1/10");
+    }
+  }
+
+  @Test
+  void aScriptIsReadInTheDialectOfItsSession() throws Exception {
+    Session session = coppice.connection.unwrap(Session.class);
+    Script script =
+        new Script(
+            "CREATE TABLE t (s VARCHAR, x DECIMAL(3, 1)); INSERT INTO t VALUES ('C:\\temp', 1.25)");
+    for (Optional<Script.Item> item = script.next(); item.isPresent(); item = script.next()) {
+      session.execute(item.get()).close();
+    }
+    assertThat(coppice.answer("SELECT * FROM t")).isEqualTo("'C:\\temp', 1.3");
+  }
+
+  @Test
+  void grantsHoldAndErrorsShowNoOtherTable() throws Exception {
+    coppice.run("CREATE TABLE shown (a INT, b INT)");
+    coppice.run("CREATE TABLE closed (secret INT NOT NULL, b INT)");
+    coppice.run("CREATE USER bob IDENTIFIED BY 'x' SETTINGS standard_sql = 1");
+    coppice.run("GRANT SELECT(a), INSERT ON shown TO bob");
+    Session bob = Session.of(coppice.connection.unwrap(Engine.class), "bob", "x");
+    bob.update("INSERT INTO SHOWN VALUES (1, 2)");
+    assertThat(bob.query(Integer.class, "SELECT A FROM Shown")).containsExactly(1);
+    for (String denied :
+        List.of(
+            "SELECT B FROM shown",
+            "SELECT * FROM CLOSED",
+            "INSERT INTO closed (b) VALUES (1)",
+            "ALTER TABLE shown ADD CONSTRAINT c CHECK (b > 5)")) {
+      assertThatThrownBy(() -> bob.update(denied), denied)
+          .isInstanceOfSatisfying(
+              EngineException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.ACCESS_DENIED))
+          .hasMessageNotContaining("secret");
+    }
+  }
+
+  @Test
   void quotedTextsKeepTheirValues() throws SQLException {
     String odd = "a\\' \"`\\";
     try (Statement sql = coppice.connection.createStatement();
@@ -342,6 +397,7 @@ class StandardSqlTest {
                 "SELECT create_table_query FROM system.tables WHERE database = 'default'"))
         .contains("lengthUTF8")
         .doesNotContain("standard");
+    assertThat(coppice.answer("SELECT getSetting('join_use_nulls')")).isEqualTo("false");
     assertThat(coppice.answer("SELECT length('ë'), sum(id) FROM t WHERE id > 9")).isEqualTo("2, 0");
   }
 

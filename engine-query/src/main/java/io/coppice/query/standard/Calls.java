@@ -94,10 +94,17 @@ final class Calls {
     return known(type, function, value, Value.of(Types.nullable(type, value.nullable()).text()));
   }
 
-  /** The same value, but an error wherever a condition is true. */
+  /**
+   * The same value, but an error wherever a condition is true. The error is that of reading the
+   * message as a number. throwIf has a side effect, so it would keep indexes from being used.
+   */
   Value failingIf(Value condition, String message, Value value) {
-    Value thrown = call("throwIf", condition, Value.of(message));
-    return call("if", thrown, value, value).as(value.type());
+    return after(call("toUInt8", call("if", condition, Value.of(message), Value.of("0"))), value);
+  }
+
+  /** The same value, for which a check is computed first. */
+  Value after(Value check, Value value) {
+    return call("if", check, value, value).as(value.type());
   }
 
   /** The type of a subcolumn. */

@@ -3,6 +3,7 @@ package io.coppice.query.standard;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.view.TableVersion;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -162,15 +163,12 @@ final class RowChanges {
         ExpressionRewriter.replaceNames(
             constraint.expression(),
             name -> values.containsKey(name.name()) ? values.get(name.name()).sql() : name);
-    if (ExpressionRewriter.any(
-        holds,
-        part -> part instanceof FunctionCall call && call.name().matches("rand.*|generate.*"))) {
+    if (Effects.variesByEvaluation(holds)) {
       throw Refusals.unsupported("a random value for a column with a CHECK");
     }
-    return binding.calls.failingIf(
-        Value.of(violated(holds), PlainType.UINT8),
-        "constraint " + constraint.name() + " is violated",
-        value);
+    Value message = Value.of("constraint " + constraint.name() + " is violated");
+    return binding.calls.after(
+        binding.calls.call("throwIf", Value.of(violated(holds), PlainType.UINT8), message), value);
   }
 
   static Expression violated(Expression check) {

@@ -47,8 +47,7 @@ public final class StandardStatements {
           QueryKeys.JOIN_USE_NULLS, ON,
           QueryKeys.GROUP_BY_USE_NULLS, ON,
           QueryKeys.JOIN_DEFAULT_STRICTNESS, new Literal.StringLiteral("ALL"),
-          InsertKeys.INSERT_NULL_AS_DEFAULT, OFF,
-          FormatKeys.INPUT_FORMAT_NULL_AS_DEFAULT, OFF);
+          InsertKeys.INSERT_NULL_AS_DEFAULT, OFF);
 
   private StandardStatements() {}
 
@@ -108,6 +107,10 @@ public final class StandardStatements {
             all.put(key.name(), value);
           }
         });
+    if (named instanceof Insert insert && insert.source() instanceof Insert.Source.Data) {
+      // A query with this setting would not use indexes for a condition that has a CAST.
+      all.putIfAbsent(FormatKeys.INPUT_FORMAT_NULL_AS_DEFAULT.name(), OFF);
+    }
     // The types of files are found twice, and must be the same.
     all.putIfAbsent(FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name(), OFF);
     Optional<TableName> changed =

@@ -6,6 +6,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.Storage;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.access.Privilege;
+import io.coppice.language.access.Right;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Insert;
@@ -27,7 +28,10 @@ record TargetTable(TableName name, CreateTable create, List<ColumnDefinition> co
       return of(context.engine(), temporary.get());
     }
     // The errors of the translation name columns, and come before the check of the statement.
-    context.access().require(Privilege.named("SHOW TABLES"), context.accessPath(name));
+    List<String> path = context.accessPath(name);
+    if (!context.access().shows(path)) {
+      throw context.access().denied(new Right(Privilege.SHOW_TABLES, path));
+    }
     TableVersion table = context.find(name).orElseGet(() -> context.table(name));
     return new TargetTable(name.in(context.database()), table.create(), table.columns());
   }

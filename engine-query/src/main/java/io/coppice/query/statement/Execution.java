@@ -64,6 +64,9 @@ public record Execution(
   }
 
   private StatementResult runStandard(Statement named) throws IOException {
+    if (StatementDeclarations.of(named).effect() == Effect.SESSION) {
+      return resolveAndRun(named, true); // SET would keep the implied settings
+    }
     StandardStatements.refuseOtherSettings(StatementDeclarations.querySettings(named));
     Context under =
         StandardStatements.context(context, named, new DatabaseStatements(context).logs(named));

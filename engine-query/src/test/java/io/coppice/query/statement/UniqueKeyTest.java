@@ -92,6 +92,23 @@ class UniqueKeyTest {
   }
 
   @Test
+  void holdsForLargeInsertsOfEachOrder() throws IOException {
+    for (String order : List.of("id", "id DESC")) {
+      standard.update(
+          "CREATE OR REPLACE TABLE t (id VARCHAR PRIMARY KEY) ORDER BY "
+              + order
+              + " SETTINGS allow_experimental_reverse_key = 1");
+      plain.update("INSERT INTO t VALUES ('5000'), ('6000x')");
+      assertDuplicate(
+          () -> plain.update("INSERT INTO t SELECT toString(number) FROM numbers(10000)"));
+      assertThat(
+              plain.update(
+                  "INSERT INTO t SELECT toString(number) FROM numbers(10000) WHERE number != 5000"))
+          .isEqualTo(9999);
+    }
+  }
+
+  @Test
   void holdsForEachTypeOfKey() throws IOException {
     Map<String, List<String>> values =
         Map.of(

@@ -331,7 +331,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   private void alter(
       List<Alter.Command> commands, List<Alter.Command> rows, Map<String, Literal> settings)
       throws IOException {
-    UniqueKey.checkAlter(table, commands);
+    UniqueKey.checkAlter(commands);
     Alteration planned = Alteration.of(create(), commands, table.profile(), settings);
     mutating.finishAffected(commands);
     AlterPreflight preflight = new AlterPreflight(table);

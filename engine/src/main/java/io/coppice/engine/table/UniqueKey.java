@@ -90,10 +90,8 @@ public final class UniqueKey {
     }
   }
 
-  /**
-   * Refuses an ALTER that would call a key unique without a check, or could make two keys equal.
-   */
-  public static void checkAlter(TableState table, List<Alter.Command> commands) {
+  /** Refuses an ALTER that would call a key unique without a check. */
+  public static void checkAlter(List<Alter.Command> commands) {
     for (Alter.Command command : commands) {
       if (command instanceof Alter.AddConstraint add
           && add.constraint().name().equals(MARK.name())) {
@@ -101,15 +99,6 @@ public final class UniqueKey {
             ErrorCode.BAD_ARGUMENTS,
             "only CREATE TABLE can make a primary key unique, so %s cannot be added",
             MARK.name());
-      }
-      if (command instanceof Alter.ModifyColumn modify
-          && holds(table.create())
-          && table.definition().primaryKey().contains(Identifier.of(modify.column().name()))
-          && modify.column().type().filter(type -> !takes(type)).isPresent()) {
-        throw EngineException.of(
-            ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
-            "column %s of a unique key cannot have that type",
-            modify.column().name());
       }
     }
   }
@@ -182,21 +171,61 @@ public final class UniqueKey {
       }
       columns.add(name.name());
     }
-    Set<List<Object>> keys = new HashSet<>();
-    try (RowCursor fresh = open(table, rows.scan(added::contains).columns(columns))) {
+    for (PartName part : added) {
+      checkPart(table, rows, columns, part);
+    }
+  }
+
+  /** The part is sorted, so its own equal keys are neighbours. */
+  private static void checkPart(
+      TableState table, HeldTable rows, List<String> columns, PartName part) throws IOException {
+    List<List<Object>> keys = new ArrayList<>();
+    List<Object> last = List.of();
+    try (RowCursor fresh = open(table, rows.scan(part::equals).columns(columns))) {
       while (fresh.next()) {
-        if (!keys.add(key(fresh, columns.size()))) {
+        List<Object> key = key(fresh, columns.size());
+        if (key.equals(last)) {
           throw duplicate(table, columns, fresh);
         }
+        last = key;
+        keys.add(key);
         if (keys.size() == KEYS_AT_ONCE) {
-          requireOnce(table, rows, columns, keys);
+          Cancellation.current().check();
+          if (overlaps(table, rows, columns.get(0), part, keys)) {
+            requireOnce(table, rows, columns, new HashSet<>(keys));
+          }
           keys.clear();
         }
       }
     }
     if (!keys.isEmpty()) {
-      requireOnce(table, rows, columns, keys);
+      requireOnce(table, rows, columns, new HashSet<>(keys));
     }
+  }
+
+  /** Whether another part has a row between the first and the last of some keys, by one column. */
+  private static boolean overlaps(
+      TableState table, HeldTable rows, String column, PartName part, List<List<Object>> keys)
+      throws IOException {
+    DataType type = rows.definition().column(column).orElseThrow().type().bare();
+    Identifier name = Identifier.of(column);
+    Expression first = constant(keys.get(0).get(0), type);
+    Expression last = constant(keys.get(keys.size() - 1).get(0), type);
+    // A key may be sorted downwards.
+    Expression range =
+        FunctionCall.operator("or", between(name, first, last), between(name, last, first));
+    try (RowCursor found =
+        open(
+            table, rows.scan(other -> !other.equals(part)).columns(column).where(range).limit(1))) {
+      return found.next();
+    }
+  }
+
+  private static Expression between(Expression value, Expression low, Expression high) {
+    return FunctionCall.operator(
+        "and",
+        FunctionCall.operator("greaterOrEquals", value, low),
+        FunctionCall.operator("lessOrEquals", value, high));
   }
 
   private static RowCursor open(TableState table, Scan scan) throws IOException {
@@ -211,7 +240,6 @@ public final class UniqueKey {
   private static void requireOnce(
       TableState table, HeldTable rows, List<String> columns, Set<List<Object>> keys)
       throws IOException {
-    Cancellation.current().check();
     List<Expression> conditions = new ArrayList<>(List.of(Literal.IntegerLiteral.of(1)));
     for (int i = 0; i < columns.size(); i++) {
       int place = i;
@@ -258,12 +286,10 @@ public final class UniqueKey {
               .subtract(numbers.first())
               .compareTo(BigInteger.valueOf((long) DENSITY * numbers.size()))
           < 0) {
-        return FunctionCall.operator(
-            "and",
-            FunctionCall.operator(
-                "greaterOrEquals", name, new Literal.IntegerLiteral(numbers.first())),
-            FunctionCall.operator(
-                "lessOrEquals", name, new Literal.IntegerLiteral(numbers.last())));
+        return between(
+            name,
+            new Literal.IntegerLiteral(numbers.first()),
+            new Literal.IntegerLiteral(numbers.last()));
       }
     }
     return FunctionCall.operator(
