@@ -20,15 +20,18 @@ final class RandomStatements {
 
   /** The families of types. */
   private enum Kind {
-    NUMBER("id", "a", "b", "d"),
-    TEXT("s"),
-    DAY("born"),
-    TRUTH("ok");
+    NUMBER,
+    TEXT,
+    DAY,
+    TRUTH;
 
-    private final List<String> columns;
-
-    Kind(String... columns) {
-      this.columns = List.of(columns);
+    List<String> columns() {
+      return switch (this) {
+        case NUMBER -> List.of("id", "a", "b", "d");
+        case TEXT -> List.of("s");
+        case DAY -> List.of("born");
+        case TRUTH -> List.of("ok");
+      };
     }
   }
 
@@ -96,7 +99,7 @@ final class RandomStatements {
           "UPDATE %s SET %s = %s WHERE %s"
               .formatted(
                   table,
-                  kind == Kind.NUMBER ? any("a", "b", "d") : kind.columns.get(0),
+                  kind == Kind.NUMBER ? any("a", "b", "d") : kind.columns().get(0),
                   value(kind, 2),
                   value(Kind.TRUTH, 2));
       case 3 ->
@@ -205,7 +208,7 @@ final class RandomStatements {
 
   private String column(Kind kind) {
     String alias = any(visible);
-    return inAnyCase((alias.isEmpty() ? "" : alias + ".") + any(kind.columns));
+    return inAnyCase((alias.isEmpty() ? "" : alias + ".") + any(kind.columns()));
   }
 
   private String literal(Kind kind) {
@@ -311,7 +314,7 @@ final class RandomStatements {
     };
   }
 
-  /** A subquery of UPDATE or DELETE cannot use the changed row. */
+  /** A subquery of UPDATE or DELETE does not use the changed row, which has no alias. */
   private String subquery(Supplier<String> item, boolean mayCorrelate) {
     List<String> around = visible;
     String outer =

@@ -6,6 +6,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Lambda;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.expression.Window;
+import io.coppice.language.rewrite.StandardNodes;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,7 +79,10 @@ final class OrderedAggregates {
     requirePercentile(withinGroup);
     Expression level = arguments.get(0);
     if (order.get(0).descending()) {
-      String digits = level.bare().text();
+      String digits =
+          level.bare() instanceof FunctionCall exact && exact.name().equals(StandardNodes.DECIMAL)
+              ? ((Literal.StringLiteral) exact.arguments().get(0)).value()
+              : level.bare().text();
       require(digits.matches("[0-9]+\\.?[0-9]*"), "a plain number as the fraction");
       level =
           new Literal.FloatLiteral(BigDecimal.ONE.subtract(new BigDecimal(digits)).doubleValue());

@@ -11,7 +11,6 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
-import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.type.DataType;
@@ -243,12 +242,8 @@ final class AlterBinder {
 
   private boolean hasRow(Expression condition) {
     Select all = Select.of(List.of(), new Select.Source.Table(alter.table(), Optional.empty()));
-    Value exists =
-        new BoundQuery(all, List.of(), true)
-            .hasRow(binding, any -> Value.of(condition, PlainType.UINT8));
-    try (Rows rows =
-        QueryPlanner.of(binding.context())
-            .plan((Query.Body) ((Expression.Subquery) exists.sql()).body())) {
+    Select found = BoundQuery.filtered(all, List.of(Literal.IntegerLiteral.of(1)), condition);
+    try (Rows rows = QueryPlanner.of(binding.context()).plan(found)) {
       return rows.next();
     } catch (IOException e) {
       throw new EngineException(

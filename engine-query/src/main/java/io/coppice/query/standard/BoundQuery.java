@@ -97,7 +97,7 @@ record BoundQuery(Select select, List<Field> fields, boolean plain) {
         IntStream.range(0, fields.size())
             .allMatch(
                 i ->
-                    changed.get(i).value() == fields.get(i).value()
+                    changed.get(i).value().equals(fields.get(i).value())
                         || fields.get(i).value().constant());
     boolean fixed =
         select.distinct()
@@ -112,37 +112,42 @@ record BoundQuery(Select select, List<Field> fields, boolean plain) {
   /** Whether the query has a row whose columns pass a test. */
   Value hasRow(Binding binding, Function<List<Value>, Value> test) {
     BoundQuery from = plain ? this : wrapped(binding);
-    Select all = from.body(binding);
-    Expression condition = test.apply(from.values()).sql();
-    Select filtered =
-        new Select(
-            all.with(),
-            false,
+    return exists(
+        filtered(
+            from.body(binding),
             List.of(Literal.IntegerLiteral.of(1)),
-            all.from(),
-            all.finalRead(),
-            all.sample(),
-            all.prewhere(),
-            Optional.of(
-                all.where()
-                    .<Expression>map(own -> FunctionCall.operator("and", own, condition))
-                    .orElse(condition)),
-            List.of(),
-            false,
-            false,
-            Optional.empty(),
-            List.of(),
-            false,
-            Optional.empty(),
-            Optional.empty(),
-            Optional.empty(),
-            false,
-            all.settings(),
-            all.joins(),
-            Optional.empty(),
-            List.of(),
-            Optional.empty());
-    return exists(filtered);
+            test.apply(from.values()).sql()));
+  }
+
+  /** Some items of those rows of a plain SELECT that pass one more condition. */
+  static Select filtered(Select all, List<Expression> items, Expression condition) {
+    return new Select(
+        all.with(),
+        false,
+        items,
+        all.from(),
+        all.finalRead(),
+        all.sample(),
+        all.prewhere(),
+        Optional.of(
+            all.where()
+                .<Expression>map(own -> FunctionCall.operator("and", own, condition))
+                .orElse(condition)),
+        List.of(),
+        false,
+        false,
+        Optional.empty(),
+        List.of(),
+        false,
+        Optional.empty(),
+        Optional.empty(),
+        Optional.empty(),
+        false,
+        all.settings(),
+        all.joins(),
+        Optional.empty(),
+        List.of(),
+        Optional.empty());
   }
 
   static Value exists(Select query) {

@@ -242,9 +242,8 @@ final class ExpressionBinder {
     Value value = found.field().value();
     if (found.scope() == own || lambdas.contains(found.scope())) {
       ownUses++;
-    } else if (found.scope().isOfTable()) {
-      throw Refusals.unsupported("a subquery of UPDATE or DELETE that uses the changed row");
     } else {
+      found.scope().noteUseBySubquery();
       outerUses++;
     }
     if (found.subcolumn().isEmpty()) {

@@ -2,6 +2,7 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
@@ -14,9 +15,11 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.scan.Scan;
+import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.table.ColumnDefinition;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -108,7 +111,7 @@ final class RowChanges {
     return Value.of(Value.cast(value, column.type()), column.type());
   }
 
-  private ExpressionBinder over(TargetTable table) {
+  private Scope scope(TargetTable table) {
     Map<String, DataType> types = table.types();
     binding
         .context()
@@ -116,15 +119,40 @@ final class RowChanges {
         .flatMap(TableVersion::present)
         .ifPresent(
             present -> Scan.virtualColumns(present.definition()).forEach(types::putIfAbsent));
-    return new ExpressionBinder(binding, Scope.ofTable(table.name(), types));
+    return Scope.ofTable(table.name(), types);
   }
 
+  /** A mutation also computes the rows that DELETE has marked. These must not make it fail. */
   Expression condition(TargetTable table, Expression where) {
-    return over(table).condition(where).sql();
+    Expression condition = uncorrelated(table, where);
+    return binding.context().snapshot().transaction().isPresent()
+        ? FunctionCall.operator("and", Identifier.of(VirtualColumns.ROW_EXISTS), condition)
+        : condition;
+  }
+
+  /** A mutation runs no correlated subquery, so a query finds the keys of the rows for it. */
+  private Expression uncorrelated(TargetTable table, Expression where) {
+    Scope scope = scope(table);
+    Value condition = new ExpressionBinder(binding, scope).condition(where);
+    if (!scope.isUsedBySubquery()) {
+      return condition.sql();
+    }
+    if (!UniqueKey.holds(table.create())) {
+      throw Refusals.unsupported(
+          "a subquery that uses the changed row of a table without a unique key");
+    }
+    List<Expression> key = table.create().primaryKey().orElseThrow().keyElements();
+    Select all = Select.of(key, new Select.Source.Table(table.name(), Optional.empty()));
+    Expression keys = new Expression.Subquery(BoundQuery.filtered(all, key, where), false);
+    Expression row = key.size() == 1 ? key.get(0) : new FunctionCall("tuple", List.of(), key, true);
+    return new ExpressionBinder(binding, scope(table))
+        .condition(FunctionCall.operator("in", row, keys))
+        .sql();
   }
 
   Alter.Update update(TargetTable table, Alter.Update update) {
-    ExpressionBinder expressions = over(table);
+    Scope scope = scope(table);
+    ExpressionBinder expressions = new ExpressionBinder(binding, scope);
     Map<String, Value> values = new LinkedHashMap<>();
     for (CreateTable.Assignment set : update.assignments()) {
       ColumnDefinition column = table.column(set.column());
@@ -135,6 +163,9 @@ final class RowChanges {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS, "UPDATE sets column %s twice", column.name());
       }
+    }
+    if (scope.isUsedBySubquery()) {
+      throw Refusals.unsupported("a subquery in SET that uses the changed row");
     }
     Map<String, Value> checked = new LinkedHashMap<>(values);
     for (CreateTable.Constraint constraint : table.create().constraints()) {
@@ -152,7 +183,7 @@ final class RowChanges {
             .map(set -> new CreateTable.Assignment(set.getKey(), set.getValue().sql()))
             .toList(),
         update.partition().map(this::partition),
-        expressions.condition(update.where()).sql());
+        condition(table, update.where()));
   }
 
   /**

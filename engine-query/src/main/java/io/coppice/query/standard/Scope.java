@@ -36,6 +36,8 @@ final class Scope {
   /** The expressions that WITH names. */
   final List<Aliased> values = new ArrayList<>();
 
+  private boolean usedBySubquery;
+
   Scope() {
     this(Optional.empty());
   }
@@ -61,9 +63,13 @@ final class Scope {
     return List.of(List.of(full.table()), List.of(full.database().orElseThrow(), full.table()));
   }
 
-  /** Whether it is that of a definition, an UPDATE or a DELETE. */
-  boolean isOfTable() {
-    return outer.isEmpty();
+  void noteUseBySubquery() {
+    usedBySubquery = true;
+  }
+
+  /** Whether a subquery has used one of its columns. */
+  boolean isUsedBySubquery() {
+    return usedBySubquery;
   }
 
   Optional<NamedQuery> query(String name) {

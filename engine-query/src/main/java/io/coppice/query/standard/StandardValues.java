@@ -18,6 +18,7 @@ import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoField;
 import java.time.temporal.TemporalAccessor;
 import java.util.List;
 import java.util.Locale;
@@ -83,7 +84,7 @@ public final class StandardValues {
   private static Object time(Object value, DataType type, ZoneId zone) {
     long unit = BigInteger.TEN.pow(9 - type.scale()).longValue();
     if (value instanceof LocalDateTime time) {
-      return time.minusNanos(time.getNano() % unit);
+      return time.minusNanos(time.getLong(ChronoField.NANO_OF_SECOND) % unit);
     }
     if (value instanceof Instant || value instanceof OffsetDateTime) {
       return time(Instant.from((TemporalAccessor) value).atZone(zone), type, zone);
@@ -91,7 +92,7 @@ public final class StandardValues {
     if (!(value instanceof ZonedDateTime time)) {
       return value;
     }
-    ZonedDateTime cut = time.minusNanos(time.getNano() % unit);
+    ZonedDateTime cut = time.minusNanos(time.getLong(ChronoField.NANO_OF_SECOND) % unit);
     return Types.isWithoutZone(type) ? cut.toLocalDateTime() : cut;
   }
 
