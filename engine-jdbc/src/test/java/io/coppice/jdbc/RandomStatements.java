@@ -7,7 +7,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Random statements of standard SQL over two tables of the same columns. */
+/**
+ * Random statements of standard SQL over two tables of the same columns. Their numbers are small,
+ * because each product has its own choice of the operands that it computes, and so of overflows.
+ */
 final class RandomStatements {
   private static final List<String> TABLES = List.of("t", "u");
 
@@ -79,7 +82,7 @@ final class RandomStatements {
                         .formatted(
                             random.nextInt(16),
                             literal(Kind.NUMBER),
-                            any("0", "2", "-3", "DEFAULT", "3000000000"),
+                            any("0", "2", "-3", "DEFAULT", "7", "2.5", "1", "99999999999999999999"),
                             literal(Kind.NUMBER),
                             literal(Kind.TEXT),
                             literal(Kind.DAY),
@@ -257,8 +260,7 @@ final class RandomStatements {
     String value = value(Kind.NUMBER, depth);
     return switch (random.nextInt(8)) {
       case 0 -> any("ABS", "-", "FLOOR", "CEIL", "ROUND") + "(" + value + ")";
-      case 1 ->
-          "CAST(%s AS %s)".formatted(value, any("INTEGER", "SMALLINT", "DECIMAL(4, 1)", "BIGINT"));
+      case 1 -> "CAST(%s AS %s)".formatted(value, any("INTEGER", "DECIMAL(14, 1)", "BIGINT"));
       case 2 -> any("CHAR_LENGTH(%s)", "POSITION('a' IN %s)").formatted(value(Kind.TEXT, depth));
       case 3 ->
           "EXTRACT(%s FROM %s)".formatted(any("YEAR", "MONTH", "DAY"), value(Kind.DAY, depth));

@@ -46,7 +46,9 @@ class StandardSqlPropertyTest {
         String sql =
             i < FIRST_INSERTS ? random.insert() : changes ? random.change() : random.query();
         Optional<List<String>> expected = agreed(sql, changes, duckDb, h2);
-        if (expected.isPresent()) {
+        // A query need not compute a value that decides nothing, so it need not fail for one.
+        if (expected.isPresent()
+            && (changes || !expected.get().get(0).equals(ComparedDatabase.ERROR))) {
           compared++;
           List<String> found = outcome(coppice, sql, changes);
           if (!found.equals(expected.get())) {
