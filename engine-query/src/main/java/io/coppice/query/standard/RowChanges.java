@@ -93,7 +93,7 @@ final class RowChanges {
   /** The value that an expression or the word DEFAULT gives a column. */
   static Value assigned(
       Binding binding, ExpressionBinder expressions, Expression written, ColumnDefinition column) {
-    if (!(written instanceof Identifier word && word.name().equalsIgnoreCase("DEFAULT"))) {
+    if (!isDefault(written)) {
       return binding.conversions.stored(expressions.bind(written), column.name(), column.type());
     }
     if (TargetTable.needsValue(column)) {
@@ -156,10 +156,7 @@ final class RowChanges {
     Map<String, Value> values = new LinkedHashMap<>();
     for (CreateTable.Assignment set : update.assignments()) {
       ColumnDefinition column = table.column(set.column());
-      if (values.put(
-              column.name(),
-              binding.conversions.exact(assigned(binding, expressions, set.expression(), column)))
-          != null) {
+      if (values.put(column.name(), updated(expressions, set.expression(), column)) != null) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS, "UPDATE sets column %s twice", column.name());
       }
@@ -200,6 +197,27 @@ final class RowChanges {
     Value message = Value.of("constraint " + constraint.name() + " is violated");
     return binding.calls.after(
         binding.calls.call("throwIf", Value.of(violated(holds), PlainType.UINT8), message), value);
+  }
+
+  /**
+   * A constant NULL must fail only if a row gets it. throwIf keeps it from being computed early.
+   */
+  private Value updated(ExpressionBinder expressions, Expression written, ColumnDefinition column) {
+    if (isDefault(written) || !column.type().canBecomeNullable()) {
+      return binding.conversions.exact(assigned(binding, expressions, written, column));
+    }
+    Value value =
+        binding.conversions.exact(
+            binding.conversions.cast(expressions.bind(written), column.type().bare()));
+    Value late =
+        value.nullable()
+            ? binding.calls.after(binding.calls.call("throwIf", Value.of(0)), value)
+            : value;
+    return binding.conversions.stored(late, column.name(), column.type());
+  }
+
+  private static boolean isDefault(Expression written) {
+    return written instanceof Identifier word && word.name().equalsIgnoreCase("DEFAULT");
   }
 
   static Expression violated(Expression check) {
