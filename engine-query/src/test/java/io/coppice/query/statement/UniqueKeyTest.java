@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -212,5 +213,23 @@ class UniqueKeyTest {
   void aTableWithAnEngineKeepsItsSortingKey() throws IOException {
     standard.update("CREATE TABLE sorted (id INT PRIMARY KEY) ENGINE = MergeTree");
     assertThat(standard.update("INSERT INTO sorted VALUES (1), (1)")).isEqualTo(2);
+  }
+
+  @Test
+  void aDuplicateFailsOnlyItsOwnAsynchronousInsert() throws IOException {
+    plain.update("CREATE TABLE source (id Int32) ENGINE = MergeTree ORDER BY id");
+    plain.update("CREATE MATERIALIZED VIEW feed TO t AS SELECT id + 10 AS id FROM source");
+    plain.update(
+        "SET async_insert = 1, wait_for_async_insert = 0, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_ms = 600000");
+    for (String table : List.of("t", "source")) {
+      for (int id : List.of(1, 2, 1, 3)) {
+        plain.update("INSERT INTO %s (id) VALUES (%d)".formatted(table, id));
+      }
+      assertThat(engine.asyncInserts().waiting()).hasSize(1);
+      engine.asyncInserts().flush(Optional.empty());
+    }
+    assertThat(ids()).containsExactly(1, 2, 3, 11, 12, 13);
+    assertThat(plain.query(Integer.class, "SELECT id FROM source ORDER BY id"))
+        .containsExactly(1, 2, 3);
   }
 }

@@ -11,6 +11,7 @@ import io.coppice.engine.TableInsert;
 import io.coppice.engine.WaitingInserts;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.table.TableState;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.RunningInserts;
 import io.coppice.parts.sent.SplitClaim;
 import io.coppice.replicated.insert.InsertCommit;
@@ -169,7 +170,7 @@ public final class AsyncInsertBatch {
             converted ? entries.stream().map(List::of).toList() : List.of(entries)) {
           writeDeduplicated(replica.get(), together);
         }
-      } else if (key.deduplicate() || converted) {
+      } else if (key.deduplicate() || converted || (route.feedsViews() && reachesUniqueKey())) {
         entries.forEach(entry -> write(List.of(entry)));
       } else {
         write(entries);
@@ -186,6 +187,20 @@ public final class AsyncInsertBatch {
       entries.forEach(entry -> entry.result().completeExceptionally(lost)); // if nothing else did
       written.complete(null);
     }
+  }
+
+  /** A duplicate key may then be found after another table has committed. */
+  private boolean reachesUniqueKey() {
+    return route.routes().reached(route.version()).stream()
+        .anyMatch(one -> UniqueKey.holds(one.create()));
+  }
+
+  /** The commit finds such a key before it changes its table. */
+  private boolean isDuplicateKey(Exception e) {
+    return e instanceof EngineException known
+        && known.code().equals(ErrorCode.VIOLATED_CONSTRAINT)
+        && !route.feedsViews()
+        && UniqueKey.holds(route.version().create());
   }
 
   private void writeDeduplicated(ReplicatedStorage replica, List<Entry> together) {
@@ -253,7 +268,7 @@ public final class AsyncInsertBatch {
         }
       } catch (IOException | RuntimeException e) {
         // A replica commits before the targets of its views, whose errors are of another class.
-        boolean untouched = e instanceof InsertCommit.Unfit;
+        boolean untouched = e instanceof InsertCommit.Unfit || isDuplicateKey(e);
         fail(left, e, committing && !untouched);
         return;
       }
