@@ -232,4 +232,30 @@ class UniqueKeyTest {
     assertThat(plain.query(Integer.class, "SELECT id FROM source ORDER BY id"))
         .containsExactly(1, 2, 3);
   }
+
+  @Test
+  void aDeletedRowDoesNotComeBack() throws IOException {
+    standard.update(
+        "ALTER TABLE t MODIFY SETTING enable_block_number_column = 1, enable_block_offset_column = 1");
+    plain.update("INSERT INTO t VALUES (1, 1), (2, 2), (3, 3)");
+    plain.update("DELETE FROM t WHERE id = 1");
+    plain.update(
+        "DELETE FROM t WHERE id = 2 SETTINGS lightweight_delete_mode = 'lightweight_update_force'");
+    plain.update("INSERT INTO t VALUES (1, 5), (2, 5)");
+    for (String statement :
+        List.of(
+            "ALTER TABLE t UPDATE _row_exists = 1 WHERE 1",
+            "UPDATE t SET _row_exists = 1 WHERE 1")) {
+      assertThatThrownBy(() -> plain.update(statement), statement).hasMessageContaining("unique");
+    }
+    assertThat(ids()).containsExactly(1, 2, 3);
+  }
+
+  @Test
+  void aCopyIsUniqueUnlessItHasItsOwnEngine() throws IOException {
+    plain.update("CREATE TABLE own AS t ENGINE = MergeTree ORDER BY tuple()");
+    assertThat(plain.update("INSERT INTO own VALUES (1, 1), (1, 1)")).isEqualTo(2);
+    plain.update("CREATE TABLE same AS t");
+    assertDuplicate(() -> plain.update("INSERT INTO same VALUES (1, 1), (1, 1)"));
+  }
 }

@@ -17,8 +17,10 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.row.RowCursor;
 import io.coppice.parts.scan.Scan;
+import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -62,9 +64,16 @@ public final class UniqueKey {
 
   /** Whether a table's primary key is unique. */
   public static boolean holds(CreateTable table) {
-    return !table.constraints().isEmpty()
-        && table.constraints().stream().anyMatch(one -> one.name().equals(MARK.name()))
-        && table.engineName().equals(ENGINE);
+    return isMarked(table.constraints()) && table.engineName().equals(ENGINE);
+  }
+
+  private static boolean isMarked(List<CreateTable.Constraint> constraints) {
+    return !constraints.isEmpty() && constraints.stream().anyMatch(UniqueKey::isMark);
+  }
+
+  /** Whether a constraint is {@link #MARK}. */
+  public static boolean isMark(CreateTable.Constraint constraint) {
+    return constraint.name().equals(MARK.name());
   }
 
   /** Whether a column of a unique key can have a type. */
@@ -90,11 +99,25 @@ public final class UniqueKey {
     }
   }
 
+  /** Refuses an UPDATE that may bring deleted rows back, because others may have their keys. */
+  public static void checkUpdate(TableDefinition table, Alter.Update update) {
+    for (CreateTable.Assignment set : update.assignments()) {
+      if (set.column().equals(VirtualColumns.ROW_EXISTS)
+          && !set.expression().equals(Literal.IntegerLiteral.of(0))
+          && isMarked(table.constraints())) {
+        throw EngineException.of(
+            ErrorCode.CANNOT_UPDATE_COLUMN,
+            "%s can only be set to 0 in table %s, whose primary key is unique",
+            set.column(),
+            table.name());
+      }
+    }
+  }
+
   /** Refuses an ALTER that would call a key unique without a check. */
   public static void checkAlter(List<Alter.Command> commands) {
     for (Alter.Command command : commands) {
-      if (command instanceof Alter.AddConstraint add
-          && add.constraint().name().equals(MARK.name())) {
+      if (command instanceof Alter.AddConstraint add && isMark(add.constraint())) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "only CREATE TABLE can make a primary key unique, so %s cannot be added",

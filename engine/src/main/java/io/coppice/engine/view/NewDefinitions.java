@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Replication;
 import io.coppice.engine.alter.CodecTexts;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.PartKeys;
@@ -77,6 +78,9 @@ public final class NewDefinitions {
 
   private static CreateTable like(CreateTable create, CreateTable other) {
     boolean ownEngine = create.engine().isPresent();
+    // With its own engine the copy has its own key, which nobody has called unique.
+    List<CreateTable.Constraint> copied =
+        other.constraints().stream().filter(one -> !ownEngine || !UniqueKey.isMark(one)).toList();
     return new CreateTable(
         create.attach(),
         create.orReplace(),
@@ -87,7 +91,7 @@ public final class NewDefinitions {
         create.columns().isEmpty() ? other.columns() : create.columns(),
         create.columns().isEmpty() ? other.indexes() : create.indexes(),
         create.columns().isEmpty() ? other.projections() : create.projections(),
-        create.columns().isEmpty() ? other.constraints() : create.constraints(),
+        create.columns().isEmpty() ? copied : create.constraints(),
         ownEngine ? create.engine() : other.engine(),
         ownEngine ? create.partitionBy() : other.partitionBy(),
         ownEngine ? create.primaryKey() : other.primaryKey(),
