@@ -11,6 +11,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.PartitionId;
@@ -21,10 +22,12 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDependencies;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** Binds INSERT, UPDATE and DELETE. Each value is converted to the type of its column. */
 final class RowChanges {
@@ -166,13 +169,13 @@ final class RowChanges {
     }
     Map<String, Value> checked = new LinkedHashMap<>(values);
     for (CreateTable.Constraint constraint : table.create().constraints()) {
-      Optional<String> first =
-          ExpressionRewriter.freeNames(constraint.expression()).stream()
-              .map(Identifier::name)
-              .filter(values::containsKey)
-              .findFirst();
-      if (!constraint.assume() && first.isPresent()) {
-        checked.compute(first.get(), (column, value) -> checked(constraint, values, value));
+      if (!constraint.assume()) {
+        Expression check = recomputed(table, constraint.expression(), values.keySet());
+        firstUsed(check, values.keySet())
+            .ifPresent(
+                first ->
+                    checked.put(
+                        first, checked(constraint.name(), check, values, checked.get(first))));
       }
     }
     return new Alter.Update(
@@ -183,18 +186,51 @@ final class RowChanges {
         condition(table, update.where()));
   }
 
+  /** Replaces the MATERIALIZED and ALIAS columns that follow some changed ones by their values. */
+  private static Expression recomputed(
+      TargetTable table, Expression expression, Set<String> changed) {
+    Map<String, DataType> types = table.types();
+    return ExpressionRewriter.replaceNames(
+        expression,
+        name -> {
+          String owner = TableDependencies.owner(name.name(), types::containsKey);
+          Optional<Expression> value =
+              table.columns().stream()
+                  .filter(column -> column.name().equals(owner))
+                  .filter(
+                      column ->
+                          column.defaultKind() == DefaultKind.MATERIALIZED
+                              || column.defaultKind() == DefaultKind.ALIAS)
+                  .flatMap(column -> column.expression().stream())
+                  .map(computed -> recomputed(table, computed, changed))
+                  .filter(computed -> firstUsed(computed, changed).isPresent())
+                  .findFirst();
+          if (!owner.equals(name.name()) && (value.isPresent() || changed.contains(owner))) {
+            throw Refusals.unsupported("an UPDATE of a column with a CHECK of its subcolumn");
+          }
+          return value.<Expression>map(one -> Value.cast(one, types.get(owner))).orElse(name);
+        });
+  }
+
+  private static Optional<String> firstUsed(Expression expression, Set<String> columns) {
+    return ExpressionRewriter.freeNames(expression).stream()
+        .map(Identifier::name)
+        .filter(columns::contains)
+        .findFirst();
+  }
+
   /**
    * ClickHouse checks a constraint only for inserts, so a new value checks it as it is computed.
    */
-  private Value checked(CreateTable.Constraint constraint, Map<String, Value> values, Value value) {
+  private Value checked(
+      String constraint, Expression check, Map<String, Value> values, Value value) {
     Expression holds =
         ExpressionRewriter.replaceNames(
-            constraint.expression(),
-            name -> values.containsKey(name.name()) ? values.get(name.name()).sql() : name);
+            check, name -> values.containsKey(name.name()) ? values.get(name.name()).sql() : name);
     if (Effects.variesByEvaluation(holds)) {
       throw Refusals.unsupported("a random value for a column with a CHECK");
     }
-    Value message = Value.of("constraint " + constraint.name() + " is violated");
+    Value message = Value.of("constraint " + constraint + " is violated");
     return binding.calls.after(
         binding.calls.call("throwIf", Value.of(violated(holds), PlainType.UINT8), message), value);
   }

@@ -1,0 +1,82 @@
+package io.coppice.query.statement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.language.parse.Script;
+import io.coppice.query.Session;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The statements that write or define, under {@code standard_sql}. */
+class StandardWritesTest {
+  @TempDir Path directory;
+  private Engine engine;
+  private Session session;
+
+  @BeforeEach
+  void open() throws IOException {
+    engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0));
+    session = new Session(engine);
+    run("SET standard_sql = 1");
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  private void run(String... statements) throws IOException {
+    for (String statement : statements) {
+      session.update(statement);
+    }
+  }
+
+  private List<Integer> numbers(String query) throws IOException {
+    return session.query(Integer.class, query);
+  }
+
+  private void assertFails(String statement, String message) {
+    assertThatThrownBy(() -> run(statement), statement).hasMessageContaining(message);
+  }
+
+  private Session user(String... grants) throws IOException {
+    run("CREATE USER OR REPLACE ann");
+    for (String grant : grants) {
+      run("GRANT " + grant + " TO ann");
+    }
+    Session ann = Session.of(engine, "ann", "");
+    ann.update("SET standard_sql = 1");
+    return ann;
+  }
+
+  @Test
+  void anUpdateChecksTheColumnsThatFollowIt() throws IOException {
+    run(
+        "CREATE TABLE t (a INT, b INT MATERIALIZED a * 2, c INT MATERIALIZED b + 1, CHECK (c < 10))",
+        "INSERT INTO t VALUES (1)",
+        "UPDATE t SET a = 4");
+    assertFails("UPDATE t SET a = 5", "is violated");
+    assertThat(numbers("SELECT c FROM t")).containsExactly(9);
+    run(
+        "SET standard_sql = 0",
+        "CREATE TABLE pairs (p Tuple(x Int32, y Int32), CONSTRAINT c CHECK p.x > 0)",
+        "SET standard_sql = 1");
+    assertFails("UPDATE pairs SET p = (0, 0)", "subcolumn");
+  }
+
+  private static InputStream stream(String text) {
+    return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
+  }
+}
