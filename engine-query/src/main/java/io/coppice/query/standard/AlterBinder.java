@@ -2,10 +2,12 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.QueryTables;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column;
@@ -13,6 +15,7 @@ import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
+import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
@@ -24,6 +27,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Binds ALTER TABLE. It refuses what would change or fail to check the rows that exist. */
@@ -178,6 +183,10 @@ final class AlterBinder {
               + type.text()
               + ", which may not hold each value,");
     }
+    if (!type.bare().equals(old.bare())) {
+      requireUnconverted(written.name());
+      requireNoView(written.name());
+    }
     if (written.defaults().isPresent()) {
       requireStored(written.name());
     }
@@ -192,6 +201,37 @@ final class AlterBinder {
     ColumnBinder.length(written)
         .ifPresent(check -> commands.add(new Alter.AddConstraint(validated(check), false)));
     return commands;
+  }
+
+  /** A stored translation converts to types that suit the old one, and would cut new values. */
+  private void requireUnconverted(String column) {
+    Predicate<Expression> converts =
+        part ->
+            part instanceof FunctionCall call
+                && (call.name().equals("CAST") || call.name().equals("accurateCast"))
+                && ExpressionRewriter.freeNames(call).contains(Identifier.of(column));
+    if (Stream.concat(
+            table.create().constraints().stream().map(CreateTable.Constraint::expression),
+            table.columns().stream().flatMap(other -> other.expression().stream()))
+        .anyMatch(stored -> ExpressionRewriter.any(stored, converts))) {
+      throw Refusals.unsupported(
+          "a new type for column " + column + ", with which a CHECK or another column computes,");
+    }
+  }
+
+  private void requireNoView(String column) {
+    Pattern word =
+        Pattern.compile(
+            "(?<!\\w)" + Pattern.quote(Identifiers.backQuoteIfNeeded(column)) + "(?!\\w)");
+    CatalogVersion catalog = binding.context().engine().snapshots().catalog();
+    if (catalog
+        .names()
+        .flatMap(name -> catalog.require(name).create().view().stream())
+        .map(CreateTable.Source.View::body)
+        .filter(query -> QueryTables.of(query).all().contains(table.name()))
+        .anyMatch(query -> word.matcher(query.text(0)).find())) {
+      throw Refusals.unsupported("a new type for column " + column + ", which a view reads,");
+    }
   }
 
   /** The constraints of a column go with it. */

@@ -76,6 +76,28 @@ class StandardWritesTest {
     assertFails("UPDATE pairs SET p = (0, 0)", "subcolumn");
   }
 
+  @Test
+  void aTypeStaysWhileATranslationDependsOnIt() throws IOException {
+    run(
+        "CREATE TABLE t (a DECIMAL(5, 2), b DECIMAL(5, 2), c DECIMAL(5, 2) CHECK (c > 0), CHECK (a * a < 50))",
+        "CREATE VIEW v AS SELECT b * b AS square FROM t",
+        "ALTER TABLE t ALTER COLUMN c SET DATA TYPE DECIMAL(12, 6)");
+    assertFails("ALTER TABLE t ALTER COLUMN a SET DATA TYPE DECIMAL(12, 6)", "a CHECK");
+    assertFails("ALTER TABLE t ALTER COLUMN b SET DATA TYPE DECIMAL(12, 6)", "a view");
+    run("DROP VIEW v", "ALTER TABLE t ALTER COLUMN b SET DATA TYPE DECIMAL(12, 6)");
+  }
+
+  @Test
+  void aNewConstraintIsNotCheckedOnSomeRowsOnly() throws IOException {
+    run("CREATE TABLE t (a INT)", "INSERT INTO t VALUES (1), (-1)");
+    String add = "ALTER TABLE t ADD CONSTRAINT positive CHECK (a > 0)";
+    Session blind = user("ALTER ADD CONSTRAINT ON t");
+    assertThatThrownBy(() -> blind.update(add)).hasMessageContaining("SELECT");
+    Session ann = user("SELECT, ALTER ON t");
+    run("CREATE ROW POLICY p ON t USING a > 0 TO ann");
+    assertThatThrownBy(() -> ann.update(add)).hasMessageContaining("a change of the table");
+  }
+
   private static InputStream stream(String text) {
     return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
   }
