@@ -41,6 +41,9 @@ final class CreateTableBuilder {
   private final List<CreateTable.Constraint> constraints = new ArrayList<>();
   private final List<String> keyColumns = new ArrayList<>();
 
+  /** Where the last column says PRIMARY KEY. */
+  private Optional<Token> keyClause = Optional.empty();
+
   /** The CHECK constraints in a form that ClickHouse lacks. */
   private final List<ParserRuleContext> checks = new ArrayList<>();
 
@@ -139,6 +142,10 @@ final class CreateTableBuilder {
       primaryKey = Optional.of(FunctionCall.operator("tuple", names));
     }
     clauses.forEach(this::clause);
+    if (expressions.isStandard() && keyColumns.size() > 1 && engine.isEmpty()) {
+      throw SyntaxErrors.error(
+          keyClause.orElseThrow(), "one PRIMARY KEY, as in PRIMARY KEY (a, b)");
+    }
     if (orderBy.isEmpty() && primaryKey.isPresent()) {
       Expression key = primaryKey.get();
       orderBy =
@@ -225,7 +232,10 @@ final class CreateTableBuilder {
   }
 
   /** An ALTER of a column changes nothing else of its table. */
-  private void refuseChecks() {
+  private void refuseConstraints() {
+    if (expressions.isStandard() && keyClause.isPresent()) {
+      throw UnservedWords.error("PRIMARY KEY in ALTER", keyClause.get());
+    }
     if (!checks.isEmpty()) {
       throw UnservedWords.error("CHECK outside of ADD CONSTRAINT", checks.get(0).getStart());
     }
@@ -280,7 +290,7 @@ final class CreateTableBuilder {
   /** A column that is defined here, and so has a type or a default. */
   Column column(ClickHouseParser.ColumnSpecContext node) {
     Column column = clauses(node).column(name(node));
-    refuseChecks();
+    refuseConstraints();
     return column;
   }
 
@@ -316,7 +326,7 @@ final class CreateTableBuilder {
       throw SyntaxErrors.error(node.getStop(), "SET DEFAULT or SET DATA TYPE alone");
     }
     ColumnClauses clauses = clauses(name, node.dataType(), node.columnClause());
-    refuseChecks();
+    refuseConstraints();
     return new Alter.ModifyColumn(
         clauses.column(name),
         ifExists,
@@ -458,6 +468,7 @@ final class CreateTableBuilder {
         settings = expressions.settings(list.setting());
       } else if (node instanceof ClickHouseParser.ColumnKeyClauseContext) {
         keyColumns.add(column);
+        keyClause = Optional.of(node.getStart());
       } else if (expressions.isStandard()) {
         throw UnservedWords.error("COLLATE", node.getStart());
       }

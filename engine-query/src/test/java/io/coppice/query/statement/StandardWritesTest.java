@@ -88,6 +88,15 @@ class StandardWritesTest {
   }
 
   @Test
+  void aKeyThatWouldNotHoldIsRefused() throws IOException {
+    run("CREATE TABLE t (a INT)");
+    assertFails("ALTER TABLE t ADD COLUMN id INT PRIMARY KEY", "PRIMARY KEY in ALTER");
+    assertFails("ALTER TABLE t MODIFY COLUMN a INT PRIMARY KEY", "PRIMARY KEY in ALTER");
+    assertFails("CREATE TABLE two (a INT PRIMARY KEY, b INT PRIMARY KEY)", "one PRIMARY KEY");
+    run("CREATE TABLE two (a INT PRIMARY KEY, b INT PRIMARY KEY) ENGINE = MergeTree");
+  }
+
+  @Test
   void aNewConstraintIsNotCheckedOnSomeRowsOnly() throws IOException {
     run("CREATE TABLE t (a INT)", "INSERT INTO t VALUES (1), (-1)");
     String add = "ALTER TABLE t ADD CONSTRAINT positive CHECK (a > 0)";
