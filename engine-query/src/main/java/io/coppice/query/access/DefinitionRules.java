@@ -24,6 +24,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.text.Identifiers;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
+import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.analyze.StoredQueries;
 import io.coppice.query.context.Context;
@@ -430,15 +431,27 @@ public final class DefinitionRules {
     }
   }
 
+  /** {@code standard_sql} adds this test of a hidden column. It shows nothing of a row. */
+  private Expression withoutRowExists(TableName table, Expression where) {
+    return where instanceof Expression.FunctionCall call
+            && call.name().equals("and")
+            && call.arguments().size() == 2
+            && call.arguments().get(0).equals(Expression.Identifier.of(VirtualColumns.ROW_EXISTS))
+            && context.engine().storage(table.in(context.database())).columns().stream()
+                .noneMatch(column -> column.name().equals(VirtualColumns.ROW_EXISTS))
+        ? call.arguments().get(1)
+        : where;
+  }
+
   private void requireReads(TableName table, Alter.Command command) {
     if (command instanceof Alter.Delete delete) {
-      requireComputable(table, List.of(delete.where()));
+      requireComputable(table, List.of(withoutRowExists(table, delete.where())));
     } else if (command instanceof Alter.Update update) {
       requireComputable(
           table,
           Stream.concat(
                   update.assignments().stream().map(CreateTable.Assignment::expression),
-                  Stream.of(update.where()))
+                  Stream.of(withoutRowExists(table, update.where())))
               .toList());
     } else if (command instanceof Alter.ReplacePartition replace) {
       access.requireWhole(path(replace.from()), "a copy of its parts");

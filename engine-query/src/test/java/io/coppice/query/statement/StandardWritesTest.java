@@ -107,6 +107,22 @@ class StandardWritesTest {
     assertThatThrownBy(() -> ann.update(add)).hasMessageContaining("a change of the table");
   }
 
+  @Test
+  void aChangeNeedsOnlyItsOwnGrant() throws IOException {
+    run("CREATE TABLE t (id INT PRIMARY KEY, a INT, secret INT)", "INSERT INTO t VALUES (1, 1, 1)");
+    Session reader = user("SELECT ON t");
+    for (String change :
+        List.of("UPDATE t SET a = 2", "DELETE FROM t", "INSERT INTO t (id) VALUES (2)")) {
+      assertThatThrownBy(() -> reader.update(change), change)
+          .hasMessageContaining("not enough privileges");
+    }
+    Session writer = user("SELECT(id, a), ALTER UPDATE(a), ALTER DELETE ON t");
+    assertThatThrownBy(() -> writer.update("UPDATE t SET a = (SELECT max(secret) FROM t)"))
+        .hasMessageContaining("not enough privileges");
+    assertThat(writer.update("UPDATE t SET a = 2 WHERE id = 1")).isEqualTo(1);
+    assertThat(writer.update("DELETE FROM t WHERE a = 2")).isEqualTo(1);
+  }
+
   private static InputStream stream(String text) {
     return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
   }
