@@ -379,6 +379,13 @@ public final class Session {
   }
 
   private QueryResult executeParsed(Script.Item item, InputStream data) throws IOException {
+    if (dialect() == Dialect.STANDARD
+        && StandardValues.hasRows(item.statement())
+        && data.read() >= 0) {
+      throw new EngineException(
+          ErrorCode.NOT_IMPLEMENTED,
+          "with standard_sql, the rows of VALUES cannot be both in the text and in a stream");
+    }
     InputStream all =
         item.data().isEmpty() || item.data().get().isEmpty()
             ? data

@@ -4,6 +4,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.Storage;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -35,6 +36,13 @@ public final class StandardValues {
   public static TableName table(
       Engine engine, String database, List<String> temporary, TableName written) {
     return Names.table(engine, database, temporary, written);
+  }
+
+  /** Whether a statement is an INSERT whose rows of VALUES were read as a query. */
+  public static boolean hasRows(Statement statement) {
+    return statement instanceof Insert insert
+        && insert.source() instanceof Insert.Source.Rows rows
+        && ValuesBinder.rowsOf(rows.query().body()).isPresent();
   }
 
   /** The columns that an INSERT lists. */

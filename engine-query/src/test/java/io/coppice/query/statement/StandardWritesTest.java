@@ -123,6 +123,16 @@ class StandardWritesTest {
     assertThat(writer.update("DELETE FROM t WHERE a = 2")).isEqualTo(1);
   }
 
+  @Test
+  void rowsInAStreamAreNotIgnored() throws IOException {
+    run("CREATE TABLE t (a INT)");
+    assertThatThrownBy(() -> session.execute("INSERT INTO t VALUES (1)", stream(", (2)")))
+        .hasMessageContaining("in a stream");
+    session.execute("INSERT INTO t VALUES (3)", stream("")).close();
+    session.execute("INSERT INTO t VALUES", stream("(4)")).close();
+    assertThat(numbers("SELECT a FROM t ORDER BY a")).containsExactly(3, 4);
+  }
+
   private static InputStream stream(String text) {
     return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
   }
