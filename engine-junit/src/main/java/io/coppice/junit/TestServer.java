@@ -82,7 +82,9 @@ public final class TestServer {
     Script script = new Script(statements);
     String rows = "";
     try {
-      for (Optional<Script.Item> item = script.next(); item.isPresent(); item = script.next()) {
+      for (Optional<Script.Item> item = script.next(session.dialect());
+          item.isPresent();
+          item = script.next(session.dialect())) {
         try (QueryResult result = session.execute(item.get())) {
           rows = result.givesRows() ? text(result, server.engine()) : "";
         }

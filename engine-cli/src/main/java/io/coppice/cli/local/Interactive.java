@@ -87,7 +87,9 @@ final class Interactive {
   private void carryOut(Terminal terminal, String text) {
     try {
       Script script = new Script(text);
-      for (Optional<Script.Item> item = script.next(); item.isPresent(); item = script.next()) {
+      for (Optional<Script.Item> item = statements.next(script);
+          item.isPresent();
+          item = statements.next(script)) {
         long started = System.nanoTime();
         ScriptRunner.Done done = statements.run(item.get(), InputStream.nullInputStream());
         String elapsed =

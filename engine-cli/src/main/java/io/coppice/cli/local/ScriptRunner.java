@@ -61,7 +61,7 @@ public final class ScriptRunner {
   int run(String text, InputStream data) throws IOException {
     try {
       Script script = new Script(text);
-      for (Optional<Script.Item> item = script.next(); item.isPresent(); item = script.next()) {
+      for (Optional<Script.Item> item = next(script); item.isPresent(); item = next(script)) {
         run(item.get(), data);
         if (shell.failed()) {
           return 0; // whoever reads has seen enough
@@ -71,6 +71,11 @@ public final class ScriptRunner {
     } catch (EngineException e) {
       return failed(shell, e);
     }
+  }
+
+  /** The next statement of a script, in the dialect that the session has now. */
+  Optional<Script.Item> next(Script script) {
+    return script.next(session.dialect());
   }
 
   /**

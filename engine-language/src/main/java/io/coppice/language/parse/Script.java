@@ -24,10 +24,10 @@ import org.antlr.v4.runtime.misc.Interval;
 public final class Script {
   private final String text;
   private final CharStream chars;
-  private final Dialect dialect;
+  private Dialect dialect;
 
-  /** What the lexer reads. It has the positions of {@link #chars}. */
-  private final CharStream lexed;
+  /** What the standard lexer reads; null until then. It has the positions of {@link #chars}. */
+  private CharStream masked;
 
   private int at;
   private int line = 1;
@@ -47,7 +47,6 @@ public final class Script {
     Heap.takingIfLarge(text.length());
     this.chars = CharStreams.fromString(text);
     this.dialect = dialect;
-    this.lexed = dialect == Dialect.STANDARD ? StandardLexer.masked(text) : chars;
   }
 
   /**
@@ -151,6 +150,13 @@ public final class Script {
                 : Optional.empty()));
   }
 
+  /** As {@link #next()}, for a script whose statements may change the dialect. */
+  @Internal
+  public Optional<Item> next(Dialect present) {
+    dialect = present;
+    return next();
+  }
+
   /**
    * All of the text from where the data of the last INSERT begins, for who knows that no statement
    * follows.
@@ -160,6 +166,10 @@ public final class Script {
   }
 
   private CommonTokenStream tokens() {
+    if (dialect == Dialect.STANDARD && masked == null) {
+      masked = StandardLexer.masked(text);
+    }
+    CharStream lexed = dialect == Dialect.STANDARD ? masked : chars;
     lexed.seek(at);
     ClickHouseLexer lexer =
         dialect == Dialect.STANDARD ? new StandardLexer(lexed, chars) : new ClickHouseLexer(chars);

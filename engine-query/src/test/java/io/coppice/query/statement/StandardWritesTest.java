@@ -136,4 +136,23 @@ class StandardWritesTest {
   private static InputStream stream(String text) {
     return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
   }
+
+  @Test
+  void aScriptIsDividedInTheDialectOfEachStatement() throws IOException {
+    Script script =
+        new Script(
+            """
+            SET standard_sql = 0; CREATE TABLE t (s String); INSERT INTO t VALUES ('\\';');
+            SET standard_sql = 1; CREATE TABLE wide (n HUGEINT);
+            INSERT INTO t VALUES ('C:\\'); INSERT INTO t SELECT 'D:\\';
+            SET standard_sql = 0; INSERT INTO t SELECT '\\'';
+            """);
+    for (Optional<Script.Item> item = script.next(session.dialect());
+        item.isPresent();
+        item = script.next(session.dialect())) {
+      session.execute(item.get()).close();
+    }
+    assertThat(session.query(String.class, "SELECT s FROM t"))
+        .containsExactlyInAnyOrder("';", "C:\\", "D:\\", "'");
+  }
 }
