@@ -2,7 +2,6 @@ package io.coppice.engine.alter;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.table.UniqueKey;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
@@ -62,7 +61,6 @@ public final class RowRules {
    */
   public static void checkUpdate(TableDefinition table, Alter.Update update) {
     checkAssignments(table, update);
-    UniqueKey.checkUpdate(table, update);
     refuseIndexHint(update.where());
   }
 

@@ -38,6 +38,7 @@ import io.coppice.engine.table.TableMoves;
 import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.TableUpdates;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.StorageContext;
 import io.coppice.engine.view.TableVersion;
@@ -698,6 +699,9 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   public void checkRows(TableDefinition definition, List<Alter.Command> commands) {
     RowRules.check(definition, commands);
     for (Alter.Command command : commands) {
+      if (command instanceof Alter.Update update) {
+        UniqueKey.checkUpdate(table, update);
+      }
       TableMutations.partition(command)
           .ifPresent(partition -> PartitionIds.meant(definition, partition, table.allocator()));
     }

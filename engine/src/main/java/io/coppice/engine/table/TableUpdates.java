@@ -175,6 +175,7 @@ public final class TableUpdates {
   private Set<String> patch(Alter.Update update, ChangedRows changed) throws IOException {
     TableDefinition now = table.definition();
     RowRules.checkUpdate(now, update);
+    UniqueKey.checkUpdate(table, update);
     Surroundings here = new Surroundings(time, chance, ZoneOffset.UTC).atThisMoment();
     UpdatedRows rows = UpdatedRows.of(now, update, here);
 

@@ -20,7 +20,6 @@ import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.table.ColumnDefinition;
-import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -64,11 +63,9 @@ public final class UniqueKey {
 
   /** Whether a table's primary key is unique. */
   public static boolean holds(CreateTable table) {
-    return isMarked(table.constraints()) && table.engineName().equals(ENGINE);
-  }
-
-  private static boolean isMarked(List<CreateTable.Constraint> constraints) {
-    return !constraints.isEmpty() && constraints.stream().anyMatch(UniqueKey::isMark);
+    return !table.constraints().isEmpty()
+        && table.constraints().stream().anyMatch(UniqueKey::isMark)
+        && table.engineName().equals(ENGINE);
   }
 
   /** Whether a constraint is {@link #MARK}. */
@@ -100,16 +97,16 @@ public final class UniqueKey {
   }
 
   /** Refuses an UPDATE that may bring deleted rows back, because others may have their keys. */
-  public static void checkUpdate(TableDefinition table, Alter.Update update) {
+  public static void checkUpdate(TableState table, Alter.Update update) {
     for (CreateTable.Assignment set : update.assignments()) {
       if (set.column().equals(VirtualColumns.ROW_EXISTS)
           && !set.expression().equals(Literal.IntegerLiteral.of(0))
-          && isMarked(table.constraints())) {
+          && holds(table.create())) {
         throw EngineException.of(
             ErrorCode.CANNOT_UPDATE_COLUMN,
             "%s can only be set to 0 in table %s, whose primary key is unique",
             set.column(),
-            table.name());
+            table.name().text());
       }
     }
   }
