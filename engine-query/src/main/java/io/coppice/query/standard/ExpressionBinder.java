@@ -68,8 +68,7 @@ final class ExpressionBinder {
 
   /** Notes the aliases in an expression. A name means one only if no column has it. */
   void collectAliases(Expression written) {
-    if (written instanceof Aliased aliased
-        && aliases.stream().noneMatch(one -> one.alias().equals(aliased.alias()))) {
+    if (written instanceof Aliased aliased && !aliases.contains(aliased)) {
       aliases.add(aliased);
     }
     written.children().forEach(this::collectAliases);
@@ -109,6 +108,9 @@ final class ExpressionBinder {
   }
 
   Value bind(Expression written) {
+    if (written instanceof Aliased && scope != own) {
+      throw Refusals.unsupported("an alias inside a lambda");
+    }
     if (written instanceof Literal literal) {
       return literal(literal);
     }
@@ -224,7 +226,7 @@ final class ExpressionBinder {
         Names.find(aliases, Aliased::alias, name.name()).or(() -> scope.value(name.name()));
     if (alias.isPresent() && expanding.add(alias.get().alias())) {
       String key = nullableKeys.isEmpty() + alias.get().alias();
-      Value value = expanded.containsKey(key) ? expanded.get(key) : bind(alias.get().inner());
+      Value value = expanded.containsKey(key) ? expanded.get(key) : outsideLambdas(alias.get());
       expanded.put(key, value);
       expanding.remove(alias.get().alias());
       return value;
@@ -236,6 +238,15 @@ final class ExpressionBinder {
         .orElseThrow(
             () ->
                 EngineException.of(ErrorCode.UNKNOWN_IDENTIFIER, "unknown column %s", name.text()));
+  }
+
+  /** The parameter of a lambda hides no column in the expression of an alias. */
+  private Value outsideLambdas(Aliased alias) {
+    Scope around = scope;
+    scope = own;
+    Value value = bind(alias.inner());
+    scope = around;
+    return value;
   }
 
   private Value column(Scope.Found found) {
