@@ -55,12 +55,28 @@ final class GroupBinder {
   }
 
   Optional<Select.Subtotals> subtotals() {
+    if (keys.isEmpty() && sets.size() > 1) {
+      throw Refusals.unsupported("a GROUP BY of several grouping sets without a key");
+    }
+    for (int i = 0; i < keys.size(); i++) {
+      int place = i;
+      // ClickHouse does not make a constant NULL in a subtotal.
+      if (!hasColumn(keys.get(i)) && !sets.stream().allMatch(set -> set.contains(place))) {
+        throw Refusals.unsupported("a constant as a key of ROLLUP, CUBE or GROUPING SETS");
+      }
+    }
     return subtotals && !keys.isEmpty()
         ? Optional.of(
             new Select.Subtotals(
                 Select.Subtotals.Kind.GROUPING_SETS,
                 sets.stream().map(set -> set.stream().distinct().toList()).toList()))
         : Optional.empty();
+  }
+
+  private static boolean hasColumn(Expression key) {
+    return key instanceof Expression.Identifier
+        || !(key instanceof Expression.Lambda)
+            && key.children().stream().anyMatch(GroupBinder::hasColumn);
   }
 
   private void add(Expression element) {
