@@ -44,6 +44,9 @@ final class Aggregates {
   /** A sum of fewer than 2^32 decimals with no more digits cannot overflow 38. */
   private static final int SAFE_DIGITS = 28;
 
+  /** The greatest ratio of a squared mean to a variance. It costs 9 of a double's 16 digits. */
+  private static final double MAX_CANCELLATION = 1e9;
+
   private final Calls calls;
   private final Conversions conversions;
 
@@ -180,15 +183,45 @@ final class Aggregates {
     return conversions.to(sum, result);
   }
 
-  /** ClickHouse gives NaN where there are too few rows. */
+  /**
+   * ClickHouse subtracts sums of squares. That leaves only rounding errors if the values are equal,
+   * or differ little for their size.
+   */
   private Value statistic(Call call, String function, List<Value> arguments) {
-    Value result =
-        apply(
-            call,
-            function,
-            List.of(),
-            arguments.stream().map(this::real).map(conversions::nullable).toList());
-    return calls.call("if", calls.test("isFinite", result), result, Value.NULL);
+    List<Value> reals = arguments.stream().map(this::real).map(conversions::nullable).toList();
+    Value result = apply(call, function, List.of(), reals);
+    Value incomplete = any(reals.stream().map(one -> calls.test("isNull", one)).toList());
+    List<Value> columns =
+        reals.size() == 1
+            ? reals
+            : reals.stream().map(one -> calls.call("if", incomplete, Value.NULL, one)).toList();
+    List<Value> constant = new ArrayList<>();
+    List<Value> imprecise = new ArrayList<>();
+    for (Value column : columns) {
+      Value equal =
+          calls.test("equals", orNull(call, "min", column), orNull(call, "max", column));
+      Value mean = orNull(call, "avg", column);
+      Value limit =
+          calls.call("multiply", orNull(call, "varPop", column), Value.of(MAX_CANCELLATION));
+      Value precise = calls.test("less", calls.call("multiply", mean, mean), limit);
+      constant.add(equal);
+      imprecise.add(calls.test("not", calls.test("or", equal, precise)));
+    }
+    Value count = apply(call, "count", List.of(), columns.subList(0, 1));
+    return calls.call(
+        "multiIf",
+        calls.test("less", count, Value.of(function.endsWith("Samp") ? 2 : 1)),
+        Value.NULL,
+        any(constant),
+        function.equals("corr") ? Value.NULL : Value.of(0.0),
+        calls.failingIf(
+            any(imprecise),
+            "the values are too large for their variance; subtract a number near their mean",
+            result));
+  }
+
+  private Value any(List<Value> conditions) {
+    return new Comparisons(calls).chain("or", conditions);
   }
 
   private Value joined(Call call, Value value, Value separator) {
