@@ -192,19 +192,26 @@ final class Times {
                 ? Calls.cast("CAST", left, new DataType.DateTime64Type(0, Types.zone(left.type())))
                 : left;
     Value result = calls.call(function, start, interval);
-    if (date && wholeDays) {
-      return to(result, PlainType.DATE32);
-    }
-    Value year = calls.call("toYear", result);
-    Value last =
-        Value.constant(Value.cast("9999-12-31 23:59:59", Types.timestamp(0)), Types.timestamp(0));
+    return date && wholeDays
+        ? Calls.known(
+            PlainType.DATE32,
+            "toDate32",
+            between(result, "1900-01-01 00:00:00", "2299-12-31 23:59:59"))
+        : between(result, "0001-01-01 00:00:00", "9999-12-31 23:59:58");
+  }
+
+  /** The same time, which is an error outside its bounds. toYear would wrap at 65536. */
+  private Value between(Value time, String first, String last) {
+    DataType type = Types.timestamp(0);
+    Value seconds = Calls.cast("CAST", time, type);
     return calls.failingIf(
         calls.test(
             "or",
-            calls.test("less", year, Value.of(1)),
-            calls.test("greaterOrEquals", Calls.cast("CAST", result, Types.timestamp(0)), last)),
-        "a time is out of the years 1 to 9999",
-        result);
+            calls.test("less", seconds, Value.constant(Value.cast(first, type), type)),
+            calls.test("greater", seconds, Value.constant(Value.cast(last, type), type))),
+        "a date is out of the years %s to %s"
+            .formatted(first.substring(0, 4), last.substring(0, 4)),
+        time);
   }
 
   /** ClickHouse's date_trunc gives a Date or a DateTime, so the time must fit those. */
