@@ -113,7 +113,14 @@ final class Arithmetic {
       allowed = a.nullable() ? calls.test("or", allowed, calls.test("isNull", a)) : allowed;
       b = calls.call("multiply", b, calls.call("intDiv", Value.of(1), allowed));
     }
-    return conversions.to(calls.call(function, a, b), type);
+    Value result = calls.call(function, a, b);
+    return conversions.to(
+        divides || function.equals("multiply") ? withoutNegativeZero(result) : result, type);
+  }
+
+  /** GROUP BY and DISTINCT would tell -0 from 0. */
+  private Value withoutNegativeZero(Value value) {
+    return calls.call("plus", value, Value.of(0.0));
   }
 
   Value negated(Value value) {
@@ -125,7 +132,7 @@ final class Arithmetic {
               ? value.type()
               : PlainType.INT128);
     }
-    return value.type().isIntegerOrBool() || value.isNull()
+    return value.type().isIntegerOrBool() || value.type().isFloat() || value.isNull()
         ? binary("minus", Value.of(0), value)
         : calls.call("negate", value);
   }
@@ -162,9 +169,9 @@ final class Arithmetic {
     DataType type = value.type();
     if (type.isFloat()) {
       return conversions.to(
-          function.equals("round")
-              ? halfAway(in(value, PlainType.FLOAT64), digits)
-              : calls.call(function, value, places),
+          withoutNegativeZero(function.equals("round")
+? halfAway(in(value, PlainType.FLOAT64), digits)
+: calls.call(function, value, places)),
           type);
     }
     if (digits >= type.scale()) {
