@@ -201,6 +201,23 @@ final class Arithmetic {
     return in(number(function, value), PlainType.FLOAT64);
   }
 
+  /** It is an error for 0 with a negative exponent, and for a negative base with a fraction. */
+  Value power(Value left, Value right) {
+    Value base = real("power", left);
+    Value exponent = real("power", right);
+    Value zero = Value.of(0);
+    Value undefined =
+        calls.test(
+            "or",
+            calls.test("and", calls.test("equals", base, zero), calls.test("less", exponent, zero)),
+            calls.test(
+                "and",
+                calls.test("less", base, zero),
+                calls.test("notEquals", exponent, calls.call("floor", exponent))));
+    return calls.failingIf(
+        undefined, "power is not defined for its arguments", calls.call("pow", base, exponent));
+  }
+
   /** A root or a logarithm, which is an error where {@code comparison} with 0 holds. */
   Value partial(String function, String comparison, Value given) {
     Value value = real(function, given);

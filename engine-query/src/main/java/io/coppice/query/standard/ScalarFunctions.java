@@ -139,7 +139,7 @@ final class ScalarFunctions {
       case "mod" -> arithmetic.binary("modulo", left, right);
       case "round", "trunc" -> arithmetic.rounded(lower, left, right);
       case "power", "pow" ->
-          calls.call("pow", arithmetic.real(lower, left), arithmetic.real(lower, right));
+          arithmetic.power(left, right);
       case "log" -> arithmetic.binary("divide", unary(lower, right), unary(lower, left));
       case "nullif" -> comparisons.nullIf(left, right);
       case "date_trunc" -> new Times(calls).truncated(left, right);
