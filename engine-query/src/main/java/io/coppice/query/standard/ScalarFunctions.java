@@ -43,6 +43,7 @@ final class ScalarFunctions {
               case StandardNodes.CAST -> cast(arguments);
               case StandardNodes.CONCAT -> texts.joined(arguments);
               case "concat" -> texts.concat(arguments);
+ case "concat_ws" -> texts.separated(first, arguments.subList(1, arguments.size()));
               case "and", "or" -> comparisons.chain(lower, arguments);
               case "if", "multiif" ->
                   arguments.size() % 2 == 1 && arguments.size() > 1
@@ -141,7 +142,8 @@ final class ScalarFunctions {
       case "power", "pow" ->
           arithmetic.power(left, right);
       case "log" -> arithmetic.binary("divide", unary(lower, right), unary(lower, left));
-      case "nullif" -> comparisons.nullIf(left, right);
+      case "arraystringconcat" -> left.type().isArray() ? texts.elements(left, right) : null;
+ case "nullif" -> comparisons.nullIf(left, right);
       case "date_trunc" -> new Times(calls).truncated(left, right);
       case StandardNodes.AT_ZONE -> atZone(left, right);
       case "arrayelement" ->

@@ -1,5 +1,6 @@
 package io.coppice.query.standard;
 
+import io.coppice.language.expression.Expression;
 import io.coppice.language.type.PlainType;
 import java.util.List;
 import java.util.Optional;
@@ -85,6 +86,24 @@ final class Texts {
         arguments.stream()
             .map(one -> one.nullable() ? calls.call("ifNull", string(one), Value.of("")) : one)
             .toList());
+  }
+
+  /** The function concat_ws, which skips NULL. */
+  Value separated(Value separator, List<Value> values) {
+    List<Value> strings = values.stream().map(this::string).toList();
+    return strings.stream().anyMatch(Value::nullable)
+        ? withArguments("arrayStringConcat", calls.call("array", strings), List.of(separator))
+        : withArguments("concatWithSeparator", separator, strings);
+  }
+
+  /** The elements of an array as one text. The parser writes an ordered string_agg so. */
+  Value elements(Value array, Value separator) {
+    Expression.Identifier element = Expression.Identifier.of("element'");
+    Value text = string(Value.of(element, array.type().children().get(0)));
+    Value lambda =
+        Value.of(new Expression.Lambda(List.of(element.name()), text.sql()), text.actual());
+    return withArguments(
+        "arrayStringConcat", calls.call("arrayMap", lambda, array), List.of(separator));
   }
 
   /** The positions before the first character count towards the length. */
