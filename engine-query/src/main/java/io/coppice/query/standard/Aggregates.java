@@ -198,8 +198,7 @@ final class Aggregates {
     List<Value> constant = new ArrayList<>();
     List<Value> imprecise = new ArrayList<>();
     for (Value column : columns) {
-      Value equal =
-          calls.test("equals", orNull(call, "min", column), orNull(call, "max", column));
+      Value equal = calls.test("equals", orNull(call, "min", column), orNull(call, "max", column));
       Value mean = orNull(call, "avg", column);
       Value limit =
           calls.call("multiply", orNull(call, "varPop", column), Value.of(MAX_CANCELLATION));

@@ -169,9 +169,10 @@ final class Arithmetic {
     DataType type = value.type();
     if (type.isFloat()) {
       return conversions.to(
-          withoutNegativeZero(function.equals("round")
-? halfAway(in(value, PlainType.FLOAT64), digits)
-: calls.call(function, value, places)),
+          withoutNegativeZero(
+              function.equals("round")
+                  ? halfAway(in(value, PlainType.FLOAT64), digits)
+                  : calls.call(function, value, places)),
           type);
     }
     if (digits >= type.scale()) {

@@ -43,7 +43,7 @@ final class ScalarFunctions {
               case StandardNodes.CAST -> cast(arguments);
               case StandardNodes.CONCAT -> texts.joined(arguments);
               case "concat" -> texts.concat(arguments);
- case "concat_ws" -> texts.separated(first, arguments.subList(1, arguments.size()));
+              case "concat_ws" -> texts.separated(first, arguments.subList(1, arguments.size()));
               case "and", "or" -> comparisons.chain(lower, arguments);
               case "if", "multiif" ->
                   arguments.size() % 2 == 1 && arguments.size() > 1
@@ -104,9 +104,11 @@ final class ScalarFunctions {
       if (!Conversions.holds(PlainType.INT64, amount)) {
         throw Refusals.unsupported("an interval with a fraction");
       }
-      return calls.call(name, Value.of(amount.toBigInteger()));
+      return new Times(calls).interval(name, Value.of(amount.toBigInteger()));
     } else if (name.startsWith("toInterval") && !value.type().isInteger()) {
       throw Refusals.types("INTERVAL", value);
+    } else if (name.startsWith("toInterval")) {
+      return new Times(calls).interval(name, value);
     }
     return switch (lower) {
       case "not" -> comparisons.not(value);
@@ -139,11 +141,10 @@ final class ScalarFunctions {
       case "plus", "minus", "multiply", "divide", "modulo" -> arithmetic.binary(lower, left, right);
       case "mod" -> arithmetic.binary("modulo", left, right);
       case "round", "trunc" -> arithmetic.rounded(lower, left, right);
-      case "power", "pow" ->
-          arithmetic.power(left, right);
+      case "power", "pow" -> arithmetic.power(left, right);
       case "log" -> arithmetic.binary("divide", unary(lower, right), unary(lower, left));
       case "arraystringconcat" -> left.type().isArray() ? texts.elements(left, right) : null;
- case "nullif" -> comparisons.nullIf(left, right);
+      case "nullif" -> comparisons.nullIf(left, right);
       case "date_trunc" -> new Times(calls).truncated(left, right);
       case StandardNodes.AT_ZONE -> atZone(left, right);
       case "arrayelement" ->

@@ -25,6 +25,8 @@ final class Times {
   private static final DateTimeFormatter PRINTED =
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSSSSS", Locale.ROOT);
 
+  private static final long MAX_INTERVAL_SECONDS = 10_000L * 366 * 86_400;
+
   private final Calls calls;
 
   Times(Calls calls) {
@@ -162,6 +164,35 @@ final class Times {
     return parts.group(group) == null ? 0 : Integer.parseInt(parts.group(group));
   }
 
+  /**
+   * An interval, which is an error from about 10,000 years. ClickHouse would wrap a longer one.
+   *
+   * @param function is toIntervalDay or its like
+   */
+  Value interval(String function, Value amount) {
+    long seconds =
+        switch (function.substring("toInterval".length())) {
+          case "Year" -> 365 * 86_400;
+          case "Quarter" -> 90 * 86_400;
+          case "Month" -> 30 * 86_400;
+          case "Week" -> 7 * 86_400;
+          case "Day" -> 86_400;
+          case "Hour" -> 3600;
+          case "Minute" -> 60;
+          case "Second" -> 1;
+          default -> 0;
+        };
+    long most =
+        seconds > 0
+            ? MAX_INTERVAL_SECONDS / seconds
+            : function.endsWith("Millisecond") ? MAX_INTERVAL_SECONDS * 1000 : Long.MAX_VALUE / 2;
+    if (amount.number().filter(number -> Math.abs(number.doubleValue()) <= most).isPresent()) {
+      return calls.call(function, amount);
+    }
+    Value tooLong = calls.test("greater", calls.call("abs", amount), Value.of(most));
+    return calls.call(function, calls.failingIf(tooLong, "an interval is too long", amount));
+  }
+
   /** A sum or a difference with a date or a time. */
   Value shifted(String function, Value left, Value right) {
     boolean plus = function.equals("plus");
@@ -173,7 +204,7 @@ final class Times {
       return calls.call(
           "dateDiff", Value.of("day"), to(right, Types.timestamp(0)), to(left, Types.timestamp(0)));
     }
-    Value interval = date && right.type().isInteger() ? calls.call("toIntervalDay", right) : right;
+    Value interval = date && right.type().isInteger() ? interval("toIntervalDay", right) : right;
     List<DataType> units =
         interval.type().isTuple() ? interval.type().children() : List.of(interval.type());
     if (!left.type().isDateOrInstant() || !units.stream().allMatch(DataType::isInterval)) {
