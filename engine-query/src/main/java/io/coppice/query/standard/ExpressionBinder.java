@@ -108,9 +108,6 @@ final class ExpressionBinder {
   }
 
   Value bind(Expression written) {
-    if (written instanceof Aliased && scope != own) {
-      throw Refusals.unsupported("an alias inside a lambda");
-    }
     if (written instanceof Literal literal) {
       return literal(literal);
     }
@@ -388,6 +385,9 @@ final class ExpressionBinder {
     if (types.size() != lambda.parameters().size()) {
       throw Refusals.unsupported("a lambda whose parameters are not the elements of its arrays");
     }
+    if (hasAlias(lambda.body())) {
+      throw Refusals.unsupported("an alias inside a lambda");
+    }
     Scope around = scope;
     scope = around.inner();
     lambdas.add(scope);
@@ -404,6 +404,11 @@ final class ExpressionBinder {
     scope = around;
     all.add(0, Value.of(new Expression.Lambda(names, body.sql()), body.actual()));
     return all;
+  }
+
+  private static boolean hasAlias(Expression written) {
+    return written instanceof Aliased
+        || written.children().stream().anyMatch(ExpressionBinder::hasAlias);
   }
 
   /** The elements of a row that is written out; empty for another expression. */
