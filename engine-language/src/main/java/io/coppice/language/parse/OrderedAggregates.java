@@ -67,7 +67,10 @@ final class OrderedAggregates {
 
   private Expression joined() {
     Expression values = withoutNulls(values(2));
-    Expression separator = arguments.size() == 2 ? arguments.get(1) : new Literal.StringLiteral("");
+    Expression separator =
+        arguments.size() == 2
+            ? arguments.get(1)
+            : new Literal.StringLiteral(name.getText().equalsIgnoreCase("listagg") ? "" : ",");
     return call(
         "if",
         call("empty", values),

@@ -249,7 +249,10 @@ final class StandardForms {
 
   /** A call with its FILTER, and its RESPECT NULLS or IGNORE NULLS. */
   static Expression aggregate(
-      Expression written, ClickHouseParser.CallSuffixContext suffix, Optional<Expression> filter) {
+      Expression written,
+      ClickHouseParser.CallSuffixContext suffix,
+      Optional<Expression> filter,
+      boolean standard) {
     require(suffix.filter, "FILTER", "FILTER");
     require(suffix.nulls, "RESPECT|IGNORE", "RESPECT NULLS or IGNORE NULLS");
     if (suffix.filter == null && suffix.nulls == null) {
@@ -262,7 +265,8 @@ final class StandardForms {
       boolean respects = suffix.nulls.getText().equalsIgnoreCase("RESPECT");
       if (respects && FIRST_OR_LAST.contains(lower) && filter.isEmpty()) {
         name = (lower.equals("anylast") ? "anyLast" : lower) + "_respect_nulls";
-      } else if (respects != KEEPING_NULLS.contains(lower)) {
+      } else if (respects != KEEPING_NULLS.contains(lower)
+          || (standard && lower.matches("first_value|last_value"))) { // these then keep NULLs
         throw UnservedWords.error(
             (respects ? "RESPECT" : "IGNORE") + " NULLS with " + name, suffix.nulls);
       }

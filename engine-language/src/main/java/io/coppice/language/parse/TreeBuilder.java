@@ -663,7 +663,7 @@ final class TreeBuilder {
   private Expression suffixed(Expression call, ClickHouseParser.CallSuffixContext suffix) {
     Optional<Expression> filter = Optional.ofNullable(suffix.expression()).map(this::logical);
     return new WindowBuilder(this)
-        .over(StandardForms.aggregate(call, suffix, filter), suffix.over());
+        .over(StandardForms.aggregate(call, suffix, filter, isStandard()), suffix.over());
   }
 
   /** A call with WITHIN GROUP, or with an ORDER BY {@code inside} its brackets. */

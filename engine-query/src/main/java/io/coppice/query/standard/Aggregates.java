@@ -110,7 +110,7 @@ final class Aggregates {
     return Optional.ofNullable(
         switch (base + "/" + arguments.size()) {
           case "sum/1" -> sum(call, value);
-          case "avg/1" -> orNull(call, "avg", isNarrow(value.type()) ? value : real(value));
+          case "avg/1" -> orNull(call, "avg", averaged(value));
           case "min/1", "max/1" -> orNull(call, base, value);
           case "any_value/1" -> orNull(call, "any", value);
           case "every/1", "bool_and/1" ->
@@ -133,6 +133,17 @@ final class Aggregates {
   private static boolean isNarrow(DataType type) {
     return type.isIntegerOrBool() && type.widthBytes() <= Integer.BYTES
         || type instanceof DataType.DecimalType decimal && decimal.precision() <= SAFE_DIGITS;
+  }
+
+  /** A double would round the values of a BIGINT before they are added. */
+  private Value averaged(Value value) {
+    DataType type = value.type();
+    if (isNarrow(type)) {
+      return value;
+    }
+    return type.isInteger() && type.widthBytes() == Long.BYTES
+        ? conversions.to(value, PlainType.INT128)
+        : real(value);
   }
 
   private Value real(Value value) {

@@ -32,6 +32,11 @@ final class Texts {
           case "length/1", "char_length/1", "character_length/1" ->
               count(calls.call("lengthUTF8", text));
           case "octet_length/1" -> count(calls.call("length", text));
+          case "ascii/1" ->
+              calls.failingIf(
+                  calls.call("match", text, Value.of("^[^\\x00-\\x7F]")),
+                  "ascii of another character is not supported",
+                  calls.call("ascii", text));
           case "upper/1", "ucase/1" -> calls.call("upperUTF8", text);
           case "lower/1", "lcase/1" -> calls.call("lowerUTF8", text);
           case "reverse/1" -> calls.call("reverseUTF8", text);
