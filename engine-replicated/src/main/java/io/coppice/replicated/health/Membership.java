@@ -24,7 +24,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Makes and deletes the znodes of tables and replicas. Each step may be repeated. Stateless. */
@@ -203,12 +202,7 @@ public final class Membership {
       Coordinator session, TablePaths paths, TableSchema schema, boolean classic, UUID identity) {
     finishDrop(session, paths);
     String root = paths.root();
-    Znodes.each(
-        session,
-        IntStream.range(1, root.length())
-            .filter(i -> root.charAt(i) == '/')
-            .mapToObj(i -> Op.create(root.substring(0, i), ""))
-            .toList());
+    Znodes.createAncestors(session, root);
     List<Op> ops =
         new ArrayList<>(
             List.of(

@@ -24,6 +24,7 @@ import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.RestoreReservation;
 import io.coppice.replicated.replica.SetAsideParts;
 import io.coppice.replicated.replica.SharedParts;
 import io.coppice.replicated.replica.TablePaths;
@@ -99,6 +100,7 @@ public final class Recovery {
     Optional<PendingTransactions.Member> transactions = replica.transactions();
     transactions.ifPresent(member -> member.follow(Optional.empty()));
     lacksRows = transactions.filter(PendingTransactions.Member::isBehind).isPresent();
+    int doubts = transactions.map(PendingTransactions.Member::doubts).orElse(0);
     registry.load(tenure);
     boolean lost = tenure.require(Read.data(replica.own().lost())).text().equals("1");
     if (lost) {
@@ -106,7 +108,8 @@ public final class Recovery {
     }
     List<Peer> others = lost ? tenure.others() : List.of();
     Optional<Peer> model = lost ? imitate(others) : Optional.empty();
-    if (lost) {
+    // The replica that is about to fill an empty table clones no rows.
+    if (lost && RestoreReservation.heldBy(tenure.session(), replica).isEmpty()) {
       lacksRows = true;
       fallBehind(!TransactionGuards.links(tenure).isEmpty());
     }
@@ -176,7 +179,7 @@ public final class Recovery {
       replica.hit(model.isPresent() ? Probe.REPLICA_CLONED : Probe.SHARED_LIST_CLONED);
     }
     if (!lacksRows && transactions.isPresent()) {
-      transactions.get().caughtUp(); // the sources of what was set aside are back
+      transactions.get().recovered(doubts); // the sources of what was set aside are back
     }
   }
 

@@ -8,8 +8,10 @@ import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.transaction.PendingTransactions;
+import io.coppice.replicated.transaction.PendingTransactions.Member;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -29,16 +31,16 @@ public final class TransactionFollower implements PendingTransactions.Epoch {
   private static final int SHORT_BACKLOG = 100;
 
   private final Tenure tenure;
-  private final PendingTransactions.Member member;
+  private final Member member;
   private final Duty duty;
 
   /** What a table that is behind waits for. Confined to the duty. */
   private Optional<Goal> goal = Optional.empty();
 
   /** The entries that add rows, and the last transaction, when all logs had been read. */
-  private record Goal(Set<QueueEntry> entries, long lastTransaction) {}
+  private record Goal(Set<QueueEntry> entries, long lastTransaction, int doubts) {}
 
-  private TransactionFollower(Tenure tenure, PendingTransactions.Member member) {
+  private TransactionFollower(Tenure tenure, Member member) {
     this.tenure = tenure;
     this.member = member;
     this.duty = tenure.duty("show transactions", Scheduler.Lane.COORDINATION, this::run);
@@ -79,7 +81,7 @@ public final class TransactionFollower implements PendingTransactions.Epoch {
       return false;
     }
     try {
-      tenure.session().sync();
+      tenure.commit(List.of()); // a sync, which also fails if a restore has replaced the znodes
       tenure.log().pull();
       return true;
     } catch (SessionLostException e) {
@@ -87,6 +89,11 @@ public final class TransactionFollower implements PendingTransactions.Epoch {
     } finally {
       tenure.leave();
     }
+  }
+
+  @Override
+  public boolean ended() {
+    return tenure.ended();
   }
 
   private void run() throws IOException {
@@ -97,14 +104,19 @@ public final class TransactionFollower implements PendingTransactions.Epoch {
     }
     if (member.hasNewAbsentTables()) {
       tenure.session().sync();
-      member.forgetDropped(tenure.guards()::dropped);
+      member.forgetDropped(paths -> TransactionGuards.dropped(tenure.session(), paths));
     }
   }
 
   /** The missing parts that were dropped, or never committed. */
   private List<PartName> dropped() {
     List<PartName> unknown = notComing(member.missing());
-    if (unknown.isEmpty() || !pullLog()) {
+    if (unknown.isEmpty()) {
+      return unknown;
+    }
+    // An older copy of ZooKeeper lacks the parts too. A table that has its own then has no epoch.
+    if (!member.areAllOpen() || !member.waitingTogether().stream().allMatch(Member::pullLog)) {
+      duty.wakeIn(LOOK_AGAIN);
       return List.of();
     }
     List<PartName> dropped = notComing(unknown);
@@ -122,12 +134,8 @@ public final class TransactionFollower implements PendingTransactions.Epoch {
   }
 
   private void catchUp() throws IOException {
-    if (goal.isEmpty() && pullLog() && member.pullLogsOf(TransactionGuards.links(tenure))) {
-      goal =
-          Optional.of(
-              new Goal(
-                  new HashSet<>(tenure.queue().open(entry -> entry.sources().isEmpty())),
-                  member.lastNumber()));
+    if (goal.filter(one -> one.doubts() == member.doubts()).isEmpty()) {
+      goal = newGoal();
     }
     // An entry without a source replica may stand for one of the goal.
     if (goal.isPresent()
@@ -138,10 +146,35 @@ public final class TransactionFollower implements PendingTransactions.Epoch {
                     goal.get().entries().contains(entry)
                         || (entry.gets() && entry.entry().sourceReplica().isEmpty()))
             .isEmpty()
-        && member.showsUpTo(goal.get().lastTransaction())
+        && member.withPartners().stream()
+            .allMatch(one -> one.showsUpTo(goal.get().lastTransaction()))
         && !member.hidesCover()) {
-      member.caughtUp();
+      member.caughtUp(goal.get().doubts());
       goal = Optional.empty();
     }
+  }
+
+  /** Empty until the table and its partners have their final znodes, and have read their logs. */
+  private Optional<Goal> newGoal() throws IOException {
+    if (!member.areAllOpen()) {
+      return Optional.empty();
+    }
+    int doubts = member.doubts();
+    tenure.session().sync();
+    List<String> linked = new ArrayList<>(TransactionGuards.links(tenure));
+    linked.addAll(member.partners());
+    member.pair(linked);
+    List<Member> tables = member.withPartners();
+    List<String> paths = tables.stream().map(one -> one.key().path()).toList();
+    // In this order, because a reservation goes only after the outdated znodes.
+    if (!RestoreReservation.read(tenure.session(), paths).isEmpty()
+        || !tables.stream().allMatch(Member::pullLog)) {
+      return Optional.empty();
+    }
+    if (member.awaitsOnlyPartners()) {
+      return Optional.of(new Goal(Set.of(), -1, doubts));
+    }
+    Set<QueueEntry> entries = new HashSet<>(tenure.queue().open(one -> one.sources().isEmpty()));
+    return Optional.of(new Goal(entries, member.lastNumber(), doubts));
   }
 }

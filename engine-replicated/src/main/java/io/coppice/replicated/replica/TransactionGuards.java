@@ -6,14 +6,20 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.parts.name.FileNames;
 import io.coppice.replicated.log.LogEntry;
 import io.coppice.replicated.znode.ReplicaAddress;
 import io.coppice.replicated.znode.ReplicaMark;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
@@ -52,21 +58,52 @@ public final class TransactionGuards {
     return links(tenure.session(), tenure.paths());
   }
 
+  /** The links of each of some tables, by its path. 1 RTT. */
+  public static Map<String, List<String>> links(Coordinator session, Collection<String> tables) {
+    Iterator<Optional<Znode>> nodes =
+        session
+            .read(
+                tables.stream().map(path -> Read.children(new TablePaths(path).of(LINKS))).toList())
+            .iterator();
+    Map<String, List<String>> links = new LinkedHashMap<>();
+    tables.forEach(path -> links.put(path, pathsOf(Znodes.names(nodes.next()))));
+    return links;
+  }
+
+  /** The operations that give a restored table the links to itself and to its partners. 1 RTT. */
+  public static List<Op> linking(
+      Coordinator session, TablePaths table, Collection<String> partners) {
+    String root = table.of(LINKS);
+    Optional<Znode> there = session.read(List.of(Read.children(root))).get(0);
+    Set<String> missing = new TreeSet<>(partners);
+    missing.add(table.root());
+    pathsOf(Znodes.names(there)).forEach(missing::remove);
+    List<Op> ops = new ArrayList<>();
+    ops.add(there.isPresent() ? Op.set(root, "") : Op.create(root, ""));
+    missing.forEach(path -> ops.add(Op.create(linkTo(table, path), "")));
+    return ops;
+  }
+
   private static List<String> pathsOf(List<String> links) {
     return links.stream().flatMap(name -> FileNames.tryUnescape(name).stream()).toList();
   }
 
-  /** Records that the table is about to be written together with some tables. */
+  /**
+   * Records that the table is about to be written together with some tables.
+   *
+   * @throws EngineException TABLE_IS_READ_ONLY while a restore has yet to fill it
+   */
   public void link(List<TransactionGuards> partners) {
     if (linked.containsAll(partners)) {
       return;
     }
+    requireFilled();
     String root = tenure.paths().of(LINKS);
     List<String> paths = partners.stream().map(one -> one.tenure.paths().root()).toList();
     // The new version stops a writer that has just found one of the paths without a table.
     List<List<Op>> creations =
         new ArrayList<>(List.of(List.of(Op.create(root, "")), List.of(Op.set(root, ""))));
-    paths.forEach(path -> creations.add(List.of(Op.create(linkTo(path), ""))));
+    paths.forEach(path -> creations.add(List.of(Op.create(linkTo(tenure.paths(), path), ""))));
     tenure.pipeline(creations).forEach(Znodes::answered); // refused if they are there
     Znode links = tenure.require(Read.children(root));
     List<String> others = new ArrayList<>(pathsOf(links.children()));
@@ -79,29 +116,47 @@ public final class TransactionGuards {
     linked.addAll(partners);
     others.removeAll(paths);
     List<List<Op>> deletions =
-        dropped(others).stream()
-            .map(path -> List.of(Op.check(root, links.version()), Op.delete(linkTo(path))))
+        dropped(tenure.session(), others).stream()
+            .map(
+                path ->
+                    List.of(
+                        Op.check(root, links.version()), Op.delete(linkTo(tenure.paths(), path))))
             .toList();
     if (!deletions.isEmpty()) {
       tenure.pipeline(deletions).forEach(Znodes::answered); // else the next link tries again
     }
   }
 
-  private String linkTo(String path) {
-    return tenure.paths().of(LINKS) + "/" + FileNames.escape(path);
+  private void requireFilled() {
+    Optional<RestoreReservation> reserved =
+        RestoreReservation.of(tenure.session(), tenure.replica());
+    if (reserved.isPresent()) {
+      throw tenure
+          .replica()
+          .error(
+              ErrorCode.TABLE_IS_READ_ONLY,
+              "the table can't take part in a transaction until replica %s has restored it. If that is gone, run SYSTEM RESTORE REPLICA here with %s = 1",
+              reserved.get().replica(),
+              ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
+    }
   }
 
-  /** Those of some paths that have no table. 1 RTT. */
-  List<String> dropped(List<String> paths) {
+  private static String linkTo(TablePaths table, String path) {
+    return table.of(LINKS) + "/" + FileNames.escape(path);
+  }
+
+  /** Those of some paths that have no table, and wait for no restore. 2 RTT. */
+  public static List<String> dropped(Coordinator session, List<String> paths) {
     if (paths.isEmpty()) {
       return paths;
     }
+    // First, because a restore creates the table before its reservation goes.
+    Set<String> reserved = RestoreReservation.read(session, paths).keySet();
     List<Optional<Znode>> found =
-        tenure
-            .session()
-            .read(paths.stream().map(path -> Read.data(new TablePaths(path).replicas())).toList());
+        session.read(
+            paths.stream().map(path -> Read.data(new TablePaths(path).replicas())).toList());
     return IntStream.range(0, paths.size())
-        .filter(i -> found.get(i).isEmpty())
+        .filter(i -> found.get(i).isEmpty() && !reserved.contains(paths.get(i)))
         .mapToObj(paths::get)
         .toList();
   }

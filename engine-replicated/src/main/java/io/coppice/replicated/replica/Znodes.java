@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /** Small conversations with a coordinator that all protocols have. Stateless. */
 public final class Znodes {
@@ -69,6 +70,16 @@ public final class Znodes {
     if (!ops.isEmpty()) {
       session.pipeline(ops.stream().map(List::of).toList()).forEach(Znodes::answered);
     }
+  }
+
+  /** Creates the nodes above a path that are missing. 1 RTT. */
+  public static void createAncestors(Coordinator session, String path) {
+    each(
+        session,
+        IntStream.range(1, path.length())
+            .filter(i -> path.charAt(i) == '/')
+            .mapToObj(i -> Op.create(path.substring(0, i), ""))
+            .toList());
   }
 
   /** Those of some children that are still there, by name. 1 RTT. */

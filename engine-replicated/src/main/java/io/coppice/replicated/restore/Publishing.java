@@ -1,6 +1,7 @@
 package io.coppice.replicated.restore;
 
 import io.coppice.base.duty.Signal;
+import io.coppice.coordination.Op;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.NewPart;
@@ -8,6 +9,7 @@ import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.producer.HeldPositions;
 import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.RestoreReservation;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
 import java.io.IOException;
@@ -52,7 +54,9 @@ final class Publishing implements Tenures {
       add(left.subList(from, Math.min(left.size(), from + PARTS_AT_ONCE)), claim.schemaVersion());
     }
     publish(held);
-    tenure.commit(List.of(claim.finishing(replica.paths())));
+    List<Op> ops = new ArrayList<>(List.of(claim.finishing(replica.paths())));
+    RestoreReservation.heldBy(tenure.session(), replica).ifPresent(one -> ops.add(one.deleting()));
+    tenure.commit(ops);
   }
 
   private void publish(SortedMap<String, Position> held) {

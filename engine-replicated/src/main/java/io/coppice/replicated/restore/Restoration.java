@@ -8,7 +8,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Znode;
-import io.coppice.language.setting.ChangeKeys;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.health.Membership;
@@ -18,6 +17,7 @@ import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.RestoreReservation;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
@@ -123,7 +123,8 @@ public final class Restoration {
           session.sync();
           boolean outdated = watermark.isAhead(session);
           if (!outdated && joined(session)) {
-            if (phase == RestorePhase.FETCHING) {
+            if ((forced && cancelReservation(session)) || phase == RestorePhase.FETCHING) {
+              refusal = Optional.empty();
               return false;
             }
             throw replica.error(ErrorCode.BAD_ARGUMENTS, "nothing to restore: its znodes exist");
@@ -132,7 +133,7 @@ public final class Restoration {
             if (outdated) {
               OutdatedZnodes.requireDeletable(replica, session, watermark.changedMillis());
               if (joined(session)) {
-                requireWholeTransactions(session);
+                RestoredPartners.ofClaim(replica, session).taking(forced);
               }
             }
             refusal = Optional.empty();
@@ -143,6 +144,13 @@ public final class Restoration {
           }
           return true;
         });
+  }
+
+  /** Takes the table as it is, for good. False if it waited for no other replica. */
+  private boolean cancelReservation(Coordinator session) {
+    Optional<RestoreReservation> reserved = RestoreReservation.of(session, replica);
+    reserved.ifPresent(one -> Znodes.each(session, List.of(one.deleting())));
+    return reserved.isPresent();
   }
 
   private void enter(RestorePhase next) throws IOException {
@@ -161,6 +169,7 @@ public final class Restoration {
    * @throws EngineException PART_IS_TEMPORARILY_LOCKED while another replica fills the table
    */
   public void beforeActivation(Coordinator session, Runnable between) throws IOException {
+    replica.transactions().ifPresent(member -> member.compareBy(watermark::isAhead));
     if (!pending()) {
       return;
     }
@@ -275,11 +284,14 @@ public final class Restoration {
           holder.get());
     }
     // A claim that is still open is of a replica that was dropped.
-    return filled(session)
-        ? List.of(
-            open.map(one -> one.finishing(paths))
-                .orElseGet(() -> RestoreClaim.unchanged(paths, claim)))
-        : claim(session, claim, session.get(paths.metadata()).map(Znode::version).orElse(0));
+    if (!filled(session)) {
+      return claim(session, claim, session.get(paths.metadata()).map(Znode::version).orElse(0));
+    }
+    List<Op> ops = new ArrayList<>(RestoredPartners.joining(replica, session, claim, forced));
+    ops.add(
+        open.map(one -> one.finishing(paths))
+            .orElseGet(() -> RestoreClaim.unchanged(paths, claim)));
+    return ops;
   }
 
   private List<Op> claim(Coordinator session, Optional<RestoreClaim> earlier, int schemaVersion) {
@@ -288,15 +300,26 @@ public final class Restoration {
           ErrorCode.NOT_IMPLEMENTED,
           "can't restore the table from this replica: it has patch parts, which refer to the old part names; restore a ClickHouse replica first");
     }
-    // Without rows it adds nothing to a table that another replica has restored.
-    if (phase == RestorePhase.REQUESTED
-        && (earlier.filter(RestoreClaim::finished).isEmpty() || hasRows())) {
-      requireWholeTransactions(session);
-    }
     List<Op> ops =
         new ArrayList<>(
             RestoreClaim.taking(replica.paths(), earlier, replica.name(), schemaVersion));
-    ops.addAll(RestoredPartners.noting(replica, session));
+    boolean takesPart = replica.transactions().filter(Member::takesPart).isPresent();
+    boolean passedOn = earlier.filter(RestoreClaim::finished).isPresent();
+    if (passedOn && phase == RestorePhase.REQUESTED && !hasRows()) {
+      // It adds nothing to a table that another replica has restored, and clones nothing either.
+      if (takesPart && RestoreReservation.of(session, replica).isEmpty()) {
+        ops.add(RestoreReservation.creating(replica.paths().root(), replica.name()));
+      }
+      return ops;
+    }
+    RestoredPartners partners = RestoredPartners.ofClaim(replica, session);
+    if (passedOn && !forced && partners.isSettledElsewhere()) {
+      return List.of(RestoreClaim.unchanged(replica.paths(), earlier));
+    }
+    ops.addAll(partners.taking(forced));
+    if (replica.transactions().filter(Member::takesPart).isPresent()) {
+      ops.addAll(EarlierReplicas.telling(replica, session));
+    }
     return ops;
   }
 
@@ -305,32 +328,18 @@ public final class Restoration {
         .anyMatch(part -> part.loaded().orElseThrow().rowCount() > 0);
   }
 
-  private void requireWholeTransactions(Coordinator session) {
-    if (forced) {
-      return;
-    }
-    RestoredPartners.requireNoOtherSource(replica, session, watermark.createdMillis());
-    if (replica.transactions().filter(Member::mayBeTorn).isPresent()) {
-      throw replica.error(
-          ErrorCode.CANNOT_RESTORE_TABLE,
-          "can't restore the table from this replica: it may have only a part of a transaction. Restore the transaction's tables on another replica first, or set %s = 1",
-          ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
-    }
-  }
-
   /**
    * Deletes the parts that have no znode. They are saved, and their names may be given out again.
    *
    * @throws EngineException PART_IS_TEMPORARILY_LOCKED while one of them is being read
    */
   public void beforeRecovery(Tenure tenure) throws IOException {
+    EarlierReplicas.heed(tenure);
     if (phase != RestorePhase.SAVED) {
       return;
     }
-    // Other rows may get the names that a pending transaction hides.
-    Optional<Member> waiting = replica.transactions().filter(Member::isWaiting);
-    if (waiting.isPresent()) {
-      waiting.get().fallBehind(true);
+    if (replica.transactions().filter(Member::takesPart).isPresent()) {
+      leaveTransactions(tenure.session(), replica.transactions().get());
     }
     PartRegistry registry = replica.registry();
     registry.load(tenure);
@@ -347,6 +356,22 @@ public final class Restoration {
     }
   }
 
+  /** Other rows may get the names that a pending transaction hides. */
+  private void leaveTransactions(Coordinator session, Member member) throws IOException {
+    boolean filling = RestoreReservation.heldBy(session, replica).isPresent();
+    if (filling && member.isWaiting() && !member.areAllOpen()) {
+      throw replica.error(
+          ErrorCode.PART_IS_TEMPORARILY_LOCKED,
+          "the restore waits for the server to open its tables");
+    }
+    if (filling) {
+      member.showWhole();
+    }
+    if (member.isWaiting()) {
+      member.fallBehind(true);
+    }
+  }
+
   private List<PartName> unregistered(List<Part> parts) {
     Set<PartName> registered = replica.registry().registered();
     return parts.stream().map(Part::name).filter(name -> !registered.contains(name)).toList();
@@ -357,9 +382,6 @@ public final class Restoration {
     Coordinator session = tenure.session();
     if (phase == RestorePhase.SAVED) {
       Optional<RestoreClaim> claim = RestoreClaim.read(session, replica.paths());
-      if (claim.filter(one -> !one.replica().equals(replica.name())).isPresent()) {
-        RestoredPartners.fallBehind(replica, session);
-      }
       if (claim
           .filter(one -> !one.finished() && one.replica().equals(replica.name()))
           .isPresent()) {

@@ -25,14 +25,13 @@ import java.util.TreeMap;
  *                                       finished: 0 or 1
  *     parts/OLD_NAME.HASHES              the part's new name; created by the part's commit
  *     members/REPLICA                   replicas whose parts have names of the restored table
- *     partners                          see {@link RestoredPartners}
  * </pre>
  *
  * @param schemaVersion of the table when the replica joined; its parts are of that version
  * @param nodeVersion of the znode as it was read
  */
 record RestoreClaim(String replica, int schemaVersion, boolean finished, int nodeVersion) {
-  static final String NODE = "temp/coppice_restore";
+  private static final String NODE = "temp/coppice_restore";
   private static final String PARTS = NODE + "/parts";
   private static final String MEMBERS = NODE + "/members";
 
@@ -40,7 +39,7 @@ record RestoreClaim(String replica, int schemaVersion, boolean finished, int nod
     return session.get(paths.of(NODE)).map(RestoreClaim::parse);
   }
 
-  static RestoreClaim parse(Znode node) {
+  private static RestoreClaim parse(Znode node) {
     ZnodeText in = new ZnodeText(node.text(), "claim of a restore");
     return new RestoreClaim(
         in.expect("format version: 1\nreplica: ").line(),
@@ -109,10 +108,6 @@ record RestoreClaim(String replica, int schemaVersion, boolean finished, int nod
 
   /** The znode of a replica that has been active in the restored table. */
   static String member(Replica replica) {
-    return member(replica.paths(), replica.name());
-  }
-
-  static String member(TablePaths table, String replica) {
-    return table.of(MEMBERS) + "/" + replica;
+    return replica.paths().of(MEMBERS) + "/" + replica.name();
   }
 }

@@ -4,123 +4,239 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
-import io.coppice.coordination.Read;
-import io.coppice.coordination.Znode;
 import io.coppice.language.setting.ChangeKeys;
-import io.coppice.parts.name.FileNames;
+import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.RestoreReservation;
 import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.TransactionGuards;
+import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.transaction.PendingTransactions.Member;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
- * Has one replica fill all tables that may have been written together. Another replica may lack a
- * transaction without knowing of it, so the first one leaves their paths below its {@link
- * RestoreClaim}. Stateless.
+ * Decides whether a replica may fill a table that it restores. Another replica may lack a
+ * transaction without knowing of it, so one replica must fill all tables that transactions connect.
+ * It takes a {@link RestoreReservation} of each with its first claim.
  *
- * <pre>
- *   temp/coppice_restore/partners       format version: 1
- *                                       PATH      a line for each table, escaped as a file name
- * </pre>
+ * <p>An object is one look at ZooKeeper. Its operations are refused if what they rest on has
+ * changed. Confined to one thread.
  */
 final class RestoredPartners {
-  private static final String NODE = RestoreClaim.NODE + "/partners";
-  private static final String HEADER = "format version: 1\n";
+  private final Replica replica;
+  private final Coordinator session;
+  private final String own;
 
-  private RestoredPartners() {}
+  /** The tables that are open here under this replica's name, by their paths. */
+  private final Map<String, Member> open = new LinkedHashMap<>();
 
-  private static Set<String> partners(Replica replica) {
-    return replica.transactions().map(Member::possiblePartners).orElse(Set.of());
+  private final List<Op> ops = new ArrayList<>();
+  private final List<String> objections = new ArrayList<>();
+
+  /** The other replicas that have filled a connected table, or will. */
+  private final Set<String> sources = new TreeSet<>();
+
+  private Optional<String> awaited = Optional.empty();
+
+  private RestoredPartners(Replica replica, Coordinator session) {
+    this.replica = replica;
+    this.session = session;
+    this.own = replica.paths().root();
+    replica.transactions().ifPresent(this::learnLinks);
   }
 
-  /** The operations that follow those which take the claim. */
-  static List<Op> noting(Replica replica, Coordinator session) {
-    Set<String> partners = partners(replica);
-    if (partners.isEmpty()) {
-      return List.of();
+  /** Looks at the tables that are connected with one that the replica is about to claim. */
+  static RestoredPartners ofClaim(Replica replica, Coordinator session) {
+    RestoredPartners partners = new RestoredPartners(replica, session);
+    partners.reserve();
+    return partners;
+  }
+
+  /** The znodes that are left may name partners of which the replica has not read yet. */
+  private void learnLinks(Member member) {
+    member.neighbours().forEach(other -> open.put(other.key().path(), other));
+    Map<String, List<String>> links = TransactionGuards.links(session, open.keySet());
+    Set<String> absent = new TreeSet<>();
+    links.values().forEach(absent::addAll);
+    absent.removeAll(open.keySet());
+    List<String> dropped = TransactionGuards.dropped(session, List.copyOf(absent));
+    try {
+      for (Map.Entry<String, List<String>> table : links.entrySet()) {
+        open.get(table.getKey())
+            .pair(table.getValue().stream().filter(path -> !dropped.contains(path)).toList());
+      }
+    } catch (IOException e) {
+      throw replica.typed(e);
     }
-    String path = replica.paths().of(NODE);
-    String text =
-        partners.stream().map(FileNames::escape).collect(Collectors.joining("\n", HEADER, "\n"));
-    return List.of(session.get(path).isPresent() ? Op.set(path, text) : Op.create(path, text));
   }
 
-  /**
-   * Returns unless another replica has filled a table that may share a transaction with this one.
-   *
-   * @param sinceMillis when this replica's former znodes were created. An older claim is of an
-   *     earlier loss
-   * @throws EngineException CANNOT_RESTORE_TABLE
-   */
-  static void requireNoOtherSource(Replica replica, Coordinator session, long sinceMillis) {
-    List<TablePaths> others =
-        replica.transactions().map(Member::otherTables).orElse(Set.of()).stream()
-            .map(TablePaths::new)
-            .toList();
-    if (others.isEmpty()) {
+  private void reserve() {
+    Optional<Member> member = replica.transactions().filter(Member::takesPart);
+    Set<String> group = member.map(Member::group).orElse(Set.of(own));
+    Map<String, RestoreReservation> reserved = RestoreReservation.read(session, group);
+    reserved.values().stream().filter(this::isForeign).forEach(this::objectTo);
+    Optional<RestoreReservation> ofOwn = Optional.ofNullable(reserved.get(own));
+    if (member.isEmpty()) {
+      ops.add(ofOwn.map(RestoreReservation::deleting).orElse(RestoreReservation.absent(own)));
       return;
     }
-    Set<String> partners = partners(replica);
-    String own = replica.paths().root();
-    List<Optional<Znode>> lists =
-        session.read(others.stream().map(other -> Read.data(other.of(NODE))).toList());
-    for (int i = 0; i < others.size(); i++) {
-      TablePaths other = others.get(i);
-      if (partners.contains(other.root())
-          || lists.get(i).filter(list -> paths(list).contains(own)).isPresent()) {
-        Optional<RestoreClaim> claim =
-            session
-                .get(other.of(RestoreClaim.NODE))
-                .filter(node -> node.modifiedMillis() >= sinceMillis)
-                .map(RestoreClaim::parse)
-                .filter(one -> !one.replica().equals(replica.name()));
-        if (claim.isPresent()
-            && !(claim.get().finished() && isEmptyHere(replica, session, other))) {
-          throw replica.error(
-              ErrorCode.CANNOT_RESTORE_TABLE,
-              "can't restore the table from this replica: %s was restored from replica %s, so the two may get only a part of a transaction. Restore this table there first, or set %s = 1",
-              other.root(),
-              claim.get().replica(),
-              ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
-        }
+    ops.add(
+        ofOwn
+            .map(one -> one.givenTo(replica.name()))
+            .orElse(RestoreReservation.creating(own, replica.name())));
+    ops.addAll(TransactionGuards.linking(session, replica.paths(), member.get().partners()));
+    if (!member.get().areAllOpen()) {
+      awaited = Optional.of("the server to open its tables");
+      return;
+    }
+    for (String path : group) {
+      if (!path.equals(own)) {
+        inspect(new TablePaths(path), Optional.ofNullable(reserved.get(path)));
+      }
+    }
+    if (group.stream().filter(open::containsKey).map(open::get).anyMatch(Member::mayBeTorn)) {
+      objections.add(
+          "it may have only a part of a transaction. Restore the transaction's tables on another replica first");
+    }
+  }
+
+  private boolean isForeign(RestoreReservation reservation) {
+    return !reservation.replica().equals(replica.name());
+  }
+
+  private void objectTo(RestoreReservation reservation) {
+    sources.add(reservation.replica());
+    objections.add(
+        "replica %s has begun to restore the tables that were written together with it, and this one may lack a transaction. Restore %s there first"
+            .formatted(reservation.replica(), reservation.table()));
+  }
+
+  private void objectTo(TablePaths other, Optional<RestoreClaim> claim) {
+    claim.ifPresent(one -> sources.add(one.replica()));
+    objections.add(
+        "%s was restored from %s, so the two may get only a part of a transaction. Restore this table there first"
+            .formatted(
+                other.root(), claim.map(one -> "replica " + one.replica()).orElse("elsewhere")));
+  }
+
+  private void inspect(TablePaths other, Optional<RestoreReservation> reserved) {
+    Member member = open.get(other.root());
+    if (member == null) {
+      objections.add(
+          "it lacks %s, which transactions connect with this table. Attach that, or restore a replica that has both first"
+              .formatted(other.root()));
+      return;
+    }
+    String host = other.replica(replica.name()).host();
+    boolean joined = session.get(host).isPresent();
+    boolean exists = Membership.find(session, other).isPresent();
+    Optional<RestoreClaim> claim = exists ? RestoreClaim.read(session, other) : Optional.empty();
+    Optional<RestoreClaim> foreign = claim.filter(one -> !one.replica().equals(replica.name()));
+    if (joined && !member.isAhead(session)) {
+      if (!member.pullLog()) { // it may list a transaction that this table lacks
+        awaited = Optional.of(other.root() + " to read its log");
+      } else if (member.isBehind() && foreign.isPresent()) {
+        objectTo(other, foreign);
+      }
+    } else if (!joined && exists && isTaken(other, foreign)) {
+      objectTo(other, foreign);
+    } else if (reserved.isEmpty()) {
+      Znodes.createAncestors(session, other.root());
+      ops.add(RestoreReservation.creating(other.root(), replica.name()));
+      ops.add(exists ? RestoreClaim.unchanged(other, claim) : stillMissing(other));
+      if (joined) {
+        ops.add(Op.check(host, Op.ANY)); // a claim of new znodes may have the same version
       }
     }
   }
 
+  private boolean isTaken(TablePaths other, Optional<RestoreClaim> foreign) {
+    return foreign.filter(one -> !one.finished()).isPresent()
+        || !session.children(other.blockNumbers()).isEmpty();
+  }
+
+  private Op stillMissing(TablePaths other) {
+    return Op.checkAbsent(session.get(other.root()).isEmpty() ? other.root() : other.metadata());
+  }
+
   /**
-   * Runs before this replica takes the rows that another one has restored. The table and its
-   * partners that are not restored here yet refuse reads, each until it has caught up.
+   * Whether the replica that decides for the connected tables has joined this one, and had nothing
+   * to add. The table then stays empty.
    */
-  static void fallBehind(Replica replica, Coordinator session) throws IOException {
-    if (replica.transactions().isEmpty()) {
-      return;
+  boolean isSettledElsewhere() {
+    return RestoreReservation.of(session, replica).isEmpty()
+        && sources.stream()
+            .anyMatch(name -> session.get(replica.paths().replica(name).host()).isPresent());
+  }
+
+  /**
+   * The operations that follow those which take the claim.
+   *
+   * @throws EngineException unless it is forced: CANNOT_RESTORE_TABLE; PART_IS_TEMPORARILY_LOCKED
+   *     while another table cannot tell
+   */
+  List<Op> taking(boolean forced) {
+    if (!forced && !objections.isEmpty()) {
+      throw refusal(objections.get(0));
     }
-    Set<String> partners = new TreeSet<>(partners(replica));
-    session.get(replica.paths().of(NODE)).ifPresent(list -> partners.addAll(paths(list)));
-    if (!partners.isEmpty()) {
-      partners.removeIf(
-          path ->
-              session.get(RestoreClaim.member(new TablePaths(path), replica.name())).isPresent());
-      replica.transactions().get().fallBehindWith(partners);
+    if (!forced && awaited.isPresent()) {
+      throw replica.error(
+          ErrorCode.PART_IS_TEMPORARILY_LOCKED, "the restore waits for %s", awaited.get());
+    }
+    return ops;
+  }
+
+  /**
+   * The operations that go with joining a table that others have filled.
+   *
+   * @throws EngineException CANNOT_RESTORE_TABLE unless it is forced
+   */
+  static List<Op> joining(
+      Replica replica, Coordinator session, Optional<RestoreClaim> claim, boolean forced) {
+    if (forced) {
+      return RestoreReservation.of(session, replica).map(RestoreReservation::deleting).stream()
+          .toList();
+    }
+    RestoredPartners partners = new RestoredPartners(replica, session);
+    if (RestoreReservation.heldBy(session, replica).isPresent()) {
+      throw partners.refusal(
+          "the table has other rows now, but those that were written together with it have this replica's. Drop the table's other replicas first");
+    }
+    if (claim.isPresent() && session.get(RestoreClaim.member(replica)).isEmpty()) {
+      replica.transactions().ifPresent(member -> partners.requireKnownTo(claim.get(), member));
+    }
+    return List.of();
+  }
+
+  /** A source that has never heard of a partner lacks the transactions that the partner keeps. */
+  private void requireKnownTo(RestoreClaim claim, Member member) {
+    Set<String> unknown = new TreeSet<>(member.partners());
+    TransactionGuards.links(session, replica.paths()).forEach(unknown::remove);
+    for (String path : unknown) {
+      Member other = open.get(path);
+      if (other != null
+          && !other.isBehind()
+          && session.get(new TablePaths(path).replica(replica.name()).host()).isPresent()
+          && !other.isAhead(session)) {
+        throw refusal(
+            "the table was restored from replica %s, which lacks its transactions with %s. Drop the table there first"
+                .formatted(claim.replica(), path));
+      }
     }
   }
 
-  private static List<String> paths(Znode list) {
-    return list.text()
-        .lines()
-        .skip(1)
-        .flatMap(line -> FileNames.tryUnescape(line).stream())
-        .toList();
-  }
-
-  /** The claim of a table without parts passes to each replica that joins it. */
-  private static boolean isEmptyHere(Replica replica, Coordinator session, TablePaths other) {
-    return session.get(other.replica(replica.name()).host()).isPresent()
-        && session.children(other.blockNumbers()).isEmpty();
+  private EngineException refusal(String why) {
+    return replica.error(
+        ErrorCode.CANNOT_RESTORE_TABLE,
+        "can't restore the table from this replica: %s, or set %s = 1",
+        why,
+        ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
   }
 }

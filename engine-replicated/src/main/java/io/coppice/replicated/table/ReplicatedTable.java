@@ -30,6 +30,7 @@ import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Quorums;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
+import io.coppice.replicated.replica.RestoreReservation;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
@@ -734,6 +735,10 @@ public final class ReplicatedTable {
         Coordinator session = replica.ensemble().session();
         Activation.end(replica, session);
         Membership.leave(session, replica.paths(), name());
+        // A table that other replicas still have must not pass for restored.
+        RestoreReservation.heldBy(session, replica)
+            .filter(any -> Membership.find(session, replica.paths()).isEmpty())
+            .ifPresent(one -> Znodes.each(session, List.of(one.deleting())));
         return;
       } catch (SessionLostException e) {
         if (attempt == DROP_ATTEMPTS) {

@@ -41,6 +41,9 @@ final class PendingParts {
     /** Whether this server is still committing it. */
     boolean committing;
 
+    /** The table that must fall behind before it gets its parts, and has not yet. */
+    Optional<ReplicaKey> doubted = Optional.empty();
+
     /** Takes a transaction whose tables are named by their keys. */
     Pending(long file, LoggedTransaction transaction) {
       this.file = file;

@@ -2,9 +2,9 @@ package io.coppice.replicated.transaction;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.disk.Disk;
+import io.coppice.coordination.Coordinator;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.transaction.PendingParts.Pending;
-import io.coppice.replicated.transaction.TransactionFiles.Table;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -15,7 +15,9 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
@@ -23,6 +25,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -52,7 +56,7 @@ public final class PendingTransactions {
   private final Map<ReplicaKey, Member> members = new LinkedHashMap<>();
 
   @GuardedBy("this")
-  private Map<ReplicaKey, Table> tables;
+  private Map<ReplicaKey, ListedTable> tables;
 
   /** The transactions that each file is still kept for. */
   @GuardedBy("this")
@@ -78,6 +82,8 @@ public final class PendingTransactions {
 
     /** Reads all that is committed in the table's log; false if it cannot now. */
     boolean pullLog();
+
+    boolean ended();
   }
 
   /**
@@ -136,7 +142,14 @@ public final class PendingTransactions {
   private synchronized void writeUnwritten() throws IOException {
     for (long file : List.copyOf(unwritten)) {
       if (filed.containsKey(file)) {
-        track(tablesOf(filed.get(file)), false);
+        for (Pending one : filed.get(file)) {
+          pair(one.parts.keySet());
+          if (one.doubted.isPresent()) {
+            track(List.of(one.doubted.get()), true);
+            one.doubted.map(members::get).ifPresent(member -> member.doubts.incrementAndGet());
+            one.doubted = Optional.empty();
+          }
+        }
         write(file, filed.get(file));
       }
       unwritten.remove(file);
@@ -224,8 +237,9 @@ public final class PendingTransactions {
   @GuardedBy("this")
   private void unlist(Collection<ReplicaKey> keys) throws IOException {
     if (!Collections.disjoint(tables.keySet(), keys)) {
-      Map<ReplicaKey, Table> next = new LinkedHashMap<>(tables);
+      Map<ReplicaKey, ListedTable> next = new LinkedHashMap<>(tables);
       keys.forEach(next::remove);
+      next.replaceAll((key, table) -> table.without(key, keys));
       store(next);
     }
   }
@@ -233,25 +247,37 @@ public final class PendingTransactions {
   /** Whether a table is listed although it has not been open here since. */
   @GuardedBy("this")
   private boolean isAbsent(ReplicaKey key) {
-    return tables.containsKey(key) && tables.get(key).uuid().equals(Table.NO_UUID);
+    return tables.containsKey(key) && tables.get(key).uuid().equals(ListedTable.NO_UUID);
   }
 
   /** Notes durably that tables take part in transactions, and perhaps that they are behind. */
   @GuardedBy("this")
   private void track(Collection<ReplicaKey> keys, boolean behind) throws IOException {
-    Map<ReplicaKey, Table> changed = new LinkedHashMap<>();
+    change(keys, (key, table) -> table.withBehind(behind || table.behind()));
+  }
+
+  /** Notes durably that tables were written together. */
+  @GuardedBy("this")
+  private void pair(Collection<ReplicaKey> keys) throws IOException {
+    change(keys, (key, table) -> table.pairedWith(key, keys));
+  }
+
+  @GuardedBy("this")
+  private void change(
+      Collection<ReplicaKey> keys, BiFunction<ReplicaKey, ListedTable, ListedTable> change)
+      throws IOException {
+    Map<ReplicaKey, ListedTable> changed = new LinkedHashMap<>();
     for (ReplicaKey key : keys) {
-      Table before = tables.getOrDefault(key, new Table(Table.NO_UUID, false));
-      Table after =
-          new Table(
-              members.containsKey(key) ? members.get(key).uuid : before.uuid(),
-              behind || before.behind());
+      ListedTable before = tables.getOrDefault(key, ListedTable.NEW);
+      ListedTable after =
+          change.apply(
+              key, members.containsKey(key) ? before.withUuid(members.get(key).uuid) : before);
       if (!after.equals(tables.get(key))) {
         changed.put(key, after);
       }
     }
     if (!changed.isEmpty()) {
-      Map<ReplicaKey, Table> next = new LinkedHashMap<>(tables);
+      Map<ReplicaKey, ListedTable> next = new LinkedHashMap<>(tables);
       next.putAll(changed);
       store(next);
       for (ReplicaKey key : changed.keySet()) {
@@ -264,7 +290,7 @@ public final class PendingTransactions {
   }
 
   @GuardedBy("this")
-  private void store(Map<ReplicaKey, Table> next) throws IOException {
+  private void store(Map<ReplicaKey, ListedTable> next) throws IOException {
     files.writeTables(next);
     tables = next;
   }
@@ -278,7 +304,7 @@ public final class PendingTransactions {
   @GuardedBy("this")
   private void publish(Collection<ReplicaKey> keys, Runnable change) {
     Map<ReplicaKey, Member> open = members;
-    Map<ReplicaKey, Table> states = tables;
+    Map<ReplicaKey, ListedTable> states = tables;
     publishing.accept(
         () -> {
           change.run();
@@ -336,8 +362,12 @@ public final class PendingTransactions {
     }
   }
 
-  /** Shows the transactions that are complete. */
-  private void showComplete() throws IOException {
+  /**
+   * Shows the transactions that are complete.
+   *
+   * @param trusted the tables whose parts count although no epoch has checked them
+   */
+  private void showComplete(Set<ReplicaKey> trusted) throws IOException {
     Set<ReplicaKey> changed = new LinkedHashSet<>();
     synchronized (this) {
       if (!running || pending.all().isEmpty()) {
@@ -351,7 +381,12 @@ public final class PendingTransactions {
           changed,
           () -> {
             complete.addAll(
-                pending.complete(open::containsKey, (key, part) -> open.get(key).holder(part)));
+                pending.complete(
+                    open::containsKey,
+                    (key, part) ->
+                        trusted.contains(key)
+                            ? open.get(key).readers.holder(part)
+                            : open.get(key).holder(part)));
             complete.forEach(pending::remove);
             changed.addAll(tablesOf(complete));
           });
@@ -392,7 +427,7 @@ public final class PendingTransactions {
         own.committing = false;
       }
       try {
-        showComplete();
+        showComplete(Set.of());
       } catch (IOException e) {
         LOG.log(Level.DEBUG, "the tables try again to show a transaction", e);
       }
@@ -422,6 +457,9 @@ public final class PendingTransactions {
     /** Empty until the table's parts have been compared with their znodes. */
     private volatile Optional<Epoch> epoch = Optional.empty();
 
+    private final AtomicInteger doubts = new AtomicInteger();
+    private volatile Predicate<Coordinator> ahead = any -> false;
+    private volatile OptionalInt recoveredAt = OptionalInt.empty();
     private volatile boolean waiting;
     private volatile boolean behind;
 
@@ -441,7 +479,7 @@ public final class PendingTransactions {
     }
 
     private Optional<PartName> holder(PartName part) {
-      return epoch.flatMap(any -> readers.holder(part));
+      return epoch.filter(one -> !one.ended()).flatMap(any -> readers.holder(part));
     }
 
     public ReplicaKey key() {
@@ -469,30 +507,80 @@ public final class PendingTransactions {
       }
     }
 
+    /** The paths of the other tables that were written together with this one. */
+    public Set<String> partners() {
+      synchronized (PendingTransactions.this) {
+        return tables.getOrDefault(key, ListedTable.NEW).partners();
+      }
+    }
+
+    /** The paths of this table, its partners, their partners and so on. */
+    public Set<String> group() {
+      synchronized (PendingTransactions.this) {
+        return ListedTable.group(tables, key);
+      }
+    }
+
+    /** The tables that the server has under this replica's name, this one too. */
+    public List<Member> neighbours() {
+      synchronized (PendingTransactions.this) {
+        return members.values().stream().filter(other -> key.isBeside(other.key)).toList();
+      }
+    }
+
+    /** This table, and those of its partners that the server has. */
+    public List<Member> withPartners() {
+      synchronized (PendingTransactions.this) {
+        List<Member> found = new ArrayList<>(List.of(this));
+        for (String path : partners()) {
+          Optional.ofNullable(members.get(key.beside(path))).ifPresent(found::add);
+        }
+        return found;
+      }
+    }
+
+    /** False while the engine opens or closes its tables, so that a table may seem absent. */
+    public boolean areAllOpen() {
+      synchronized (PendingTransactions.this) {
+        return running;
+      }
+    }
+
     /**
-     * The paths of the tables that may have been written together with this one. The server only
-     * knows which tables have taken part in any transaction.
+     * Notes that the table was written together with others. Those that the server lacks will begin
+     * behind.
      */
-    public Set<String> possiblePartners() {
+    public void pair(Collection<String> paths) throws IOException {
+      if (paths.isEmpty()) {
+        return;
+      }
+      Set<ReplicaKey> keys = new LinkedHashSet<>(List.of(key));
+      paths.forEach(path -> keys.add(key.beside(path)));
       synchronized (PendingTransactions.this) {
-        return tables.containsKey(key) ? othersAmong(tables.keySet()) : Set.of();
+        Map<ReplicaKey, Member> open = members;
+        boolean allOpen = running;
+        change(
+            keys,
+            (other, table) ->
+                table
+                    .pairedWith(other, other.equals(key) ? keys : List.of(key))
+                    .withBehind(table.behind() || (allOpen && !open.containsKey(other))));
       }
     }
 
-    /** The paths of the other tables that the server has or lists under this replica's name. */
-    public Set<String> otherTables() {
-      synchronized (PendingTransactions.this) {
-        Set<String> paths = othersAmong(tables.keySet());
-        paths.addAll(othersAmong(members.keySet()));
-        return paths;
-      }
+    /** Gives the test behind {@link #isAhead}. */
+    public void compareBy(Predicate<Coordinator> isAhead) {
+      ahead = isAhead;
     }
 
-    private Set<String> othersAmong(Collection<ReplicaKey> keys) {
-      Set<String> paths = new LinkedHashSet<>();
-      keys.stream().filter(key::isBeside).forEach(other -> paths.add(other.path()));
-      paths.remove(key.path());
-      return paths;
+    /** Whether the table has tried to become active, and its znodes are older than it has seen. */
+    public boolean isAhead(Coordinator session) {
+      return ahead.test(session);
+    }
+
+    /** As {@link Epoch#pullLog}; false without an epoch. */
+    public boolean pullLog() {
+      return epoch.filter(Epoch::pullLog).isPresent();
     }
 
     /** Whether the table refuses reads. */
@@ -513,6 +601,11 @@ public final class PendingTransactions {
     /** Gives the table's epoch after its recovery, and none while that runs. */
     public void follow(Optional<Epoch> current) {
       publishing.accept(() -> epoch = current);
+      if (current.isPresent()) {
+        notifyChanged(partners().stream().map(key::beside).toList());
+      } else {
+        recoveredAt = OptionalInt.empty();
+      }
     }
 
     /**
@@ -524,7 +617,7 @@ public final class PendingTransactions {
       synchronized (PendingTransactions.this) {
         long file = ++lastNumber;
         for (LoggedTransaction one : logged) {
-          unknown(one).ifPresent(left -> fresh.add(new Pending(file, left)));
+          unknown(one).ifPresent(left -> fresh.add(pendingOf(file, one, left)));
         }
         if (!fresh.isEmpty()) {
           unwritten.add(file);
@@ -537,6 +630,23 @@ public final class PendingTransactions {
         }
       }
       notifyChanged(tablesOf(fresh));
+    }
+
+    /**
+     * If another table shows parts of a transaction and this one does not, they may be other rows
+     * of the same names. That table may have yet to be restored.
+     */
+    private Pending pendingOf(long file, LoggedTransaction logged, LoggedTransaction left) {
+      Pending one = new Pending(file, left);
+      boolean seenElsewhere =
+          logged.parts().entrySet().stream()
+              .filter(table -> !table.getKey().equals(key.path()))
+              .anyMatch(
+                  table -> !table.getValue().equals(one.parts.get(key.beside(table.getKey()))));
+      if (seenElsewhere && one.parts.containsKey(key)) {
+        one.doubted = Optional.of(key);
+      }
+      return one;
     }
 
     /** Whether the disk has all transactions that the server knows. */
@@ -579,7 +689,7 @@ public final class PendingTransactions {
       Pending own;
       synchronized (PendingTransactions.this) {
         own = new Pending(++lastNumber, byKeys);
-        track(own.parts.keySet(), false);
+        PendingTransactions.this.pair(own.parts.keySet());
       }
       own.committing = true;
       files.writePending(own.file, List.of(byKeys));
@@ -626,7 +736,32 @@ public final class PendingTransactions {
           publish(List.of(key), () -> dropped.forEach(part -> pending.drop(key, part)));
         }
       }
-      showComplete();
+      showComplete(Set.of());
+    }
+
+    /**
+     * Shows for good the transactions that are whole on this server, before a restore gives their
+     * parts other names.
+     */
+    public void showWhole() throws IOException {
+      Set<ReplicaKey> keys = new LinkedHashSet<>();
+      group().forEach(path -> keys.add(key.beside(path)));
+      showComplete(keys);
+      synchronized (PendingTransactions.this) {
+        for (Map.Entry<Long, List<Pending>> file : filed.entrySet()) {
+          write(file.getKey(), file.getValue());
+        }
+      }
+      files.sync();
+    }
+
+    /** The open tables that share a pending transaction with this one, this one too. */
+    public List<Member> waitingTogether() {
+      synchronized (PendingTransactions.this) {
+        Set<ReplicaKey> keys = new LinkedHashSet<>(List.of(key));
+        pending.of(key).values().forEach(owners -> keys.addAll(tablesOf(owners)));
+        return keys.stream().map(members::get).filter(Objects::nonNull).toList();
+      }
     }
 
     /** A number that no transaction which is pending now exceeds. */
@@ -698,37 +833,6 @@ public final class PendingTransactions {
       }
     }
 
-    /** Makes the table refuse reads, and those at some paths too. */
-    public void fallBehindWith(Collection<String> paths) throws IOException {
-      List<ReplicaKey> keys = new ArrayList<>(List.of(key));
-      paths.forEach(path -> keys.add(key.beside(path)));
-      synchronized (PendingTransactions.this) {
-        track(keys, true);
-      }
-      notifyChanged(keys);
-    }
-
-    /**
-     * Lets other tables read their logs. Those that the server lacks will begin behind.
-     *
-     * @return false if one of them cannot now
-     */
-    public boolean pullLogsOf(Collection<String> paths) throws IOException {
-      List<ReplicaKey> open = new ArrayList<>();
-      synchronized (PendingTransactions.this) {
-        if (!running) {
-          return false;
-        }
-        List<ReplicaKey> absent = new ArrayList<>();
-        for (String path : paths) {
-          (members.containsKey(key.beside(path)) ? open : absent).add(key.beside(path));
-        }
-        track(absent, true);
-        track(open, false);
-      }
-      return open.stream().allMatch(other -> epochOf(other).filter(Epoch::pullLog).isPresent());
-    }
-
     /** Whether the server's list of tables has got one that the server does not have. */
     public boolean hasNewAbsentTables() {
       return !newlyAbsent.isEmpty() && newlyAbsent.stream().anyMatch(key::isBeside);
@@ -762,14 +866,37 @@ public final class PendingTransactions {
       }
     }
 
-    /** Lets the table answer reads again. */
-    public void caughtUp() throws IOException {
+    /** Grows whenever a transaction that the table learns of puts it behind. */
+    public int doubts() {
+      return doubts.get();
+    }
+
+    /**
+     * Says that a recovery has left the table with the rows of its znodes. If ZooKeeper is older
+     * than a part that was set aside, a partner may still have the rest of that part's transaction.
+     * So a table that is behind waits until its partners are active.
+     */
+    public void recovered(int knownDoubts) throws IOException {
+      recoveredAt = OptionalInt.of(knownDoubts);
+      if (partners().isEmpty()) {
+        caughtUp(knownDoubts);
+      }
+    }
+
+    /** Whether the table has nothing to fetch before it has caught up. */
+    public boolean awaitsOnlyPartners() {
+      return recoveredAt.equals(OptionalInt.of(doubts()));
+    }
+
+    /**
+     * Lets the table answer reads again.
+     *
+     * @param knownDoubts from before the work that has caught up. A later doubt keeps it behind
+     */
+    public void caughtUp(int knownDoubts) throws IOException {
       synchronized (PendingTransactions.this) {
-        if (PendingTransactions.this.isBehind(key)) {
-          Map<ReplicaKey, Table> next = new LinkedHashMap<>(tables);
-          next.put(key, new Table(uuid, false));
-          store(next);
-          publish(List.of(key), () -> {});
+        if (PendingTransactions.this.isBehind(key) && knownDoubts == doubts()) {
+          change(List.of(key), (any, table) -> table.withBehind(false));
         }
       }
       notifyChanged(List.of(key));

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
+import io.coppice.parts.name.FileNames;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.nio.file.NoSuchFileException;
@@ -14,7 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.StringJoiner;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -26,8 +30,9 @@ import java.util.stream.Stream;
  *
  * <pre>
  * tables.txt         format version: 1
- *                    KEY UUID STATE      a line for each table that has taken part in a transaction.
- *                                        UUID is - if the server lacks it; STATE is whole or behind
+ *                    KEY UUID STATE PATH…  a line for each table that has taken part in a transaction.
+ *                                        UUID is - if the server lacks it; STATE is whole or behind;
+ *                                        each PATH is of a partner, escaped as a file name
  * pending-N.txt      format version: 1
  *                    TRANSACTION         a line for each, as {@link LoggedTransaction} has it
  * </pre>
@@ -39,17 +44,13 @@ final class TransactionFiles {
   private static final String TABLES = "tables.txt";
   private static final String HEADER = "format version: 1";
   private static final Pattern PENDING = Pattern.compile("pending-(\\d{1,18})\\.txt");
-  private static final Pattern TABLE = Pattern.compile("(\\S+:\\S+:\\S+) (\\S+) (whole|behind)");
+  private static final Pattern TABLE =
+      Pattern.compile("(\\S+:\\S+:\\S+) (\\S+) (whole|behind)( .+)?");
   private static final int MAX_BYTES = 1 << 30;
   private static final System.Logger LOG = System.getLogger("io.coppice.replicated");
 
   private final Disk disk;
   private volatile boolean created;
-
-  /** A table that has taken part in a transaction. */
-  record Table(String uuid, boolean behind) {
-    static final String NO_UUID = "-";
-  }
 
   /**
    * What the directory has.
@@ -57,7 +58,7 @@ final class TransactionFiles {
    * @param damaged whether a file could not be understood
    */
   record Contents(
-      Map<ReplicaKey, Table> tables,
+      Map<ReplicaKey, ListedTable> tables,
       SortedMap<Long, List<LoggedTransaction>> pending,
       boolean damaged) {}
 
@@ -72,20 +73,20 @@ final class TransactionFiles {
    * @param replicaPath in ZooKeeper, as the table's directory tells it
    */
   static Optional<ReplicaKey> find(
-      Map<ReplicaKey, Table> tables, UUID uuid, Optional<String> replicaPath) {
+      Map<ReplicaKey, ListedTable> tables, UUID uuid, Optional<String> replicaPath) {
     return Stream.concat(
             withUuid(tables, uuid.toString()),
-            withUuid(tables, Table.NO_UUID)
+            withUuid(tables, ListedTable.NO_UUID)
                 .filter(key -> replicaPath.filter(key.replicaPath()::equals).isPresent()))
         .findFirst();
   }
 
-  private static Stream<ReplicaKey> withUuid(Map<ReplicaKey, Table> tables, String uuid) {
+  private static Stream<ReplicaKey> withUuid(Map<ReplicaKey, ListedTable> tables, String uuid) {
     return tables.keySet().stream().filter(key -> tables.get(key).uuid().equals(uuid));
   }
 
   Contents read() throws IOException {
-    Map<ReplicaKey, Table> tables = new LinkedHashMap<>();
+    Map<ReplicaKey, ListedTable> tables = new LinkedHashMap<>();
     SortedMap<Long, List<LoggedTransaction>> pending = new TreeMap<>();
     boolean damaged = false;
     for (Disk.Entry file : disk.exists(DIRECTORY) ? disk.list(DIRECTORY) : List.<Disk.Entry>of()) {
@@ -101,13 +102,7 @@ final class TransactionFiles {
         }
       } else if (file.name().equals(TABLES)) {
         for (String line : lines(TABLES)) {
-          Matcher fields = TABLE.matcher(line);
-          understood &= fields.matches();
-          if (fields.matches()) {
-            tables.put(
-                new ReplicaKey(fields.group(1)),
-                new Table(fields.group(2), fields.group(3).equals("behind")));
-          }
+          understood &= parseTable(line, tables);
         }
       }
       if (!understood) {
@@ -121,6 +116,27 @@ final class TransactionFiles {
     return new Contents(tables, pending, damaged);
   }
 
+  private static boolean parseTable(String line, Map<ReplicaKey, ListedTable> into) {
+    Matcher fields = TABLE.matcher(line);
+    if (!fields.matches()) {
+      return false;
+    }
+    SortedSet<String> partners = new TreeSet<>();
+    if (fields.group(4) != null) {
+      for (String name : fields.group(4).substring(1).split(" ", -1)) {
+        Optional<String> path = FileNames.tryUnescape(name).filter(one -> one.startsWith("/"));
+        if (path.isEmpty()) {
+          return false;
+        }
+        partners.add(path.get());
+      }
+    }
+    into.put(
+        new ReplicaKey(fields.group(1)),
+        new ListedTable(fields.group(2), fields.group(3).equals("behind"), partners));
+    return true;
+  }
+
   /** The lines after the header. Any other header gives a line that nothing can parse. */
   private List<String> lines(String name) throws IOException {
     try {
@@ -132,18 +148,15 @@ final class TransactionFiles {
     }
   }
 
-  void writeTables(Map<ReplicaKey, Table> tables) throws IOException {
-    write(
-        TABLES,
-        tables.entrySet().stream()
-            .map(
-                table ->
-                    String.join(
-                        " ",
-                        table.getKey().text(),
-                        table.getValue().uuid(),
-                        table.getValue().behind() ? "behind" : "whole"))
-            .toList());
+  void writeTables(Map<ReplicaKey, ListedTable> tables) throws IOException {
+    write(TABLES, tables.keySet().stream().map(key -> line(key, tables.get(key))).toList());
+  }
+
+  private static String line(ReplicaKey key, ListedTable table) {
+    StringJoiner line = new StringJoiner(" ");
+    line.add(key.text()).add(table.uuid()).add(table.behind() ? "behind" : "whole");
+    table.partners().forEach(path -> line.add(FileNames.escape(path)));
+    return line.toString();
   }
 
   void writePending(long number, Collection<LoggedTransaction> transactions) throws IOException {

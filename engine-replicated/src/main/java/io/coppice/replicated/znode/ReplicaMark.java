@@ -78,6 +78,11 @@ public record ReplicaMark(
                     text.contains("\n" + TRANSACTIONS)));
   }
 
+  /** The text of a mark for another version of the host. It keeps the lines of later releases. */
+  public static String renewed(String text, int hostVersion) {
+    return text.replaceFirst("\nhost version: \\d+\n", "\nhost version: " + hostVersion + "\n");
+  }
+
   /** The text of the znode. */
   public String text() {
     return "format version: 1\nhost version: "

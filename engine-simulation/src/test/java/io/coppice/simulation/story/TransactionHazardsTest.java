@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.Table;
@@ -31,45 +30,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transactions on the replicated tables t and u, beside what else happens to a replica. */
 @Tag("simulation")
-class TransactionHazardsTest extends TwoReplicas {
-  private static final String SUMS = "SELECT (SELECT sum(x) FROM t), (SELECT sum(x) FROM u)";
-
-  @BeforeEach
-  void createBoth() {
-    create();
-    world.everywhere(table("u"));
-  }
-
-  private static void commit(SimReplica on, List<String> statements) {
-    try (SimClient client = on.connect()) {
-      client.transaction(statements);
-    }
-  }
-
-  /** Adds x to both sums, with two parts in t. */
-  private static void commit(SimReplica on, int x) {
-    commit(
-        on,
-        List.of(
-            "INSERT INTO t VALUES (0, %1$d, 0), (1, 0, %1$d)".formatted(x),
-            "INSERT INTO u VALUES (0, %d, 0)".formatted(x)));
-  }
-
-  private void allShow(int t, int u) {
-    world.check();
-    world.running().forEach(one -> assertThat(one.sql(SUMS)).containsExactly(t + "\t" + u));
-  }
-
+class TransactionHazardsTest extends TwoTables {
   @Test
   void aReservedNumberThatAMergeHasPassedHidesNoRow() {
     IntStream.rangeClosed(1, 40).forEach(x -> insert(a, x));
@@ -219,198 +188,6 @@ class TransactionHazardsTest extends TwoReplicas {
     b.sql(inserts.get(0));
     world.check();
     assertThat(a.sql("SELECT sum(v) FROM sums")).containsExactly("0");
-  }
-
-  /** The replica b has the parts of t, and lacks that of u, when ZooKeeper loses all. */
-  private void loseZnodesBesideHalfATransaction() {
-    commit(a, 1);
-    world.settle();
-    b.sql("SYSTEM STOP FETCHES u");
-    commit(a, 10);
-    seconds(10);
-    world.loseZnodes();
-    seconds(60);
-    b.sql("SYSTEM START FETCHES u");
-  }
-
-  @Test
-  void aReplicaWithHalfATransactionIsNotRestoredFirst() {
-    loseZnodesBesideHalfATransaction();
-    for (String table : List.of("t", "u")) {
-      assertThat(
-              refused(
-                  ErrorCode.CANNOT_RESTORE_TABLE, () -> b.sql("SYSTEM RESTORE REPLICA " + table)))
-          .contains("a part of a transaction", "coppice_allow_row_loss");
-    }
-    assertThat(b.sql(SUMS)).containsExactly("1\t1");
-    for (SimReplica machine : List.of(a, b)) {
-      machine.sql("SYSTEM RESTORE REPLICA t");
-      machine.sql("SYSTEM RESTORE REPLICA u");
-    }
-    allShow(11, 11);
-  }
-
-  @Test
-  void aForcedRestoreHidesNoRowsThatGetTheNamesOfATransaction() {
-    commit(a, 1);
-    insert(a, 100);
-    world.settle();
-    b.sql("SYSTEM STOP FETCHES u");
-    commit(a, 10);
-    insert(a, 1000);
-    a.sql("ALTER TABLE t DROP PART '%s'".formatted(a.parts("t").get(1)));
-    seconds(10);
-    world.loseZnodes();
-    seconds(60);
-    try (SimClient client = b.connect()) {
-      client.sql("SET coppice_allow_row_loss = 1");
-      client.sql("SYSTEM RESTORE REPLICA t");
-      refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> rows(b));
-      client.sql("SYSTEM RESTORE REPLICA u");
-    }
-    b.sql("SYSTEM SYNC REPLICA t");
-    assertThat(b.sql(SUMS)).containsExactly("1011\t1");
-  }
-
-  @Test
-  void aReplicaThatIsBehindIsNotRestoredFirst() {
-    commit(a, 1);
-    world.settle();
-    a.sql("SYSTEM STOP REPLICATED SENDS");
-    ruin(b, b.parts("t").get(0));
-    seconds(30);
-    world.loseZnodes();
-    seconds(60);
-    refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> b.sql("SYSTEM RESTORE REPLICA t"));
-  }
-
-  /** The replica b has never read of the transaction that adds 10 when ZooKeeper loses all. */
-  private void loseZnodesBeforeTheLogIsRead() {
-    world.settle();
-    b.sql("SYSTEM STOP PULLING REPLICATION LOG");
-    commit(a, 10);
-    world.loseZnodes();
-    seconds(60);
-    b.sql("SYSTEM START PULLING REPLICATION LOG");
-  }
-
-  private static void restore(SimReplica on, String... tables) {
-    Stream.of(tables).forEach(table -> on.sql("SYSTEM RESTORE REPLICA " + table));
-  }
-
-  @ParameterizedTest
-  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
-  void theTablesOfATransactionAreRestoredFromOneReplica(boolean first, boolean fromB) {
-    if (first) {
-      insert(a, 1);
-      a.sql("INSERT INTO u VALUES (0, 1, 0)");
-    } else {
-      commit(a, 1);
-    }
-    loseZnodesBeforeTheLogIsRead();
-    SimReplica source = fromB ? b : a;
-    SimReplica other = fromB ? a : b;
-    restore(source, "t");
-    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(other, "u")))
-        .contains("/t was restored from replica " + source.name(), "coppice_allow_row_loss");
-    restore(other, "t");
-    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(other, "u")))
-        .contains("/t was restored from replica " + source.name());
-    restore(source, "u");
-    other.sql("SYSTEM SYNC REPLICA t");
-    assertThat(other.sql("SELECT sum(x) FROM t")).containsExactly(fromB ? "1" : "11");
-    refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> other.sql("SELECT sum(x) FROM u"));
-    restore(other, "u");
-    assertThat(other.sql("SELECT sum(x) FROM t")).containsExactly(fromB ? "1" : "11");
-    world.settle();
-    world
-        .running()
-        .forEach(one -> assertThat(one.sql(SUMS)).containsExactly(fromB ? "1\t1" : "11\t11"));
-  }
-
-  @Test
-  void anOlderCopyOfZooKeeperIsReplacedFromOneReplica() {
-    ZnodeTree copy = world.keeper().copy();
-    commit(a, 1);
-    world.settle();
-    b.sql("SYSTEM STOP PULLING REPLICATION LOG");
-    commit(a, 10);
-    world.restoreZnodes(copy);
-    seconds(60);
-    b.sql("SYSTEM START PULLING REPLICATION LOG");
-    restore(a, "t");
-    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "u")))
-        .contains("/t was restored from replica a");
-    assertThat(world.keeper().paths()).contains("/u/metadata");
-    restore(a, "u");
-    restore(b, "t");
-    refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> b.sql(SUMS));
-    restore(b, "u");
-    allShow(11, 11);
-  }
-
-  @Test
-  void otherTablesAndForcedOnesAreRestoredFromAnyReplica() {
-    world.everywhere(table("alone"));
-    a.sql("INSERT INTO alone VALUES (0, 1, 0)");
-    commit(a, 1);
-    loseZnodesBeforeTheLogIsRead();
-    restore(a, "t");
-    restore(b, "alone");
-    try (SimClient client = b.connect()) {
-      client.sql("SET coppice_allow_row_loss = 1");
-      client.sql("SYSTEM RESTORE REPLICA u");
-    }
-    assertThat(b.sql("SELECT (SELECT sum(x) FROM alone), (SELECT sum(x) FROM u)"))
-        .containsExactly("1\t1");
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"t", "u"})
-  void aPartnerWithoutRowsStopsNoRestore(String empty) {
-    commit(a, 1);
-    a.sql("TRUNCATE TABLE " + empty);
-    world.settle();
-    world.loseZnodes();
-    seconds(60);
-    for (String table : List.of("t", "u")) {
-      restore(a, table);
-      restore(b, table);
-    }
-    allShow(empty.equals("t") ? 0 : 1, empty.equals("u") ? 0 : 1);
-  }
-
-  @Test
-  void theRestoreAfterAnEarlierLossBindsNoLaterOne() {
-    commit(a, 1);
-    loseZnodesBeforeTheLogIsRead();
-    restore(a, "t", "u");
-    seconds(10);
-    restore(b, "t", "u");
-    world.settle();
-    world.running().forEach(SimReplica::stop);
-    wipe("/u");
-    a.start();
-    b.start();
-    seconds(60);
-    restore(b, "u");
-    restore(a, "u");
-    allShow(11, 11);
-  }
-
-  @Test
-  void aPartnerThatKeptItsZnodesAnswersAgainAfterARestore() {
-    commit(a, 1);
-    world.settle();
-    world.running().forEach(SimReplica::stop);
-    wipe("/u");
-    a.start();
-    b.start();
-    seconds(60);
-    restore(a, "u");
-    restore(b, "u");
-    seconds(2);
-    assertThat(b.sql(SUMS)).containsExactly("1\t1");
   }
 
   private static Engine withoutZooKeeper(SimReplica of) {

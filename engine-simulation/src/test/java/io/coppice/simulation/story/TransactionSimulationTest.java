@@ -12,10 +12,13 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Transactions on replicated tables, among lost replies, power cuts, merges, stalled queues and
- * replicas that are cloned. See {@link TransactionRun}.
+ * replicas that are cloned. See {@link TransactionRun}, and {@link RestoreRun} for a ZooKeeper that
+ * loses znodes.
  */
 @Tag("simulation")
 @Tag("sweep")
@@ -86,6 +89,24 @@ class TransactionSimulationTest {
     SeededRuns.fail(
         TransactionRun.TORN,
         world -> new TransactionRun(world, session -> session).forgetting("tables").play());
+  }
+
+  @Test
+  void noRestoreShowsAPartOfATransaction() {
+    SeededRuns.pass(Sweep.size(3, 60), world -> new RestoreRun(world, session -> session).play());
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "(CREATE|CHECK_ABSENT) /\\w+\\.coppice_restore.*",
+        "CREATE /\\w+/replicas/\\w+/coppice_behind.*"
+      })
+  void aRestoreWithoutOneOfItsZnodesIsCaught(String operation) {
+    SeededRuns.fail(
+        TransactionRun.TORN,
+        world -> new RestoreRun(world, PlantedFaults.ignoring(operation)).play());
   }
 
   private static void isCaught(String finding, UnaryOperator<Coordinator> fault) {

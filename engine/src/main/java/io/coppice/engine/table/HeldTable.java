@@ -92,7 +92,7 @@ public final class HeldTable implements AutoCloseable {
   static EngineException behind(TableState table) {
     return EngineException.of(
         ErrorCode.ALL_REPLICAS_ARE_STALE,
-        "can't read table %s: this replica is catching up, and may have only a part of a transaction; wait with SYSTEM SYNC REPLICA, ask another replica, or set %s = 1",
+        "can't read table %s: this replica is catching up, and may have only a part of a transaction; wait with SYSTEM SYNC REPLICA, ask another replica, or set %s = 1. After SYSTEM RESTORE REPLICA, restore the tables that were written together with it too",
         table.name().text(),
         ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
   }

@@ -1,0 +1,391 @@
+package io.coppice.simulation.story;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.tree.ZnodeTree;
+import io.coppice.simulation.SimClient;
+import io.coppice.simulation.SimReplica;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** SYSTEM RESTORE REPLICA of tables that were written together. */
+@Tag("simulation")
+class RestoredTransactionsTest extends TwoTables {
+  /** The replica b has the parts of t, and lacks that of u, when ZooKeeper loses all. */
+  private void loseZnodesBesideHalfATransaction() {
+    commit(a, 1);
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES u");
+    commit(a, 10);
+    seconds(10);
+    world.loseZnodes();
+    seconds(60);
+    b.sql("SYSTEM START FETCHES u");
+  }
+
+  @Test
+  void aReplicaWithHalfATransactionIsNotRestoredFirst() {
+    loseZnodesBesideHalfATransaction();
+    for (String table : List.of("t", "u")) {
+      assertThat(
+              refused(
+                  ErrorCode.CANNOT_RESTORE_TABLE, () -> b.sql("SYSTEM RESTORE REPLICA " + table)))
+          .contains("a part of a transaction", "coppice_allow_row_loss");
+    }
+    assertThat(b.sql(SUMS)).containsExactly("1\t1");
+    for (SimReplica machine : List.of(a, b)) {
+      machine.sql("SYSTEM RESTORE REPLICA t");
+      machine.sql("SYSTEM RESTORE REPLICA u");
+    }
+    allShow(11, 11);
+  }
+
+  @Test
+  void aForcedRestoreHidesNoRowsThatGetTheNamesOfATransaction() {
+    commit(a, 1);
+    insert(a, 100);
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES u");
+    commit(a, 10);
+    insert(a, 1000);
+    a.sql("ALTER TABLE t DROP PART '%s'".formatted(a.parts("t").get(1)));
+    seconds(10);
+    world.loseZnodes();
+    seconds(60);
+    try (SimClient client = b.connect()) {
+      client.sql("SET coppice_allow_row_loss = 1");
+      client.sql("SYSTEM RESTORE REPLICA t");
+      refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> rows(b));
+      client.sql("SYSTEM RESTORE REPLICA u");
+    }
+    b.sql("SYSTEM SYNC REPLICA t");
+    b.sql("SYSTEM SYNC REPLICA u");
+    assertThat(b.sql(SUMS)).containsExactly("1011\t1");
+  }
+
+  @Test
+  void aReplicaThatIsBehindIsNotRestoredFirst() {
+    commit(a, 1);
+    world.settle();
+    a.sql("SYSTEM STOP REPLICATED SENDS");
+    ruin(b, b.parts("t").get(0));
+    seconds(30);
+    world.loseZnodes();
+    seconds(60);
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> b.sql("SYSTEM RESTORE REPLICA t"));
+  }
+
+  /** The replica b has never read of the transaction that adds 10 when ZooKeeper loses all. */
+  private void loseZnodesBeforeTheLogIsRead() {
+    world.settle();
+    b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    commit(a, 10);
+    world.loseZnodes();
+    seconds(60);
+    b.sql("SYSTEM START PULLING REPLICATION LOG");
+  }
+
+  private static void restore(SimReplica on, String... tables) {
+    Stream.of(tables).forEach(table -> on.sql("SYSTEM RESTORE REPLICA " + table));
+  }
+
+  private static void force(SimReplica on, String table) {
+    try (SimClient client = on.connect()) {
+      client.sql("SET coppice_allow_row_loss = 1");
+      client.sql("SYSTEM RESTORE REPLICA " + table);
+    }
+  }
+
+  private void staysBehind(SimReplica machine) {
+    seconds(30);
+    refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> machine.sql(SUMS));
+  }
+
+  private void loseZnodesOf(String table) {
+    List<SimReplica> all = world.running();
+    all.forEach(SimReplica::stop);
+    wipe("/" + table);
+    all.forEach(SimReplica::start);
+    seconds(60);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void theTablesOfATransactionAreRestoredFromOneReplica(boolean first, boolean fromB) {
+    if (first) {
+      insert(a, 1);
+      a.sql("INSERT INTO u VALUES (0, 1, 0)");
+    } else {
+      commit(a, 1);
+    }
+    loseZnodesBeforeTheLogIsRead();
+    SimReplica source = fromB ? b : a;
+    SimReplica other = fromB ? a : b;
+    restore(source, "t");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(other, "u")))
+        .contains("replica " + source.name(), "coppice_allow_row_loss");
+    restore(other, "t");
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(other, "u"));
+    restore(source, "u");
+    assertThat(source.sql(SUMS)).containsExactly(fromB ? "1\t1" : "11\t11");
+    staysBehind(other);
+    restore(other, "u");
+    world.settle();
+    world
+        .running()
+        .forEach(one -> assertThat(one.sql(SUMS)).containsExactly(fromB ? "1\t1" : "11\t11"));
+  }
+
+  @Test
+  void anOlderCopyOfZooKeeperIsReplacedFromOneReplica() {
+    ZnodeTree copy = world.keeper().copy();
+    commit(a, 1);
+    world.settle();
+    b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    commit(a, 10);
+    world.restoreZnodes(copy);
+    seconds(60);
+    b.sql("SYSTEM START PULLING REPLICATION LOG");
+    restore(a, "t");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "u")))
+        .contains("replica a has begun");
+    assertThat(world.keeper().paths()).contains("/u/metadata");
+    restore(a, "u");
+    restore(b, "t");
+    refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> b.sql(SUMS));
+    restore(b, "u");
+    allShow(11, 11);
+  }
+
+  @Test
+  void otherTablesAndForcedOnesAreRestoredFromAnyReplica() {
+    world.everywhere(table("alone"));
+    a.sql("INSERT INTO alone VALUES (0, 1, 0)");
+    commit(a, 1);
+    loseZnodesBeforeTheLogIsRead();
+    restore(a, "t");
+    restore(b, "alone");
+    force(b, "u");
+    assertThat(b.sql("SELECT (SELECT sum(x) FROM alone), (SELECT sum(x) FROM u)"))
+        .containsExactly("1\t1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"t", "u"})
+  void aPartnerWithoutRowsStopsNoRestore(String empty) {
+    commit(a, 1);
+    a.sql("TRUNCATE TABLE " + empty);
+    world.settle();
+    world.loseZnodes();
+    seconds(60);
+    for (String table : List.of("t", "u")) {
+      restore(a, table);
+      restore(b, table);
+    }
+    allShow(empty.equals("t") ? 0 : 1, empty.equals("u") ? 0 : 1);
+  }
+
+  @Test
+  void theRestoreAfterAnEarlierLossBindsNoLaterOne() {
+    commit(a, 1);
+    loseZnodesBeforeTheLogIsRead();
+    restore(a, "t", "u");
+    seconds(10);
+    restore(b, "t", "u");
+    world.settle();
+    loseZnodesOf("u");
+    restore(b, "u");
+    restore(a, "u");
+    allShow(11, 11);
+  }
+
+  @Test
+  void aPartnerThatKeptItsZnodesAnswersAgainAfterARestore() {
+    commit(a, 1);
+    world.settle();
+    loseZnodesOf("u");
+    restore(a, "u");
+    restore(b, "u");
+    seconds(2);
+    assertThat(b.sql(SUMS)).containsExactly("1\t1");
+  }
+
+  /** ZooKeeper is set back to before a transaction of which b has never read. */
+  private void setBackBeforeTheLogIsRead() {
+    world.settle();
+    ZnodeTree copy = world.keeper().copy();
+    b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    commit(a, 10);
+    world.restoreZnodes(copy);
+    seconds(60);
+    b.sql("SYSTEM START PULLING REPLICATION LOG");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPartnerThatIsActiveWithAnOlderCopyDoesNotCountAsRestored(boolean restoredBefore) {
+    commit(a, 1);
+    if (restoredBefore) {
+      world.settle();
+      world.loseZnodes();
+      seconds(60);
+      restore(a, "t", "u");
+      restore(b, "t", "u");
+    }
+    setBackBeforeTheLogIsRead();
+    restore(a, "t");
+    restore(b, "t");
+    staysBehind(b);
+    assertThat(refused(ErrorCode.TABLE_IS_READ_ONLY, () -> commit(b, 100)))
+        .contains("until replica a has restored it");
+    restore(a, "u");
+    staysBehind(b);
+    restore(b, "u");
+    allShow(11, 11);
+    assertThat(world.keeper().paths()).noneMatch(path -> path.endsWith(".coppice_restore"));
+  }
+
+  @Test
+  void aForcedStatementEndsTheWaitForAReplicaThatIsGone() {
+    commit(a, 1);
+    setBackBeforeTheLogIsRead();
+    restore(a, "t");
+    restore(b, "t");
+    seconds(10);
+    a.stop();
+    refused(ErrorCode.BAD_ARGUMENTS, () -> restore(b, "u"));
+    staysBehind(b);
+    force(b, "u");
+    seconds(5);
+    assertThat(b.sql(SUMS)).containsExactly("11\t1");
+  }
+
+  @Test
+  void aReplicaThatHasRestoredItsEmptyTableWaitsForThePartners() {
+    a.sql("INSERT INTO u VALUES (0, 1, 0)");
+    loseZnodesBeforeTheLogIsRead();
+    restore(b, "t");
+    restore(a, "t");
+    staysBehind(b);
+    restore(a, "u");
+    restore(b, "u");
+    allShow(10, 11);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "t", "u"})
+  void anEmptyReplicaThatComesFirstStopsNoRestore(String truncated) {
+    b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    commit(a, 1);
+    if (!truncated.isEmpty()) {
+      a.sql("TRUNCATE TABLE " + truncated);
+    }
+    seconds(10);
+    world.loseZnodes();
+    seconds(60);
+    b.sql("SYSTEM START PULLING REPLICATION LOG");
+    restore(b, "t", "u");
+    restore(a, "t", "u");
+    allShow(truncated.equals("t") ? 0 : 1, truncated.equals("u") ? 0 : 1);
+    commit(b, 10);
+  }
+
+  @Test
+  void tablesThatNoTransactionConnectsAreRestoredApart() {
+    b.sql(table("v"));
+    b.sql(table("w"));
+    commit(b, List.of("INSERT INTO v VALUES (0, 5, 0)", "INSERT INTO w VALUES (0, 5, 0)"));
+    commit(a, 1);
+    loseZnodesBeforeTheLogIsRead();
+    restore(a, "t");
+    restore(b, "t", "v", "w");
+    assertThat(b.sql("SELECT (SELECT sum(x) FROM v), (SELECT sum(x) FROM w)"))
+        .containsExactly("5\t5");
+    restore(a, "u");
+    restore(b, "u");
+    allShow(11, 11);
+  }
+
+  @Test
+  void aReplicaThatLacksAPartnerIsNotRestoredFirst() {
+    commit(a, 1);
+    world.settle();
+    b.sql("DETACH TABLE u");
+    loseZnodesBeforeTheLogIsRead();
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "t"))).contains("lacks /u");
+    restore(a, "t", "u");
+    restore(b, "t");
+    b.sql("ATTACH TABLE u");
+    staysBehind(b);
+    restore(b, "u");
+    allShow(11, 11);
+  }
+
+  @Test
+  void aSourceThatNeverHeardOfAPartnerIsNotJoined() {
+    insert(a, 1);
+    world.settle();
+    b.sql("DROP TABLE u SYNC");
+    b.stop();
+    commit(a, 10);
+    a.stop();
+    wipe("/t");
+    a.start();
+    b.start();
+    seconds(60);
+    restore(b, "t");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(a, "t")))
+        .contains("lacks its transactions with /u");
+    assertThat(a.sql(SUMS)).containsExactly("11\t10");
+  }
+
+  @Test
+  void theLogOfAPartnerTellsThatAReplicaLacksATransaction() {
+    insert(a, 1);
+    world.settle();
+    b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    commit(a, 10);
+    loseZnodesOf("t");
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "t"));
+    restore(a, "t");
+    restore(b, "t");
+    allShow(11, 10);
+  }
+
+  @Test
+  void anOlderCopyDoesNotPassForTheDropOfHalfATransaction() {
+    commit(a, 1);
+    world.settle();
+    ZnodeTree copy = world.keeper().copy();
+    b.sql("SYSTEM STOP PULLING REPLICATION LOG u");
+    commit(a, 10);
+    seconds(10);
+    world.restoreZnodes(copy);
+    b.sql("SYSTEM START PULLING REPLICATION LOG u");
+    seconds(60);
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "t"));
+    restore(a, "t", "u");
+    restore(b, "t", "u");
+    allShow(11, 11);
+  }
+
+  @Test
+  void aFormerPartOfTheSameNameDoesNotPassForOneOfANewTransaction() {
+    commit(a, 1);
+    commit(a, 2);
+    a.sql("OPTIMIZE TABLE u FINAL");
+    world.settle();
+    loseZnodesOf("u");
+    restore(a, "u");
+    commit(a, 10);
+    staysBehind(b);
+    restore(b, "u");
+    allShow(13, 13);
+  }
+}
