@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /**
  * One seed of {@link TransactionSimulationTest}. Transactions connect t with u, and u with v, while
  * replicas lag. Then ZooKeeper loses all znodes or those of one table, or comes back from a copy.
- * Operators restore the tables on all machines at once, in any order and among faults. Until they
+ * Operators restore the tables in any order, one by one or at once and among faults. Until they
  * force a restore, no read may have a part of a transaction.
  */
 final class RestoreRun {
@@ -51,6 +51,14 @@ final class RestoreRun {
   private final Set<SimReplica> restarting = new HashSet<>();
   private boolean reading = true;
 
+  /** Which replicas lag when the znodes are lost. */
+  private enum Lag {
+    NONE,
+    /** Only machine a has read its logs since the copy was made. */
+    SINCE_THE_COPY,
+    ANY
+  }
+
   RestoreRun(SimWorld world, UnaryOperator<Coordinator> sessions) {
     this.world = world;
     machines =
@@ -71,14 +79,18 @@ final class RestoreRun {
   }
 
   void play() {
-    boolean lagging = below(5) > 0;
-    boolean setBack = below(3) == 0;
-    ZnodeTree copy = write(lagging);
+    Lag lag = any(List.of(Lag.NONE, Lag.SINCE_THE_COPY, Lag.SINCE_THE_COPY, Lag.ANY));
+    boolean lagging = lag != Lag.NONE;
+    boolean setBack = below(5) < 2;
+    ZnodeTree copy = write(lag);
     List<SimWorld.Task<Boolean>> readers =
         machines.stream().map(machine -> world.begin(() -> keepReading(machine))).toList();
     lose(copy, setBack);
-    boolean writing = lagging && below(2) == 0;
-    restoreAmongFaults(lagging, writing);
+    if (below(2) == 0) {
+      restoreAmongFaults(lagging);
+    } else {
+      restoreInTurn(lagging);
+    }
     for (int round = 0; round < 3; round++) {
       machines.forEach(machine -> TABLES.forEach(table -> restore(machine, table)));
     }
@@ -96,10 +108,23 @@ final class RestoreRun {
   }
 
   /** Returns a copy of ZooKeeper from some moment. */
-  private ZnodeTree write(boolean lagging) {
+  private ZnodeTree write(Lag lag) {
+    if (lag == Lag.SINCE_THE_COPY) {
+      for (int step = below(3); step > 0; step--) {
+        transact(any(machines));
+      }
+      machines.get(0).sql("INSERT INTO %s VALUES (0, -1)".formatted(any(TABLES)));
+      world.settle();
+      ZnodeTree copy = world.keeper().copy();
+      machines.subList(1, 3).forEach(one -> one.sql("SYSTEM STOP PULLING REPLICATION LOG"));
+      for (int step = 2 + below(3); step > 0; step--) {
+        transact(machines.get(0));
+      }
+      return copy;
+    }
     ZnodeTree copy = world.keeper().copy();
     for (int step = 3 + below(8); step > 0; step--) {
-      if (lagging && below(2) == 0) {
+      if (lag == Lag.ANY && below(2) == 0) {
         attempt(
             any(machines),
             "SYSTEM STOP "
@@ -119,7 +144,7 @@ final class RestoreRun {
         copy = world.keeper().copy();
       }
     }
-    if (!lagging) {
+    if (lag == Lag.NONE) {
       world.settle();
     }
     return copy;
@@ -146,7 +171,22 @@ final class RestoreRun {
     }
   }
 
-  private void restoreAmongFaults(boolean lagging, boolean writing) {
+  /** One operator, after each of whose statements the replicas have time to catch up. */
+  private void restoreInTurn(boolean lagging) {
+    for (int step = 0; step < 12; step++) {
+      restore(any(machines), any(TABLES));
+      if (lagging && below(6) == 0) {
+        transact(any(machines));
+      }
+      world.run(Duration.ofSeconds(2));
+      for (SimReplica machine : machines) {
+        read(machine, List.of("t", "u"));
+        read(machine, List.of("u", "v"));
+      }
+    }
+  }
+
+  private void restoreAmongFaults(boolean lagging) {
     world.setWeather(new Weather(0.3, 0.1, 0.002 * below(4), 0.2));
     List<SimWorld.Task<Boolean>> work = new ArrayList<>();
     for (SimReplica machine : machines) {
@@ -154,7 +194,7 @@ final class RestoreRun {
       work.add(SeededRuns.repeat(world, 2, () -> restore(machine, any(TABLES))));
     }
     work.add(SeededRuns.repeat(world, below(3), this::cutPower));
-    if (writing) {
+    if (lagging && below(2) == 0) {
       work.add(SeededRuns.repeat(world, 6, () -> transact(any(machines))));
     }
     if (lagging && below(4) == 0) {

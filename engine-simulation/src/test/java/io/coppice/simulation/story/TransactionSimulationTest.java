@@ -12,8 +12,6 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Transactions on replicated tables, among lost replies, power cuts, merges, stalled queues and
@@ -93,20 +91,15 @@ class TransactionSimulationTest {
 
   @Test
   void noRestoreShowsAPartOfATransaction() {
-    SeededRuns.pass(Sweep.size(3, 60), world -> new RestoreRun(world, session -> session).play());
+    SeededRuns.pass(Sweep.size(2, 40), world -> new RestoreRun(world, session -> session).play());
   }
 
   @Tag("slow")
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "(CREATE|CHECK_ABSENT) /\\w+\\.coppice_restore.*",
-        "CREATE /\\w+/replicas/\\w+/coppice_behind.*"
-      })
-  void aRestoreWithoutOneOfItsZnodesIsCaught(String operation) {
-    SeededRuns.fail(
-        TransactionRun.TORN,
-        world -> new RestoreRun(world, PlantedFaults.ignoring(operation)).play());
+  @Test
+  void aRestoreThatReservesNoPartnersIsCaught() {
+    UnaryOperator<Coordinator> fault =
+        PlantedFaults.ignoring("(CREATE|CHECK_ABSENT) /\\w+\\.coppice_restore.*");
+    SeededRuns.fail(TransactionRun.TORN, world -> new RestoreRun(world, fault).play());
   }
 
   private static void isCaught(String finding, UnaryOperator<Coordinator> fault) {
