@@ -69,8 +69,11 @@ final class RestoredPartners {
     List<String> dropped = TransactionGuards.dropped(session, List.copyOf(absent));
     try {
       for (Map.Entry<String, List<String>> table : links.entrySet()) {
-        open.get(table.getKey())
-            .pair(table.getValue().stream().filter(path -> !dropped.contains(path)).toList());
+        Member linked = open.get(table.getKey());
+        Set<String> unknown = new TreeSet<>(table.getValue());
+        dropped.forEach(unknown::remove);
+        unknown.removeAll(linked.partners()); // a detached one has not fallen behind by this look
+        linked.pair(unknown);
       }
     } catch (IOException e) {
       throw replica.typed(e);

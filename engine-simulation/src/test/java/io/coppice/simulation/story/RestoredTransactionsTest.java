@@ -3,6 +3,7 @@ package io.coppice.simulation.story;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Op;
 import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
@@ -387,5 +388,17 @@ class RestoredTransactionsTest extends TwoTables {
     staysBehind(b);
     restore(b, "u");
     allShow(13, 13);
+  }
+
+  @Test
+  void aPartnerThatARefusalAsksForMayBeAttached() {
+    commit(a, 1);
+    setBackBeforeTheLogIsRead();
+    a.sql("DETACH TABLE u");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(a, "t"))).contains("lacks /u");
+    a.sql("ATTACH TABLE u");
+    restore(a, "t", "u");
+    restore(b, "t", "u");
+    allShow(11, 11);
   }
 }
