@@ -26,15 +26,17 @@ final class EarlierReplicas {
     List<Op> ops = new ArrayList<>();
     for (Peer peer : Peer.all(session, replica.paths())) {
       if (peer.host().isEmpty()) {
-        ops.add(peer.unchanged()); // it has yet to clone a replica, which puts it behind
+        ops.add(peer.unchanged()); // it has had no epoch, and the table's first replica clones none
       } else if (!peer.loader() && peer.mark().filter(ReplicaMark::transactions).isPresent()) {
         String mark = Znodes.text(session.get(peer.paths().mark()));
         ops.add(Op.set(peer.paths().host(), peer.host(), peer.hostVersion()));
         ops.add(Op.set(peer.paths().mark(), ReplicaMark.renewed(mark, peer.hostVersion() + 1)));
-        String flag = peer.paths().of(FLAG);
-        if (session.get(flag).isEmpty()) {
-          ops.add(Op.create(flag, ""));
-        }
+      } else {
+        continue;
+      }
+      String flag = peer.paths().of(FLAG);
+      if (session.get(flag).isEmpty()) {
+        ops.add(Op.create(flag, ""));
       }
     }
     return ops;

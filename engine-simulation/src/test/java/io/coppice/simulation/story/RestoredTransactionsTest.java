@@ -401,4 +401,23 @@ class RestoredTransactionsTest extends TwoTables {
     restore(b, "t", "u");
     allShow(11, 11);
   }
+
+  @Test
+  void aFirstReplicaThatHasNotBeenActiveBeginsBehind() {
+    commit(a, 1);
+    world.settle();
+    world.loseZnodes();
+    seconds(60);
+    SimReplica c = world.add("c");
+    c.sql(table("t"));
+    c.sql(table("u"));
+    c.stop();
+    world.keeper().apply(Op.set("/t/replicas/c/host", "")); // as before its first epoch
+    restore(a, "t");
+    c.start();
+    staysBehind(c);
+    restore(a, "u");
+    restore(b, "t", "u");
+    allShow(1, 1);
+  }
 }
