@@ -103,9 +103,19 @@ public final class TransactionFollower implements PendingTransactions.Epoch {
       catchUp();
     }
     if (member.hasNewAbsentTables()) {
-      tenure.session().sync();
-      member.forgetDropped(paths -> TransactionGuards.dropped(tenure.session(), paths));
+      member.forgetDropped(this::droppedTables, this::linkedTables);
     }
+  }
+
+  private List<String> droppedTables(List<String> paths) {
+    tenure.session().sync();
+    return TransactionGuards.dropped(tenure.session(), paths);
+  }
+
+  private List<String> linkedTables(List<String> paths) {
+    return TransactionGuards.links(tenure.session(), paths).values().stream()
+        .flatMap(List::stream)
+        .toList();
   }
 
   /** The missing parts that were dropped, or never committed. */

@@ -220,26 +220,35 @@ public final class PendingTransactions {
         write(file.getKey(), file.getValue());
       }
     }
-    unlist(List.of(key));
+    unlist(List.of(key), any -> false);
   }
 
   /** Forgets a replica that was dropped. */
   public synchronized void forget(ReplicaKey key) {
     try {
       if (!members.containsKey(key)) {
-        unlist(List.of(key));
+        unlist(List.of(key), any -> false);
       }
     } catch (IOException e) {
       LOG.log(Level.DEBUG, "a dropped table stays listed", e);
     }
   }
 
+  /**
+   * Takes tables off the list, and out of the partners of the others.
+   *
+   * @param kept matches those that keep a line, without partners
+   */
   @GuardedBy("this")
-  private void unlist(Collection<ReplicaKey> keys) throws IOException {
-    if (!Collections.disjoint(tables.keySet(), keys)) {
-      Map<ReplicaKey, ListedTable> next = new LinkedHashMap<>(tables);
-      keys.forEach(next::remove);
-      next.replaceAll((key, table) -> table.without(key, keys));
+  private void unlist(Collection<ReplicaKey> keys, Predicate<ReplicaKey> kept) throws IOException {
+    if (Collections.disjoint(tables.keySet(), keys)) {
+      return;
+    }
+    Map<ReplicaKey, ListedTable> next = new LinkedHashMap<>(tables);
+    keys.forEach(next::remove);
+    next.replaceAll((key, table) -> table.without(key, keys));
+    keys.stream().filter(kept).forEach(key -> next.put(key, ListedTable.NEW.withBehind(true)));
+    if (!next.equals(tables)) {
       store(next);
     }
   }
@@ -840,21 +849,32 @@ public final class PendingTransactions {
 
     /**
      * Takes the tables off the server's list that it does not have, and that are dropped
-     * everywhere.
+     * everywhere. A table whose znodes are lost looks the same, and may be detached here. So one
+     * that a link still names only ceases to be a partner, and stays behind.
      *
      * @param dropped finds those among some paths. It runs without the lock
+     * @param links finds the paths that the links of some tables name. It runs without the lock
      */
-    public void forgetDropped(UnaryOperator<List<String>> dropped) throws IOException {
-      List<String> paths = new ArrayList<>();
+    public void forgetDropped(
+        UnaryOperator<List<String>> dropped, UnaryOperator<List<String>> links) throws IOException {
+      List<String> absent = new ArrayList<>();
+      List<String> present = new ArrayList<>();
       synchronized (PendingTransactions.this) {
-        newlyAbsent.removeIf(key::isBeside);
+        Set<ReplicaKey> awaited = pending.tables();
+        if (!newlyAbsent.removeIf(other -> key.isBeside(other) && !awaited.contains(other))) {
+          return;
+        }
         for (ReplicaKey other : tables.keySet()) {
-          if (key.isBeside(other) && isAbsent(other)) {
-            paths.add(other.path());
+          if (key.isBeside(other)) {
+            (isAbsent(other) ? absent : present).add(other.path());
           }
         }
       }
-      List<ReplicaKey> gone = dropped.apply(paths).stream().map(key::beside).toList();
+      List<ReplicaKey> gone = dropped.apply(absent).stream().map(key::beside).toList();
+      if (gone.isEmpty()) {
+        return;
+      }
+      List<String> linked = links.apply(present);
       synchronized (PendingTransactions.this) {
         List<ReplicaKey> unused = new ArrayList<>();
         for (ReplicaKey other : gone) {
@@ -862,7 +882,7 @@ public final class PendingTransactions {
             unused.add(other);
           }
         }
-        unlist(unused);
+        unlist(unused, other -> linked.contains(other.path()));
       }
     }
 

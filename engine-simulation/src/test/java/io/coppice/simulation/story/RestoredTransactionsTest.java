@@ -420,4 +420,44 @@ class RestoredTransactionsTest extends TwoTables {
     restore(b, "t", "u");
     allShow(1, 1);
   }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDetachedPartnerWithoutZnodesDoesNotPassForDropped(boolean cloned) {
+    a.sql("INSERT INTO u VALUES (0, 1, 0)");
+    insert(a, 1);
+    world.settle();
+    b.sql("DETACH TABLE u PERMANENTLY");
+    b.sql(cloned ? "DROP TABLE t SYNC" : "SYSTEM STOP PULLING REPLICATION LOG");
+    commit(a, 10);
+    loseZnodesOf("u");
+    if (cloned) {
+      b.sql(table("t"));
+    }
+    seconds(10);
+    b.sql("ATTACH TABLE u");
+    staysBehind(b);
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "u"));
+    restore(a, "u");
+    restore(b, "u");
+    allShow(11, 11);
+  }
+
+  @Test
+  void aPartnerThatIsDroppedBeforeItsTransactionIsReadStopsNoRestore() {
+    b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    commit(a, 1);
+    world.everywhere("DROP TABLE u SYNC");
+    b.sql("SYSTEM STOP FETCHES t");
+    seconds(600);
+    b.sql("SYSTEM START PULLING REPLICATION LOG t");
+    seconds(5);
+    b.sql("SYSTEM START FETCHES t");
+    world.settle();
+    world.loseZnodes();
+    seconds(60);
+    restore(b, "t");
+    restore(a, "t");
+    endsWith(0, 1);
+  }
 }
