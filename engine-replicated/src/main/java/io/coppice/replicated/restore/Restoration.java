@@ -8,6 +8,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Znode;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.health.Membership;
@@ -127,7 +128,7 @@ public final class Restoration {
               refusal = Optional.empty();
               return false;
             }
-            throw replica.error(ErrorCode.BAD_ARGUMENTS, "nothing to restore: its znodes exist");
+            throw nothingToRestore(session);
           }
           try {
             if (outdated) {
@@ -144,6 +145,18 @@ public final class Restoration {
           }
           return true;
         });
+  }
+
+  private EngineException nothingToRestore(Coordinator session) {
+    return replica.error(
+        ErrorCode.BAD_ARGUMENTS,
+        "nothing to restore: its znodes exist%s",
+        RestoreReservation.of(session, replica)
+            .map(
+                one ->
+                    ". The table waits for replica %s to restore it. If that is gone, set %s = 1"
+                        .formatted(one.replica(), ChangeKeys.COPPICE_ALLOW_ROW_LOSS))
+            .orElse(""));
   }
 
   /** Takes the table as it is, for good. False if it waited for no other replica. */

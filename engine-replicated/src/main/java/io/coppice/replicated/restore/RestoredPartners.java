@@ -123,10 +123,16 @@ final class RestoredPartners {
 
   private void objectTo(TablePaths other, Optional<RestoreClaim> claim) {
     claim.ifPresent(one -> sources.add(one.replica()));
-    objections.add(
+    String objection =
         "%s was restored from %s, so the two may get only a part of a transaction. Restore this table there first"
             .formatted(
-                other.root(), claim.map(one -> "replica " + one.replica()).orElse("elsewhere")));
+                other.root(), claim.map(one -> "replica " + one.replica()).orElse("elsewhere"));
+    if (session.get(replica.own().host()).isPresent()) { // only this replica may find them outdated
+      objection +=
+          ". If there is nothing to restore, run SYSTEM DROP REPLICA '%s' FROM ZKPATH '%s' there and try again"
+              .formatted(replica.name(), own);
+    }
+    objections.add(objection);
   }
 
   private void inspect(TablePaths other, Optional<RestoreReservation> reserved) {

@@ -260,7 +260,8 @@ class RestoredTransactionsTest extends TwoTables {
     restore(b, "t");
     seconds(10);
     a.stop();
-    refused(ErrorCode.BAD_ARGUMENTS, () -> restore(b, "u"));
+    assertThat(refused(ErrorCode.BAD_ARGUMENTS, () -> restore(b, "u")))
+        .contains("waits for replica a", "coppice_allow_row_loss");
     staysBehind(b);
     force(b, "u");
     seconds(5);
@@ -459,5 +460,26 @@ class RestoredTransactionsTest extends TwoTables {
     restore(b, "t");
     restore(a, "t");
     endsWith(0, 1);
+  }
+
+  @Test
+  void aRefusalNamesTheRepairIfTheFirstReplicaHasNothingToRestore() {
+    commit(a, 1);
+    world.settle();
+    ZnodeTree copy = world.keeper().copy();
+    a.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    insert(a, 100);
+    commit(b, 10);
+    world.restoreZnodes(copy);
+    seconds(60);
+    a.sql("SYSTEM START PULLING REPLICATION LOG");
+    restore(a, "t");
+    restore(b, "t");
+    String drop = "SYSTEM DROP REPLICA 'b' FROM ZKPATH '/u'";
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "u"))).contains(drop);
+    refused(ErrorCode.BAD_ARGUMENTS, () -> restore(a, "u"));
+    a.sql(drop);
+    restore(b, "u");
+    allShow(101, 1);
   }
 }
