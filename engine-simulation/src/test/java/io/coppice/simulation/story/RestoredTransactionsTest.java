@@ -444,6 +444,34 @@ class RestoredTransactionsTest extends TwoTables {
     allShow(11, 11);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "DROP TABLE u",
+        "DROP TABLE u SYNC",
+        "CREATE OR REPLACE TABLE u (x Int8) ENGINE = Memory",
+        "RENAME TABLE u TO w"
+      })
+  void aPartnerThatIsDroppedOrRenamedStopsNoRestore(String how) {
+    commit(a, 1);
+    world.settle();
+    world.everywhere(how);
+    seconds(5);
+    a.stop();
+    a.start();
+    world.settle();
+    world.loseZnodes();
+    seconds(60);
+    restore(a, "t");
+    restore(b, "t");
+    if (how.startsWith("RENAME")) {
+      restore(a, "w");
+      restore(b, "w");
+    }
+    seconds(5);
+    endsWith(0, 1);
+  }
+
   @Test
   void aPartnerThatIsDroppedBeforeItsTransactionIsReadStopsNoRestore() {
     b.sql("SYSTEM STOP PULLING REPLICATION LOG");
@@ -460,6 +488,42 @@ class RestoredTransactionsTest extends TwoTables {
     restore(b, "t");
     restore(a, "t");
     endsWith(0, 1);
+  }
+
+  @Test
+  void replicasThatAreCreatedDuringARestoreWaitForItsEnd() {
+    commit(a, 1);
+    world.settle();
+    world.loseZnodes();
+    seconds(60);
+    restore(a, "t");
+    SimReplica c = world.add("c");
+    c.sql(table("t"));
+    c.sql(table("u"));
+    staysBehind(c);
+    b.sql("DROP TABLE t SYNC");
+    b.sql(table("t"));
+    staysBehind(b);
+    restore(a, "u");
+    staysBehind(b);
+    b.sql("DROP TABLE u SYNC");
+    b.sql(table("u"));
+    seconds(5);
+    allShow(1, 1);
+  }
+
+  @Test
+  void theDropOfAReservedTableEndsItsReservation() {
+    commit(a, 1);
+    world.settle();
+    world.loseZnodes();
+    seconds(60);
+    restore(a, "t");
+    a.sql("DROP TABLE u");
+    a.sql(table("u"));
+    commit(a, 10);
+    restore(b, "t", "u");
+    allShow(11, 10);
   }
 
   @Test
@@ -481,5 +545,22 @@ class RestoredTransactionsTest extends TwoTables {
     a.sql(drop);
     restore(b, "u");
     allShow(101, 1);
+  }
+
+  @Test
+  void theTargetOfAViewIsRestoredWithItsSource() {
+    world.everywhere("CREATE MATERIALIZED VIEW copy TO u AS SELECT * FROM t");
+    commit(a, List.of("INSERT INTO t VALUES (0, 1, 0)"));
+    world.settle();
+    b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    commit(a, List.of("INSERT INTO t VALUES (0, 10, 0)"));
+    world.loseZnodes();
+    seconds(60);
+    b.sql("SYSTEM START PULLING REPLICATION LOG");
+    restore(a, "u");
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "t"));
+    restore(a, "t");
+    restore(b, "u", "t");
+    allShow(11, 11);
   }
 }
