@@ -218,14 +218,17 @@ final class RestoredPartners {
       throw partners.refusal(
           "the table has other rows now, but those that were written together with it have this replica's. Drop the table's other replicas first");
     }
-    if (claim.isPresent() && session.get(RestoreClaim.member(replica)).isEmpty()) {
-      replica.transactions().ifPresent(member -> partners.requireKnownTo(claim.get(), member));
+    if (session.get(RestoreClaim.member(replica)).isEmpty()) {
+      replica.transactions().ifPresent(member -> partners.requireKnownTo(claim, member));
     }
     return List.of();
   }
 
-  /** A source that has never heard of a partner lacks the transactions that the partner keeps. */
-  private void requireKnownTo(RestoreClaim claim, Member member) {
+  /**
+   * A source that has never heard of a partner lacks the transactions that the partner keeps. So
+   * does a table that CREATE has made anew, which has no claim.
+   */
+  private void requireKnownTo(Optional<RestoreClaim> claim, Member member) {
     Set<String> unknown = new TreeSet<>(member.partners());
     TransactionGuards.links(session, replica.paths()).forEach(unknown::remove);
     for (String path : unknown) {
@@ -235,8 +238,11 @@ final class RestoredPartners {
           && session.get(new TablePaths(path).replica(replica.name()).host()).isPresent()
           && !other.isAhead(session)) {
         throw refusal(
-            "the table was restored from replica %s, which lacks its transactions with %s. Drop the table there first"
-                .formatted(claim.replica(), path));
+            claim.isPresent()
+                ? "the table was restored from replica %s, which lacks its transactions with %s. Drop the table there first"
+                    .formatted(claim.get().replica(), path)
+                : "the table was made anew, and may lack its transactions with %s. Drop its other replicas first"
+                    .formatted(path));
       }
     }
   }

@@ -563,4 +563,34 @@ class RestoredTransactionsTest extends TwoTables {
     restore(b, "u", "t");
     allShow(11, 11);
   }
+
+  @Test
+  void aTableThatWasCreatedAndFilledAnewIsNotJoinedBesideItsPartner() {
+    commit(a, 1);
+    world.settle();
+    loseZnodesOf("t");
+    SimReplica c = world.add("c");
+    c.sql(table("t"));
+    insert(c, 100);
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(a, "t")))
+        .contains("its transactions with /u", "Drop its other replicas");
+    assertThat(a.sql(SUMS)).containsExactly("1\t1");
+    c.sql("DROP TABLE t SYNC");
+    c.stop();
+    restore(a, "t");
+    restore(b, "t");
+    allShow(1, 1);
+  }
+
+  @Test
+  void aReplicaThatWasDroppedJoinsItsTablesAgain() {
+    commit(a, 1);
+    world.settle();
+    b.stop();
+    a.sql("SYSTEM DROP REPLICA 'b' FROM TABLE t");
+    commit(a, 10);
+    b.start();
+    restore(b, "t");
+    allShow(11, 11);
+  }
 }
