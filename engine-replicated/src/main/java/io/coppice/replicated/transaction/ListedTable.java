@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -52,7 +53,7 @@ record ListedTable(String uuid, boolean behind, SortedSet<String> partners) {
 
   /** The paths of a table, its partners, their partners and so on. */
   static SortedSet<String> group(Map<ReplicaKey, ListedTable> tables, ReplicaKey key) {
-    SortedSet<String> group = new TreeSet<>(List.of(key.path()));
+    NavigableSet<String> group = new TreeSet<>(List.of(key.path()));
     Deque<String> open = new ArrayDeque<>(group);
     while (!open.isEmpty()) {
       tables.getOrDefault(key.beside(open.pop()), NEW).partners.stream()

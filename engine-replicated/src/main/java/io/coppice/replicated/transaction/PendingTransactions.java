@@ -769,7 +769,8 @@ public final class PendingTransactions {
       synchronized (PendingTransactions.this) {
         Set<ReplicaKey> keys = new LinkedHashSet<>(List.of(key));
         pending.of(key).values().forEach(owners -> keys.addAll(tablesOf(owners)));
-        return keys.stream().map(members::get).filter(Objects::nonNull).toList();
+        Map<ReplicaKey, Member> open = members;
+        return keys.stream().map(open::get).filter(Objects::nonNull).toList();
       }
     }
 
