@@ -13,6 +13,7 @@ import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.plan.Leader;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.TablePaths;
+import io.coppice.replicated.replica.TransactionGuards;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.shared.DroppedObjects;
 import io.coppice.replicated.znode.ReplicaMark;
@@ -449,7 +450,10 @@ public final class Membership {
     List<Op> ops =
         new ArrayList<>(List.of(Op.delete(paths.replicas()), Op.create(paths.of("dropped"), "")));
     DroppedObjects.noting(session, paths.shared()).ifPresent(ops::add);
-    Znodes.answered(session.multi(ops)); // refused while there are replicas
+    // It is refused while there are replicas.
+    if (Znodes.answered(session.multi(ops)) instanceof Committed) {
+      TransactionGuards.unlink(session, paths);
+    }
     finishDrop(session, paths);
   }
 

@@ -26,8 +26,8 @@ import java.util.stream.IntStream;
 /**
  * What a table needs in ZooKeeper to take part in a transaction. All its replicas must show
  * transactions whole. The znode {@code temp/coppice_transactions} has an empty child for each table
- * that was ever written together with it, itself too, named by the escaped path. A writer that adds
- * one deletes those of dropped tables.
+ * that was ever written together with it, itself too, named by the escaped path. The drop of a
+ * table's last replica deletes the links to it, because nobody else can tell a drop from a loss.
  *
  * <p>One epoch remembers both, so a steady writer reads nothing. Thread-safe.
  */
@@ -79,7 +79,7 @@ public final class TransactionGuards {
     missing.add(table.root());
     pathsOf(Znodes.names(there)).forEach(missing::remove);
     List<Op> ops = new ArrayList<>();
-    ops.add(there.isPresent() ? Op.set(root, "") : Op.create(root, ""));
+    ops.add(there.isPresent() ? Op.check(root, Op.ANY) : Op.create(root, ""));
     missing.forEach(path -> ops.add(Op.create(linkTo(table, path), "")));
     return ops;
   }
@@ -100,30 +100,35 @@ public final class TransactionGuards {
     requireFilled();
     String root = tenure.paths().of(LINKS);
     List<String> paths = partners.stream().map(one -> one.tenure.paths().root()).toList();
-    // The new version stops a writer that has just found one of the paths without a table.
-    List<List<Op>> creations =
-        new ArrayList<>(List.of(List.of(Op.create(root, "")), List.of(Op.set(root, ""))));
+    List<List<Op>> creations = new ArrayList<>(List.of(List.of(Op.create(root, ""))));
     paths.forEach(path -> creations.add(List.of(Op.create(linkTo(tenure.paths(), path), ""))));
     tenure.pipeline(creations).forEach(Znodes::answered); // refused if they are there
-    Znode links = tenure.require(Read.children(root));
-    List<String> others = new ArrayList<>(pathsOf(links.children()));
-    if (!others.containsAll(paths)) {
+    if (!pathsOf(tenure.require(Read.children(root)).children()).containsAll(paths)) {
       throw tenure
           .replica()
           .error(ErrorCode.KEEPER_EXCEPTION, "can't create the znodes below %s", root);
     }
     linked.removeIf(one -> one.tenure.ended());
     linked.addAll(partners);
-    others.removeAll(paths);
-    List<List<Op>> deletions =
-        dropped(tenure.session(), others).stream()
-            .map(
-                path ->
-                    List.of(
-                        Op.check(root, links.version()), Op.delete(linkTo(tenure.paths(), path))))
-            .toList();
+  }
+
+  /**
+   * Deletes the links to a table whose last replica has gone, while it still has its own. They stay
+   * if the path has a new table, or waits for a restore.
+   */
+  public static void unlink(Coordinator session, TablePaths table) {
+    List<List<Op>> deletions = new ArrayList<>();
+    for (String partner : links(session, table)) {
+      if (!partner.equals(table.root())) {
+        deletions.add(
+            List.of(
+                Op.checkAbsent(table.replicas()),
+                RestoreReservation.absent(table.root()),
+                Op.delete(linkTo(new TablePaths(partner), table.root()))));
+      }
+    }
     if (!deletions.isEmpty()) {
-      tenure.pipeline(deletions).forEach(Znodes::answered); // else the next link tries again
+      session.pipeline(deletions).forEach(Znodes::answered);
     }
   }
 

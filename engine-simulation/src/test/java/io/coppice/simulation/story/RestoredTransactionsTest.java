@@ -582,6 +582,33 @@ class RestoredTransactionsTest extends TwoTables {
     allShow(1, 1);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aWriterDoesNotTakeAPartnerWithoutZnodesForDropped(boolean writerLacksIt) {
+    insert(a, 1);
+    a.sql("INSERT INTO u VALUES (0, 1, 0)");
+    SimReplica c = world.add("c");
+    c.sql(table("u"));
+    world.settle();
+    b.sql("DROP TABLE u SYNC");
+    b.stop();
+    commit(a, 10);
+    world.settle();
+    loseZnodesOf("t");
+    commit(writerLacksIt ? c : a, List.of("INSERT INTO u VALUES (0, 0, 1), (1, 0, 1)"));
+    c.sql("SYSTEM SYNC REPLICA u");
+    a.sql("SYSTEM SYNC REPLICA u");
+    c.sql("DROP TABLE u SYNC");
+    c.stop();
+    b.start();
+    b.sql(table("u"));
+    staysBehind(b);
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "t"));
+    restore(a, "t");
+    restore(b, "t");
+    allShow(11, 11);
+  }
+
   @Test
   void aReplicaThatWasDroppedJoinsItsTablesAgain() {
     commit(a, 1);

@@ -334,7 +334,8 @@ class TransactionHazardsTest extends TwoTables {
     b.sql(table("other"));
     commit(b, List.of("INSERT INTO t VALUES (0, 2, 0)", "INSERT INTO other VALUES (0, 2, 0)"));
     assertThat(links()).noneMatch(path -> path.endsWith("staging"));
-    loadThrough("staging", 3);
+    a.sql(table("staging"));
+    commit(a, List.of("INSERT INTO t VALUES (0, 3, 0)", "INSERT INTO staging VALUES (0, 3, 0)"));
     assertThat(links()).anyMatch(path -> path.endsWith("staging"));
   }
 
