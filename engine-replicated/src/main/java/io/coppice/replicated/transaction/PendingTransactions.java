@@ -220,43 +220,51 @@ public final class PendingTransactions {
         write(file.getKey(), file.getValue());
       }
     }
-    unlist(List.of(key), any -> false);
+    unlist(List.of(key));
   }
 
   /** Forgets a replica that was dropped. */
   public synchronized void forget(ReplicaKey key) {
     try {
       if (!members.containsKey(key)) {
-        unlist(List.of(key), any -> false);
+        unlist(List.of(key));
       }
     } catch (IOException e) {
       LOG.log(Level.DEBUG, "a dropped table stays listed", e);
     }
   }
 
-  /**
-   * Takes tables off the list, and out of the partners of the others.
-   *
-   * @param kept matches those that keep a line, without partners
-   */
+  /** Takes tables off the list, and out of the partners of the others. */
   @GuardedBy("this")
-  private void unlist(Collection<ReplicaKey> keys, Predicate<ReplicaKey> kept) throws IOException {
+  private void unlist(Collection<ReplicaKey> keys) throws IOException {
     if (Collections.disjoint(tables.keySet(), keys)) {
       return;
     }
     Map<ReplicaKey, ListedTable> next = new LinkedHashMap<>(tables);
     keys.forEach(next::remove);
     next.replaceAll((key, table) -> table.without(key, keys));
-    keys.stream().filter(kept).forEach(key -> next.put(key, ListedTable.NEW.withBehind(true)));
-    if (!next.equals(tables)) {
-      store(next);
-    }
+    store(next);
   }
 
   /** Whether a table is listed although it has not been open here since. */
   @GuardedBy("this")
   private boolean isAbsent(ReplicaKey key) {
     return tables.containsKey(key) && tables.get(key).uuid().equals(ListedTable.NO_UUID);
+  }
+
+  /**
+   * Whether ZooKeeper can tell that an absent table was dropped. It cannot while a partner is not
+   * active, because the znode that names the table may be lost with that partner's.
+   */
+  @GuardedBy("this")
+  private boolean canBeJudged(ReplicaKey key) {
+    for (String path : tables.getOrDefault(key, ListedTable.NEW).partners()) {
+      ReplicaKey partner = key.beside(path);
+      if (!isAbsent(partner) && epochOf(partner).filter(one -> !one.ended()).isEmpty()) {
+        return false;
+      }
+    }
+    return pending.of(key).isEmpty();
   }
 
   /** Notes durably that tables take part in transactions, and perhaps that they are behind. */
@@ -851,7 +859,7 @@ public final class PendingTransactions {
     /**
      * Takes the tables off the server's list that it does not have, and that are dropped
      * everywhere. A table whose znodes are lost looks the same, and may be detached here. So one
-     * that a link still names only ceases to be a partner, and stays behind.
+     * that a link still names stays.
      *
      * @param dropped finds those among some paths. It runs without the lock
      * @param links finds the paths that the links of some tables name. It runs without the lock
@@ -861,13 +869,21 @@ public final class PendingTransactions {
       List<String> absent = new ArrayList<>();
       List<String> present = new ArrayList<>();
       synchronized (PendingTransactions.this) {
-        Set<ReplicaKey> awaited = pending.tables();
-        if (!newlyAbsent.removeIf(other -> key.isBeside(other) && !awaited.contains(other))) {
+        List<ReplicaKey> due = new ArrayList<>();
+        for (ReplicaKey other : newlyAbsent) {
+          if (key.isBeside(other) && canBeJudged(other)) {
+            due.add(other);
+          }
+        }
+        if (due.isEmpty()) {
           return;
         }
+        due.forEach(newlyAbsent::remove);
         for (ReplicaKey other : tables.keySet()) {
-          if (key.isBeside(other)) {
-            (isAbsent(other) ? absent : present).add(other.path());
+          if (key.isBeside(other) && !isAbsent(other)) {
+            present.add(other.path());
+          } else if (key.isBeside(other) && canBeJudged(other)) {
+            absent.add(other.path());
           }
         }
       }
@@ -879,11 +895,11 @@ public final class PendingTransactions {
       synchronized (PendingTransactions.this) {
         List<ReplicaKey> unused = new ArrayList<>();
         for (ReplicaKey other : gone) {
-          if (isAbsent(other) && pending.of(other).isEmpty()) {
+          if (isAbsent(other) && canBeJudged(other) && !linked.contains(other.path())) {
             unused.add(other);
           }
         }
-        unlist(unused, other -> linked.contains(other.path()));
+        unlist(unused);
       }
     }
 

@@ -609,6 +609,41 @@ class RestoredTransactionsTest extends TwoTables {
     allShow(11, 11);
   }
 
+  /** The replica b gets a table in its list that it lacks, and so looks for dropped ones. */
+  private void writeWithAnAbsentTable(String shared, String absent) {
+    world.everywhere(table(shared));
+    a.sql(table(absent));
+    commit(a, Stream.of(shared, absent).map("INSERT INTO %s VALUES (0, 5, 0)"::formatted).toList());
+    seconds(10);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "true, false", "true, true"})
+  void aDetachedTableStaysBehindWhenItsPartnerLosesItsZnodesToo(boolean oneByOne, boolean first) {
+    insert(a, 1);
+    a.sql("INSERT INTO u VALUES (0, 1, 0)");
+    world.settle();
+    b.sql("DETACH TABLE u PERMANENTLY");
+    commit(a, 10);
+    seconds(10);
+    if (oneByOne) {
+      loseZnodesOf("u");
+      writeWithAnAbsentTable("v", "w");
+    }
+    loseZnodesOf("t");
+    loseZnodesOf("u");
+    if (first) {
+      assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "t")))
+          .contains("lacks /u");
+    }
+    writeWithAnAbsentTable("x", "y");
+    b.sql("ATTACH TABLE u");
+    staysBehind(b);
+    restore(a, "t", "u");
+    restore(b, "t", "u");
+    allShow(11, 11);
+  }
+
   @Test
   void aReplicaThatWasDroppedJoinsItsTablesAgain() {
     commit(a, 1);
