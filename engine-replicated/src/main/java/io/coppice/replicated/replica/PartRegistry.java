@@ -74,7 +74,10 @@ public final class PartRegistry {
       return part.name();
     }
 
-    /** Whether it counts; empty until that is known, at the latest when the next tenure begins. */
+    /**
+     * Whether it counts; empty until that is known, at the latest when the next tenure begins.
+     * After a restore it stays empty.
+     */
     public Optional<Boolean> committed() {
       return committed;
     }
@@ -203,6 +206,18 @@ public final class PartRegistry {
   public void abandon(Tenure tenure, List<Placed> parts) throws IOException {
     if (!tenure.ended()) {
       reject(parts.stream().filter(placed -> placed.committed.isEmpty()).toList());
+    }
+  }
+
+  /**
+   * Gives up the parts in doubt, whose outcome was lost with the znodes. Another replica may
+   * restore their rows, so their inserts stay in doubt and the objects of a shared table are kept.
+   */
+  public void leaveInDoubt() throws IOException {
+    for (Placed placed : List.copyOf(undecided.values())) {
+      local.parts().rollback(placed.part);
+      placed.offer.ifPresent(offer -> offer.decide(true));
+      undecided.remove(placed.name());
     }
   }
 

@@ -226,6 +226,9 @@ public final class Restoration {
       }
       throw e;
     }
+    if (phase == RestorePhase.REQUESTED) {
+      replica.registry().leaveInDoubt();
+    }
     // Again if it is SAVED already: a write that failed may not be durable.
     enter(RestorePhase.SAVED);
     if (!Znodes.text(session.get(replica.own().host())).isEmpty()) {

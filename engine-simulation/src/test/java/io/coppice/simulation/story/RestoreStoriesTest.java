@@ -78,6 +78,43 @@ class RestoreStoriesTest extends TwoReplicas {
     assertThat(detached(b)).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anInsertWhoseOutcomeIsLostWithTheZnodesIsNotCommittedAgain(boolean inTransaction) {
+    create();
+    insert(a, 1);
+    world.settle();
+    a.ensemble().failNext(Fault.LOSE_REPLY, COMMIT);
+    a.ensemble()
+        .afterNext(
+            COMMIT,
+            () -> {
+              seconds(1); // b fetches the rows
+              wipe("/t");
+              b.ensemble().expireSession();
+            });
+    String insert = "INSERT INTO t VALUES (0, 2, 2), (0, 3, 3)";
+    SimWorld.Task<Boolean> writing =
+        world.begin(
+            () -> {
+              if (inTransaction) {
+                TwoTables.commit(a, List.of(insert));
+              } else {
+                a.sql(insert);
+              }
+              return true;
+            });
+    seconds(2);
+    b.sql(RESTORE);
+    a.sql(RESTORE);
+    refused(
+        inTransaction
+            ? ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION
+            : ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+        writing::join);
+    endsWith(1, 2, 3);
+  }
+
   /** Sends the statement again only if nothing tells that it was accepted. */
   private void finishAndCheck(SimReplica cut, int step) {
     try {
