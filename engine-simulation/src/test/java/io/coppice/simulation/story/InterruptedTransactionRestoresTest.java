@@ -58,7 +58,7 @@ class InterruptedTransactionRestoresTest extends TwoTables {
   void aLostReplyToEveryRequest(Loss loss) {
     sweep(
         loss,
-        Sweep.size(13, 1),
+        Sweep.size(13, 3),
         (machine, step) -> {
           AtomicInteger left = new AtomicInteger(step);
           machine
@@ -73,7 +73,7 @@ class InterruptedTransactionRestoresTest extends TwoTables {
   void aSecondLossAfterEveryRequest(Loss loss) {
     sweep(
         loss,
-        Sweep.size(13, 1),
+        Sweep.size(13, 3),
         (machine, step) -> {
           AtomicInteger left = new AtomicInteger(step);
           machine
