@@ -450,10 +450,7 @@ public final class Membership {
     List<Op> ops =
         new ArrayList<>(List.of(Op.delete(paths.replicas()), Op.create(paths.of("dropped"), "")));
     DroppedObjects.noting(session, paths.shared()).ifPresent(ops::add);
-    // It is refused while there are replicas.
-    if (Znodes.answered(session.multi(ops)) instanceof Committed) {
-      TransactionGuards.unlink(session, paths);
-    }
+    Znodes.answered(session.multi(ops)); // refused while there are replicas
     finishDrop(session, paths);
   }
 
@@ -463,6 +460,7 @@ public final class Membership {
     String lock = dropped + "/lock";
     if (Znodes.answered(session.multi(List.of(Op.create(Op.Kind.CREATE_EPHEMERAL, lock, ""))))
         instanceof Committed) {
+      TransactionGuards.unlink(session, paths);
       DedupIds.forgetMoved(session, paths);
       // Only what tables have: the path of another table may lie below this one's.
       Set<String> own =

@@ -101,7 +101,16 @@ public final class TransactionGuards {
     String root = tenure.paths().of(LINKS);
     List<String> paths = partners.stream().map(one -> one.tenure.paths().root()).toList();
     List<List<Op>> creations = new ArrayList<>(List.of(List.of(Op.create(root, ""))));
-    paths.forEach(path -> creations.add(List.of(Op.create(linkTo(tenure.paths(), path), ""))));
+    for (TransactionGuards partner : partners) {
+      TablePaths other = partner.tenure.paths();
+      Op own = Op.create(linkTo(tenure.paths(), other.root()), "");
+      if (!partner.equals(this)) {
+        // Both directions at once, because a drop finds the links to a table by the table's own.
+        creations.add(List.of(Op.create(other.of(LINKS), "")));
+        creations.add(List.of(own, Op.create(linkTo(other, tenure.paths().root()), "")));
+      }
+      creations.add(List.of(own));
+    }
     tenure.pipeline(creations).forEach(Znodes::answered); // refused if they are there
     if (!pathsOf(tenure.require(Read.children(root)).children()).containsAll(paths)) {
       throw tenure
@@ -114,7 +123,8 @@ public final class TransactionGuards {
 
   /**
    * Deletes the links to a table whose last replica has gone, while it still has its own. They stay
-   * if the path has a new table, or waits for a restore.
+   * if the path has a new table or waits for a restore, or if a restore deletes outdated znodes,
+   * which it begins with the metadata.
    */
   public static void unlink(Coordinator session, TablePaths table) {
     List<List<Op>> deletions = new ArrayList<>();
@@ -122,6 +132,7 @@ public final class TransactionGuards {
       if (!partner.equals(table.root())) {
         deletions.add(
             List.of(
+                Op.check(table.metadata(), Op.ANY),
                 Op.checkAbsent(table.replicas()),
                 RestoreReservation.absent(table.root()),
                 Op.delete(linkTo(new TablePaths(partner), table.root()))));

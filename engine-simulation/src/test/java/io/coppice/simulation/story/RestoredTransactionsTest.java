@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
@@ -654,5 +655,20 @@ class RestoredTransactionsTest extends TwoTables {
     b.start();
     restore(b, "t");
     allShow(11, 11);
+  }
+
+  @Test
+  void theDeletionOfOutdatedZnodesKeepsTheLinksToTheirTable() {
+    commit(a, 1);
+    world.settle();
+    ZnodeTree copy = world.keeper().copy();
+    insert(a, 10);
+    world.settle();
+    world.restoreZnodes(copy);
+    seconds(60);
+    restore(a, "t");
+    restore(b, "t");
+    assertThat(world.keeper().paths()).contains("/u/temp/coppice_transactions/%2Ft");
+    allShow(11, 1);
   }
 }

@@ -6,7 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.Fault;
+import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.Table;
@@ -26,6 +30,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
@@ -326,6 +331,72 @@ class TransactionHazardsTest extends TwoTables {
     world.add("c").sql(table("t"));
     world.settle();
     world.running().forEach(one -> assertThat(rows(one)).hasSize(10));
+  }
+
+  private static final List<String> STAGED =
+      List.of("INSERT INTO t VALUES (0, 1, 0)", "INSERT INTO staging VALUES (0, 1, 0)");
+
+  @Test
+  void anInterruptedDropDeletesTheLinksToItsTable() {
+    a.sql(table("staging"));
+    commit(a, STAGED);
+    a.ensemble().failNext(Fault.LOSE_REPLY, SimEnsemble.touching("/staging/dropped"));
+    a.sql("DROP TABLE staging");
+    seconds(1200);
+    assertThat(links()).noneMatch(path -> path.endsWith("staging"));
+  }
+
+  @Test
+  void aDropThatAnotherServerFinishesDeletesTheLinksToItsTable() {
+    a.sql(table("staging"));
+    commit(a, STAGED);
+    a.ensemble().afterNext(SimEnsemble.touching("/staging/dropped"), () -> b.sql(table("staging")));
+    a.sql("DROP TABLE staging SYNC");
+    b.sql("DROP TABLE staging SYNC");
+    assertThat(links()).noneMatch(path -> path.endsWith("staging"));
+  }
+
+  @Test
+  void anInterruptedCommitLeavesNoLinkThatOutlivesItsTable() {
+    a.sql(table("staging"));
+    Predicate<List<Op>> linking = SimEnsemble.touching("/t/temp/coppice_transactions/%2Fstaging");
+    a.ensemble().failNext(Fault.CUT_BEHIND, linking);
+    a.ensemble().afterNext(linking, () -> a.ensemble().setReachable(false));
+    assertThatThrownBy(() -> commit(a, STAGED)).isInstanceOf(EngineException.class);
+    assertThat(links()).anyMatch(path -> path.endsWith("staging"));
+    a.ensemble().setReachable(true);
+    world.settle();
+    a.sql("DROP TABLE staging SYNC");
+    assertThat(links()).noneMatch(path -> path.endsWith("staging"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"everywhere", "lazily", "detached", "lagging"})
+  void stagingTablesDoNotPileUp(String how) {
+    commit(a, 1);
+    world.settle();
+    if (how.equals("detached")) {
+      b.sql("DETACH TABLE u PERMANENTLY");
+    } else if (how.equals("lagging")) {
+      b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    }
+    for (int x = 2; x <= 9; x++) {
+      String staging = "staging" + x;
+      List<SimReplica> owners = how.equals("detached") ? List.of(a) : List.of(a, b);
+      owners.forEach(one -> one.sql(table(staging)));
+      String row = " VALUES (0, %d, 0)".formatted(x);
+      commit(a, Stream.of("t", "u", staging).map(name -> "INSERT INTO " + name + row).toList());
+      String drop = "DROP TABLE " + staging + (how.equals("lazily") ? "" : " SYNC");
+      owners.forEach(one -> one.sql(drop));
+      seconds(10);
+    }
+    if (how.equals("detached")) {
+      b.sql("ATTACH TABLE u");
+    }
+    b.sql("SYSTEM START PULLING REPLICATION LOG");
+    seconds(600);
+    assertThat(links()).hasSize(2);
+    world.running().forEach(one -> assertThat(listedTables(one)).hasSizeLessThanOrEqualTo(3));
   }
 
   @Test
