@@ -49,6 +49,10 @@ import java.util.function.Supplier;
  * CommitAttempt}s for a transaction. Confined to one thread, used once.
  */
 public final class InsertCommit {
+  /** What to do about an insert in doubt. A restore loses the deduplication ids. */
+  public static final String RETRY_ADVICE =
+      "retry the insert, a duplicate is deduplicated unless SYSTEM RESTORE REPLICA has run since";
+
   final Tenures tenures;
   private final Replica replica;
   private final ReplicatedInsert asked;
@@ -161,8 +165,8 @@ public final class InsertCommit {
       if (givenUp && slices.stream().anyMatch(slice -> !slice.open() || slice.inDoubt())) {
         throw new EngineException(
             ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-            "%s: the insert may have been committed; retry it, a duplicate is deduplicated: %s"
-                .formatted(replica, e.getMessage()),
+            "%s: the insert may have been committed; %s: %s"
+                .formatted(replica, RETRY_ADVICE, e.getMessage()),
             e);
       }
       throw e;
@@ -289,8 +293,8 @@ public final class InsertCommit {
         if (slices.stream().anyMatch(PartCommit::inDoubt)) {
           throw new EngineException(
               ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-              "%s: it is not known whether the insert was committed; retry it, a duplicate is deduplicated: %s"
-                  .formatted(replica, e.getMessage()),
+              "%s: it is not known whether the insert was committed; %s: %s"
+                  .formatted(replica, RETRY_ADVICE, e.getMessage()),
               e);
         }
         if (!back && slices.stream().anyMatch(PartCommit::open)) {

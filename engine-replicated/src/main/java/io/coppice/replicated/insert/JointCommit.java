@@ -64,7 +64,7 @@ public final class JointCommit {
       }
       throw new EngineException(
           ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-          "%s: the transaction %s; run it again, and its inserts are deduplicated: %s"
+          "%s: the transaction %s; run it again, and its inserts are deduplicated unless SYSTEM RESTORE REPLICA has run since: %s"
               .formatted(
                   first,
                   isCommitted() ? "is committed, but not confirmed" : "may have been committed",

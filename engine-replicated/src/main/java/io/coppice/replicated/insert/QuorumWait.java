@@ -35,6 +35,7 @@ final class QuorumWait {
   private final Replica replica;
   private final ReplicatedInsert asked;
   private final long startedNanos;
+  private final long restoreCount;
   private final Map<PartName, Integer> expected = new TreeMap<>();
   private final Map<String, String> idsOfParts = new TreeMap<>();
   private int required;
@@ -46,6 +47,7 @@ final class QuorumWait {
     this.replica = tenures.replica();
     this.asked = asked;
     this.startedNanos = replica.time().monotonicNanos();
+    this.restoreCount = replica.registry().restoreCount();
   }
 
   /** Makes it only wait: no znode says that a part lacks its quorum, so nobody gives it up. */
@@ -188,6 +190,9 @@ final class QuorumWait {
   }
 
   private boolean reached(Tenure tenure, PartName part, int count) {
+    if (replica.registry().restoreCount() != restoreCount) {
+      throw unknown(part, "was waiting for its quorum when the replica was restored");
+    }
     if (Quorums.watch(tenure).required(part) > 0) {
       return false;
     }
@@ -217,8 +222,9 @@ final class QuorumWait {
   private EngineException unknown(PartName part, String what) {
     return replica.error(
         ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-        "part %s %s; retry the insert, a duplicate is deduplicated",
+        "part %s %s; %s",
         part,
-        what);
+        what,
+        InsertCommit.RETRY_ADVICE);
   }
 }

@@ -47,6 +47,7 @@ public final class PartRegistry {
   private final Set<PartName> registered = ConcurrentHashMap.newKeySet();
   private final Map<PartName, Placed> undecided = new ConcurrentSkipListMap<>();
   private final AtomicLong directories = new AtomicLong();
+  private final AtomicLong restores = new AtomicLong();
   private volatile boolean known;
 
   PartRegistry(LocalTable local, Scheduler scheduler) {
@@ -210,15 +211,22 @@ public final class PartRegistry {
   }
 
   /**
-   * Gives up the parts in doubt, whose outcome was lost with the znodes. Another replica may
-   * restore their rows, so their inserts stay in doubt and the objects of a shared table are kept.
+   * Notes a restore, and gives up the parts in doubt, whose outcome was lost with the znodes.
+   * Another replica may restore their rows, so their inserts stay in doubt and the objects of a
+   * shared table are kept.
    */
-  public void leaveInDoubt() throws IOException {
+  public void noteRestore() throws IOException {
+    restores.incrementAndGet();
     for (Placed placed : List.copyOf(undecided.values())) {
       local.parts().rollback(placed.part);
       placed.offer.ifPresent(offer -> offer.decide(true));
       undecided.remove(placed.name());
     }
+  }
+
+  /** Grows with each restore. A part's name from before it may then stand for other rows. */
+  public long restoreCount() {
+    return restores.get();
   }
 
   private void decide(Placed placed, boolean committed) {

@@ -227,7 +227,7 @@ public final class Restoration {
       throw e;
     }
     if (phase == RestorePhase.REQUESTED) {
-      replica.registry().leaveInDoubt();
+      replica.registry().noteRestore();
     }
     // Again if it is SAVED already: a write that failed may not be durable.
     enter(RestorePhase.SAVED);

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -94,25 +95,52 @@ class RestoreStoriesTest extends TwoReplicas {
               b.ensemble().expireSession();
             });
     String insert = "INSERT INTO t VALUES (0, 2, 2), (0, 3, 3)";
-    SimWorld.Task<Boolean> writing =
-        world.begin(
-            () -> {
-              if (inTransaction) {
-                TwoTables.commit(a, List.of(insert));
-              } else {
-                a.sql(insert);
-              }
-              return true;
-            });
+    SimWorld.Task<Boolean> writing = beginWriting(insert, inTransaction);
     seconds(2);
     b.sql(RESTORE);
     a.sql(RESTORE);
-    refused(
-        inTransaction
-            ? ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION
-            : ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-        writing::join);
+    assertThat(refused(unknownStatus(inTransaction), writing::join))
+        .contains("unless SYSTEM RESTORE REPLICA");
     endsWith(1, 2, 3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void aRestoreDoesNotPassForTheQuorumOfAnInsert(boolean inTransaction, boolean nameIsReused) {
+    create(); // empty, because a restore waits for the snapshot of a transaction
+    b.sql("SYSTEM STOP FETCHES");
+    String insert = "INSERT INTO t SETTINGS insert_quorum = 2 VALUES (0, 2, 2)";
+    SimWorld.Task<Boolean> writing = beginWriting(insert, inTransaction);
+    seconds(2);
+    wipe("/t");
+    a.ensemble().expireSession();
+    b.ensemble().expireSession();
+    seconds(2);
+    b.sql("SYSTEM START FETCHES");
+    b.sql(RESTORE);
+    b.sql("INSERT INTO t VALUES (%d, 3, 3)".formatted(nameIsReused ? 0 : 1));
+    a.sql(RESTORE);
+    assertThat(refused(unknownStatus(inTransaction), writing::join))
+        .contains("unless SYSTEM RESTORE REPLICA");
+    endsWith(3);
+  }
+
+  private SimWorld.Task<Boolean> beginWriting(String insert, boolean inTransaction) {
+    return world.begin(
+        () -> {
+          if (inTransaction) {
+            TwoTables.commit(a, List.of(insert));
+          } else {
+            a.sql(insert);
+          }
+          return true;
+        });
+  }
+
+  private static ErrorCode unknownStatus(boolean inTransaction) {
+    return inTransaction
+        ? ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION
+        : ErrorCode.UNKNOWN_STATUS_OF_INSERT;
   }
 
   /** Sends the statement again only if nothing tells that it was accepted. */

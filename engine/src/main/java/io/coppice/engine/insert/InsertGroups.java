@@ -13,6 +13,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.insert.InsertCommit;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -154,8 +155,8 @@ public final class InsertGroups {
   private static EngineException unknown(EngineException cancelled) {
     return new EngineException(
         ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-        "the insert may have been committed; retry it, a duplicate is deduplicated: "
-            + cancelled.getMessage(),
+        "the insert may have been committed; %s: %s"
+            .formatted(InsertCommit.RETRY_ADVICE, cancelled.getMessage()),
         cancelled);
   }
 
