@@ -229,6 +229,11 @@ public final class PartRegistry {
     return restores.get();
   }
 
+  /** Whether a part waits for the answer to its commit. */
+  public boolean hasUndecided() {
+    return !undecided.isEmpty();
+  }
+
   private void decide(Placed placed, boolean committed) {
     placed.offer.ifPresent(offer -> offer.decide(committed));
     undecided.remove(placed.name());

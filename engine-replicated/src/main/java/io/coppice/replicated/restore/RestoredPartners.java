@@ -106,7 +106,10 @@ final class RestoredPartners {
     }
     if (group.stream().filter(open::containsKey).map(open::get).anyMatch(Member::mayBeTorn)) {
       objections.add(
-          "it may have only a part of a transaction. Restore the transaction's tables on another replica first");
+          "it may have only a part of a transaction. Restore the transaction's tables on another replica first"
+              + (replica.registry().hasUndecided()
+                  ? ", or restart this server, which then reads the parts of its unanswered commit"
+                  : ""));
     }
   }
 

@@ -657,6 +657,34 @@ class RestoredTransactionsTest extends TwoTables {
     allShow(11, 11);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"t", "t u"})
+  void aRefusalNamesTheRepairIfOnlyAnUnansweredCommitHasTheRows(String tables) {
+    String[] lost = tables.split(" ", -1);
+    commit(a, 1);
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES");
+    a.ensemble().failNext(Fault.LOSE_REPLY, COMMIT);
+    a.ensemble()
+        .afterNext(
+            COMMIT,
+            () -> {
+              seconds(1);
+              Stream.of(lost).forEach(table -> wipe("/" + table));
+              world.running().forEach(one -> one.ensemble().expireSession());
+            });
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> commit(a, 10));
+    b.sql("SYSTEM START FETCHES");
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "t"));
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(a, "t")))
+        .contains("restart this server");
+    a.stop();
+    a.start();
+    restore(a, lost);
+    restore(b, lost);
+    allShow(11, 11);
+  }
+
   @Test
   void theDeletionOfOutdatedZnodesKeepsTheLinksToTheirTable() {
     commit(a, 1);
