@@ -22,7 +22,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +33,9 @@ import java.util.Set;
  * missing column is computed from its expression, or else has its type's default. Immutable.
  */
 public final class ColumnSupply {
+  /** A default contains those that it names, so a chain of them could double with each column. */
+  private static final int MAX_NESTED_DEFAULTS = 32;
+
   private final DeclaredColumns declared;
   private final Map<String, DataType> given;
   private final Map<String, Expression> constants;
@@ -135,34 +138,47 @@ public final class ColumnSupply {
   /**
    * The columns that must be computed and be {@linkplain #with given} before some others, each
    * after those that it names. A default like {@code rand()} is one, so that all defaults that name
-   * it see one value. So is a column whose subcolumn a default names.
+   * it see one value. So is a column whose subcolumn a default names, and one whose expression
+   * would be too large to repeat.
    */
   public List<OutputColumn> computedFirst(List<String> names) {
-    Set<String> ordered = new LinkedHashSet<>();
+    Map<String, Integer> ordered = new LinkedHashMap<>();
     Set<String> first = new HashSet<>();
     Set<String> seen = new HashSet<>();
     names.forEach(name -> collect(name, seen, ordered, first));
-    return ordered.stream()
+    return ordered.keySet().stream()
         .filter(first::contains)
         .map(name -> new OutputColumn(name, declared.column(name).orElseThrow().type()))
         .toList();
   }
 
-  private void collect(String used, Set<String> seen, Set<String> ordered, Set<String> first) {
+  /**
+   * Returns how many defaults the value of a name contains.
+   *
+   * @param ordered gets that count for each column, after those that it names
+   */
+  private int collect(
+      String used, Set<String> seen, Map<String, Integer> ordered, Set<String> first) {
     String name = TableDependencies.owner(used, one -> declared.column(one).isPresent());
     ColumnDefinition column = isComplete(name) ? null : declared.column(name).orElse(null);
     if (column == null) {
-      return;
+      return 0;
     }
     if (!name.equals(used) || isRandom(name)) {
       first.add(name);
     }
     if (seen.add(name)) {
-      column.expression().stream()
-          .flatMap(value -> ExpressionRewriter.freeNames(value).stream())
-          .forEach(one -> collect(one.name(), seen, ordered, first));
-      ordered.add(name);
+      int count = 1;
+      for (Expression.Identifier one :
+          column.expression().map(ExpressionRewriter::freeNames).orElse(List.of())) {
+        count += collect(one.name(), seen, ordered, first);
+      }
+      ordered.put(name, count);
+      if (count > MAX_NESTED_DEFAULTS) {
+        first.add(name);
+      }
     }
+    return first.contains(name) ? 0 : ordered.getOrDefault(name, 0);
   }
 
   /** Whether a column has a default like {@code rand()}. */

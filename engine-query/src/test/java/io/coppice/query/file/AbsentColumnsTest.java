@@ -160,6 +160,22 @@ class AbsentColumnsTest extends FileStatements {
     assertThat(rows("SELECT n" + from("*/b", "part Int8, n Int8 DEFAULT part"))).isEqualTo("5");
   }
 
+  /** Regression: the expression doubled with each column. */
+  @Test
+  void aLongChainOfDefaultsIsComputed() throws IOException {
+    StringBuilder values = new StringBuilder("number AS i");
+    StringBuilder structure = new StringBuilder("c0 Int64 DEFAULT 1");
+    for (int i = 1; i <= 40; i++) {
+      values.append(i % 3 == 0 ? "" : ", nullIf(number, 0) AS c" + i);
+      structure.append(", c%d Int64 DEFAULT c%2$d + c%2$d".formatted(i, i - 1));
+    }
+    run(
+        "INSERT INTO FUNCTION file('DIR/b', %s) SELECT %s FROM numbers(2)"
+            .formatted(format, values));
+    assertThat(rows("SELECT c39, c40" + from("b", structure.toString())))
+        .isEqualTo((1L << 39) + " " + (1L << 40) + "|2 1");
+  }
+
   @Test
   void ambiguousFieldsConcernOnlyAQueryThatReadsThem() throws IOException {
     run(
