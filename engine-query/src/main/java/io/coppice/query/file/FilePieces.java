@@ -229,6 +229,33 @@ final class FilePieces {
     return table.with(all, table.indexes());
   }
 
+  /**
+   * A stream's reader computes all defaults, and one that the query does not need must not fail.
+   */
+  private TableDefinition withoutUnneededDefaults(TableDefinition whole) {
+    if (whole.columns().stream().allMatch(one -> one.expression().isEmpty())) {
+      return whole;
+    }
+    Set<String> needed =
+        TableDependencies.of(whole)
+            .closure(
+                stored.stream().map(OutputColumn::name).collect(Collectors.toSet()), any -> true);
+    List<ColumnDefinition> all = new ArrayList<>(whole.columns());
+    all.replaceAll(one -> needed.contains(one.name()) ? one : uncomputed(one));
+    return whole.with(all, whole.indexes());
+  }
+
+  private static ColumnDefinition uncomputed(ColumnDefinition column) {
+    return switch (column.defaultKind()) {
+      case DEFAULT, EPHEMERAL ->
+          new ColumnDefinition(
+              column.name(), column.type(), column.codec(), column.defaultKind(), Optional.empty());
+      case MATERIALIZED, ALIAS ->
+          new ColumnDefinition(
+              column.name(), column.type(), column.codec(), DefaultKind.ALIAS, column.expression());
+    };
+  }
+
   List<OutputColumn> columns() {
     return columns;
   }
@@ -243,7 +270,7 @@ final class FilePieces {
     constants.forEach(
         (name, all) -> own.put(name, ScratchArrays.unlent(() -> all.pick(new int[] {number}, 1))));
     if (file.stream != null) {
-      return List.of(new StreamPiece(file, tableOf(number), own));
+      return List.of(new StreamPiece(file, withoutUnneededDefaults(tableOf(number)), own));
     }
     if (inferred) {
       if (IntStream.range(0, file.columnar.groupCount())

@@ -160,6 +160,22 @@ class AbsentColumnsTest extends FileStatements {
     assertThat(rows("SELECT n" + from("*/b", "part Int8, n Int8 DEFAULT part"))).isEqualTo("5");
   }
 
+  @Test
+  void aDefaultThatTheQueryDoesNotNeedCannotFail() throws IOException {
+    String random = "e UInt64 EPHEMERAL rand64(), n UInt64 DEFAULT e % 5 + 2, m UInt64 DEFAULT e";
+    assertThat(rows("SELECT n BETWEEN 2 AND 6" + from("a", random))).isEqualTo("1|0");
+    assertThat(rows("SELECT i" + from("a", "n Int8 DEFAULT 7, z Int8 MATERIALIZED intDiv(1, n)")))
+        .isEqualTo("0|1");
+    for (String directory : new String[] {"part=1", "rest"}) {
+      run(
+          "INSERT INTO FUNCTION file('DIR/%s/b', %s) SELECT 0 AS i, toNullable(5) AS n"
+              .formatted(directory, format));
+    }
+    assertThat(
+            rows("SELECT n" + from("*/b", "part Int8, n Int8 DEFAULT part, m Int8 DEFAULT part")))
+        .isEqualTo("5|5");
+  }
+
   /** Regression: the expression doubled with each column. */
   @Test
   void aLongChainOfDefaultsIsComputed() throws IOException {
