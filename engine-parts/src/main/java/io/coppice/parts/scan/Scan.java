@@ -306,9 +306,15 @@ public final class Scan {
   /** The granules that the scan would read, by the name of their part. No column data is read. */
   public Map<String, List<GranuleRange>> chooseGranules(BufferAllocator allocator)
       throws IOException {
+    return with(w -> w.observer = Optional.empty()).chooseObservedGranules(allocator);
+  }
+
+  /** As {@link #chooseGranules}, and the observer is told of the choice. */
+  @Internal
+  public Map<String, List<GranuleRange>> chooseObservedGranules(BufferAllocator allocator)
+      throws IOException {
     // Without a bound on its rows, a task has all chosen granules of its part.
     return batchRows(Integer.MAX_VALUE)
-        .with(w -> w.observer = Optional.empty())
         .opened(
             allocator,
             opening -> {

@@ -291,7 +291,7 @@ public final class FinalSource implements Source {
       BufferAllocator allocator = context.allocator();
       Map<String, List<GranuleRange>> chosen = all.chooseGranules(allocator);
       Map<String, List<GranuleRange>> candidates =
-          all.where(indexed.get()).chooseGranules(allocator);
+          all.where(indexed.get()).chooseObservedGranules(allocator);
       if (candidates.equals(chosen)) {
         return all;
       }

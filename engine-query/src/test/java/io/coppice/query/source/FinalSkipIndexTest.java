@@ -55,6 +55,22 @@ class FinalSkipIndexTest {
   }
 
   @Test
+  void explainAnalyzeShowsWhatTheIndexChose() throws IOException {
+    createWithThousandKeys();
+    assertThat(sql("EXPLAIN ANALYZE SELECT k FROM t FINAL WHERE v = 555"))
+        .contains("Name: i", "Granules: 1/100");
+  }
+
+  /** An index would prune by the hint, which lets every row pass. */
+  @Test
+  void aHintInsideAConditionShowsNoReplacedRow() throws IOException {
+    createWithThousandKeys();
+    sql("INSERT INTO t VALUES (541, 1)");
+    assertThat(sql("SELECT countIf(v = 541) FROM t FINAL WHERE indexHint(v = 555) OR v = 777"))
+        .isEqualTo("0");
+  }
+
+  @Test
   void aConditionThatCanFailSeesNoReplacedRow() throws IOException {
     createWithThousandKeys();
     sql("INSERT INTO t VALUES (541, 1)");
