@@ -112,6 +112,23 @@ class DistributedTableTest {
   }
 
   @Test
+  void anOmittedDate32ReachesItsShardOnce() throws IOException {
+    String create =
+        "CREATE TABLE days (k Int64, day Date32, id UUID DEFAULT generateUUIDv4()) ENGINE = MergeTree ORDER BY k SETTINGS non_replicated_deduplication_window = 10";
+    sql(create);
+    onFar(create);
+    sql("CREATE TABLE all_days AS days ENGINE = Distributed(two, currentDatabase(), days, k)");
+    for (int attempt = 0; attempt < 2; attempt++) {
+      sql("INSERT INTO all_days FORMAT JSONEachRow {\"k\": 0} {\"k\": 1}");
+      sql("INSERT INTO all_days SETTINGS async_insert = 1 FORMAT CSVWithNames\nk\n2\n3\n");
+      sql("SYSTEM FLUSH DISTRIBUTED all_days");
+    }
+    String rows = "SELECT k, day FROM days ORDER BY k";
+    assertThat(sql(rows)).isEqualTo("0\t1970-01-01\n2\t1970-01-01");
+    assertThat(onFar(rows)).isEqualTo("1\t1970-01-01\n3\t1970-01-01");
+  }
+
+  @Test
   void rowsReachTheirShardsFromEveryKindOfInsert() throws IOException {
     sql("INSERT INTO d VALUES (0, 'a'), (1, 'b')");
     assertThat(sql("SELECT k FROM t")).as("a local shard has its rows at once").isEqualTo("0");
