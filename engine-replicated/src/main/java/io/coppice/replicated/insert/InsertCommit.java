@@ -57,7 +57,6 @@ public final class InsertCommit {
   private final Replica replica;
   private final ReplicatedInsert asked;
   private final QuorumWait quorum;
-  private final int schemaVersion;
   private final List<Marking> markings = new ArrayList<>();
   private Optional<TypeCheck> typeCheck = Optional.empty();
   private boolean heldBack;
@@ -117,7 +116,6 @@ public final class InsertCommit {
     this.tenures = tenures;
     this.replica = tenures.replica();
     this.asked = asked;
-    this.schemaVersion = replica.local().history().version();
     this.quorum = new QuorumWait(tenures, asked);
   }
 
@@ -325,7 +323,6 @@ public final class InsertCommit {
 
   /** Begins an attempt. It may wait for an ALTER or a backup. */
   CommitAttempt begin(Tenure tenure, List<PartCommit> slices) throws IOException {
-    replica.requireNotRestoredSince(schemaVersion);
     Optional<Op> gate = checkTypes(tenure, slices);
     List<CommitAttempt.Advance> advances = new ArrayList<>();
     for (Marking one : markings) {

@@ -51,6 +51,14 @@ public interface LocalTable {
   /** Changes definition and history, durably and at once. */
   void adopt(UnaryOperator<CreateTable> change, SchemaHistory history);
 
+  /**
+   * Changes the definition and begins the history anew. If that changes anything, inserts that have
+   * begun are refused, because no history tells any more what became of their columns.
+   */
+  default void adoptRestored(UnaryOperator<CreateTable> change) {
+    adopt(change, SchemaHistory.NONE);
+  }
+
   /** Where the parts are. */
   Disk directory();
 

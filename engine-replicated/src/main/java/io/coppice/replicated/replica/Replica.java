@@ -237,7 +237,13 @@ public record Replica(
     return oldest;
   }
 
-  /** Refuses rows of a schema version from before a restore, which counts versions from 0 again. */
+  /**
+   * Refuses rows of a schema version above the present one.
+   *
+   * @deprecated it misses a restore after which the version is as high again; the table checks
+   *     inserts itself, see {@link LocalTable#adoptRestored}
+   */
+  @Deprecated
   public void requireNotRestoredSince(int schemaVersion) {
     if (schemaVersion > local.history().version()) {
       throw error(

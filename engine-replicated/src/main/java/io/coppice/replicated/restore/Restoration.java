@@ -19,7 +19,6 @@ import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.RestoreReservation;
-import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
@@ -237,9 +236,7 @@ public final class Restoration {
     Optional<TableSchema> other = otherSchema(session);
     replica
         .local()
-        .adopt(
-            create -> other.map(schema -> schema.appliedTo(create)).orElse(create),
-            SchemaHistory.NONE);
+        .adoptRestored(create -> other.map(schema -> schema.appliedTo(create)).orElse(create));
   }
 
   private static boolean permanent(EngineException failure) {

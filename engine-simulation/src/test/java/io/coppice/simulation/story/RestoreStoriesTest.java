@@ -4,14 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.Fault;
+import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.fixtures.Sweep;
 import io.coppice.query.Session;
+import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -123,6 +127,53 @@ class RestoreStoriesTest extends TwoReplicas {
     assertThat(refused(unknownStatus(inTransaction), writing::join))
         .contains("unless SYSTEM RESTORE REPLICA");
     endsWith(3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "true, false", "false, true"})
+  void anInsertIsRefusedIfARestoreHasForgottenTheRenameOfItsColumn(
+      boolean inTransaction, boolean versionIsReused) {
+    create();
+    if (versionIsReused) {
+      a.sql("ALTER TABLE t ADD COLUMN y Int32");
+      world.settle();
+    }
+    Predicate<List<Op>> numbering = SimEnsemble.touching("/block_numbers/");
+    a.ensemble().failNext(Fault.LOSE_REPLY, numbering);
+    a.ensemble().afterNext(numbering, () -> a.ensemble().setReachable(false));
+    String insert = "INSERT INTO t (p, x, v) VALUES (0, 2, 7)";
+    SimWorld.Task<Boolean> writing = beginWriting(insert, inTransaction);
+    seconds(1);
+    b.sql("ALTER TABLE t RENAME COLUMN v TO w SETTINGS alter_sync = 0");
+    seconds(1);
+    world.loseZnodes();
+    a.ensemble().setReachable(true);
+    b.sql(RESTORE);
+    b.sql("INSERT INTO t (p, x) VALUES (0, 3)");
+    if (versionIsReused) {
+      b.sql("ALTER TABLE t ADD COLUMN z Int32");
+    }
+    a.sql(RESTORE);
+    assertThat(refused(ErrorCode.TABLE_IS_READ_ONLY, writing::join)).contains("was restored");
+    a.sql("INSERT INTO t (p, x, w) VALUES (0, 2, 7)");
+    endsWith(2, 3);
+  }
+
+  @Test
+  void anOpenTransactionCommitsAfterARestore() {
+    create();
+    try (SimClient client = a.connect()) {
+      client.sql("BEGIN");
+      client.sql("INSERT INTO t VALUES (0, 1, 1), (1, 2, 2)");
+      world.loseZnodes();
+      b.sql(RESTORE);
+      b.sql("INSERT INTO t VALUES (0, 3, 3), (1, 4, 4)");
+      a.sql(RESTORE);
+      world.settle();
+      assertThat(client.sql("SELECT x FROM t ORDER BY x")).containsExactly("1", "2");
+      client.sql("COMMIT");
+    }
+    endsWith(1, 2, 3, 4);
   }
 
   private SimWorld.Task<Boolean> beginWriting(String insert, boolean inTransaction) {

@@ -12,6 +12,7 @@ import io.coppice.engine.MergeInfo;
 import io.coppice.engine.TableProtection;
 import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.background.BackgroundTask;
+import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.Cleanup;
@@ -81,6 +82,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -146,7 +148,17 @@ final class ReplicaStore implements LocalTable {
     }
   }
 
+  @Override
+  public synchronized void adoptRestored(UnaryOperator<CreateTable> change) {
+    store(change, SchemaHistory.NONE, table::becomeRestored);
+  }
+
   private void store(UnaryOperator<CreateTable> change, SchemaHistory history) {
+    store(change, history, altered -> table.become(altered, history));
+  }
+
+  private void store(
+      UnaryOperator<CreateTable> change, SchemaHistory history, Consumer<TableEntry> then) {
     CreateTable after = change.apply(create());
     // Either refuses what could not be opened again.
     TableState.definition(after, Durability.FAST, profile());
@@ -167,11 +179,7 @@ final class ReplicaStore implements LocalTable {
     }
     SharedTables.check(after, engine);
     settings = parsed(after);
-    storage.storeDefinition(
-        after,
-        files,
-        history.since(history().version()),
-        altered -> table.become(altered, history));
+    storage.storeDefinition(after, files, history.since(history().version()), then);
   }
 
   /** Changes what is this replica's own: settings and the comment. */
@@ -509,6 +517,7 @@ final class ReplicaStore implements LocalTable {
     return new InsertCommit(storage.protocol().tenures(), asked)
         .checking(
             part -> {
+              table.requireHistorySince(begun);
               if (history().version() != begun.history().orElseThrow().version()
                   || !table.definition().columns().equals(begun.definition().columns())) {
                 new AlterPreflight(table)

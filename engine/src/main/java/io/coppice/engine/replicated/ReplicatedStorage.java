@@ -622,7 +622,6 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       throws IOException {
     String directory = temporary + part.name();
     Disk files = table.directory().within(directory);
-    replica.requireNotRestoredSince(history.version());
     if (history.version() > 0) {
       history.stamp(files);
     }

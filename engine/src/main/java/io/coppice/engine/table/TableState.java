@@ -105,6 +105,10 @@ public final class TableState {
   @GuardedBy("lock")
   private long dataVersion;
 
+  /** The first data version that the history describes. A restore of a replica begins it anew. */
+  @GuardedBy("lock")
+  private long historyStart;
+
   /** Counts the changes of the name and of the definition. */
   @GuardedBy("lock")
   private long entryVersion;
@@ -609,6 +613,36 @@ public final class TableState {
       dataVersion += later.changes().equals(history.orElseThrow().changes()) ? 0 : 1;
       history = Optional.of(later);
       adopt(other, changed);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Takes the definition of a restored replica, whose history begins anew. */
+  public void becomeRestored(TableEntry other) {
+    TableDefinition changed = definition(other.create());
+    lock.lock();
+    try {
+      if (!history.orElseThrow().equals(SchemaHistory.NONE) || !entry.equals(other)) {
+        historyStart = ++dataVersion;
+      }
+      history = Optional.of(SchemaHistory.NONE);
+      adopt(other, changed);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Refuses rows of a definition whose later changes a restore of the replica has forgotten. */
+  public void requireHistorySince(Present begun) {
+    lock.lock();
+    try {
+      if (begun.dataVersion() < historyStart) {
+        throw EngineException.of(
+            ErrorCode.TABLE_IS_READ_ONLY,
+            "table %s: the replica was restored during the insert; send it again",
+            entry.name().text());
+      }
     } finally {
       lock.unlock();
     }
