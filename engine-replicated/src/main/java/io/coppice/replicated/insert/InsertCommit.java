@@ -226,6 +226,9 @@ public final class InsertCommit {
   }
 
   void prepareQuorum() {
+    if (all.stream().allMatch(PartCommit::open)) {
+      quorum.restart();
+    }
     quorum.prepare();
   }
 
@@ -280,7 +283,7 @@ public final class InsertCommit {
         throw Znodes.overtaken("commit a part of " + replica);
       }
       try {
-        quorum.prepare();
+        prepareQuorum();
         tenures.during(
             tenure -> attempt(tenure, slices.stream().filter(PartCommit::open).toList(), atomic));
         if (atomic) {

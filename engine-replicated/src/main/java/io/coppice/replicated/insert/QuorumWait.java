@@ -6,6 +6,7 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.replica.LostPartCount;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Quorums;
 import io.coppice.replicated.replica.Replica;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -35,9 +37,13 @@ final class QuorumWait {
   private final Replica replica;
   private final ReplicatedInsert asked;
   private final long startedNanos;
-  private final long restoreCount;
   private final Map<PartName, Integer> expected = new TreeMap<>();
   private final Map<String, String> idsOfParts = new TreeMap<>();
+  private long restoreCount;
+
+  /** The table's lost parts before the commit. Only they tell of a part that nobody abandons. */
+  private OptionalLong lostCount = OptionalLong.empty();
+
   private int required;
   private boolean abandonable = true;
   private boolean grouped;
@@ -47,7 +53,13 @@ final class QuorumWait {
     this.replica = tenures.replica();
     this.asked = asked;
     this.startedNanos = replica.time().monotonicNanos();
-    this.restoreCount = replica.registry().restoreCount();
+    restart();
+  }
+
+  /** Disregards the restores and losses so far, because the insert has no part in the table yet. */
+  void restart() {
+    restoreCount = replica.registry().restoreCount();
+    lostCount = OptionalLong.empty();
   }
 
   /** Makes it only wait: no znode says that a part lacks its quorum, so nobody gives it up. */
@@ -94,6 +106,9 @@ final class QuorumWait {
         tenures.during(
             tenure -> {
               tenure.session().sync();
+              if (!abandonable && lostCount.isEmpty()) {
+                lostCount = OptionalLong.of(LostPartCount.total(tenure.session(), replica.paths()));
+              }
               return tenure.peers().stream()
                   .filter(peer -> !peer.loader() || peer.name().equals(replica.name()))
                   .toList();
@@ -157,11 +172,10 @@ final class QuorumWait {
 
   /** A drop or a loss removes the ids. A move to another shard and a DELETE do not. */
   private boolean staysDuplicate(Tenure tenure, PartName part) {
-    return !tenure.queue().awaits(part)
-        && Optional.ofNullable(idsOfParts.get(part.text()))
-            .flatMap(id -> tenure.session().get(replica.paths().of(id)))
-            .filter(id -> BlockNote.partIn(id.text()).equals(part.text()))
-            .isPresent();
+    return Optional.ofNullable(idsOfParts.get(part.text()))
+        .flatMap(id -> tenure.session().get(replica.paths().of(id)))
+        .filter(id -> BlockNote.partIn(id.text()).equals(part.text()))
+        .isPresent();
   }
 
   /** Waits for the parts that were noted. */
@@ -210,8 +224,17 @@ final class QuorumWait {
                     Replica.partNames(Znodes.names(node)).stream()
                         .anyMatch(there -> there.covers(part)))
             .count();
-    if (holders == 0 && (!abandonable || staysDuplicate(tenure, part))) {
-      return true; // dropped, and no retry would store it again
+    // A replica whose znodes are lost can't tell whose rows the names stand for.
+    tenure.require(Read.data(replica.own().host()));
+    if (lostCount.isPresent()
+        && lostCount.getAsLong() != LostPartCount.total(tenure.session(), replica.paths())) {
+      throw unknown(part, "was waiting for its quorum when the table lost a part");
+    }
+    if (holders == 0 && tenure.queue().awaits(part)) {
+      throw unknown(part, "was dropped or lost meanwhile");
+    } else if (holders == 0 && (!abandonable || staysDuplicate(tenure, part))) {
+      // No retry would store a dropped part again. A drop ends the part before its znode.
+      return replica.parts().covering(part).isEmpty();
     } else if (holders == 0) {
       throw unknown(part, "was dropped meanwhile");
     }

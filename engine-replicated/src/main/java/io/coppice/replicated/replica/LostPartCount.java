@@ -24,6 +24,11 @@ public final class LostPartCount {
     return unacknowledged;
   }
 
+  /** How many parts the table has ever given up. 1 RTT. */
+  public static long total(Coordinator session, TablePaths paths) {
+    return Znodes.number(session.get(paths.of(COUNT)));
+  }
+
   /** The operation that counts one more. A table with the znodes of 18.16 gets the counter. */
   public static Op increment(Coordinator session, TablePaths paths) {
     Optional<Znode> count = session.get(paths.of(COUNT));

@@ -130,6 +130,44 @@ class RestoreStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @CsvSource({
+    "false, /t/replicas/a",
+    "true, /t/replicas/a",
+    "true, /t/replicas/a/parts",
+    "true, /t/replicas",
+    "true, /t"
+  })
+  void theLossOfZnodesDoesNotPassForTheQuorumOfAnInsert(boolean inTransaction, String lostFirst) {
+    create();
+    b.sql("SYSTEM STOP FETCHES");
+    String insert = "INSERT INTO t SETTINGS insert_quorum = 2 VALUES (0, 2, 2)";
+    SimWorld.Task<Boolean> writing = beginWriting(insert, inTransaction);
+    seconds(2);
+    wipe(lostFirst); // the sessions go on
+    seconds(2);
+    wipe("/t");
+    b.sql(RESTORE);
+    b.sql("SYSTEM START FETCHES");
+    insert(b, 3);
+    a.sql(RESTORE);
+    refused(unknownStatus(inTransaction), writing::join);
+    endsWith(3);
+  }
+
+  @Test
+  void aDropEndsTheWaitOfATransactionForItsQuorum() {
+    create();
+    b.sql("SYSTEM STOP FETCHES");
+    SimWorld.Task<Boolean> writing =
+        beginWriting("INSERT INTO t SETTINGS insert_quorum = 2 VALUES (0, 2, 2)", true);
+    seconds(2);
+    a.sql("ALTER TABLE t DROP PARTITION 0");
+    assertThat(writing.join()).isTrue();
+    b.sql("SYSTEM START FETCHES");
+    endsWith();
+  }
+
+  @ParameterizedTest
   @CsvSource({"false, false", "true, false", "false, true"})
   void anInsertIsRefusedIfARestoreHasForgottenTheRenameOfItsColumn(
       boolean inTransaction, boolean versionIsReused) {
@@ -156,6 +194,37 @@ class RestoreStoriesTest extends TwoReplicas {
     a.sql(RESTORE);
     assertThat(refused(ErrorCode.TABLE_IS_READ_ONLY, writing::join)).contains("was restored");
     a.sql("INSERT INTO t (p, x, w) VALUES (0, 2, 7)");
+    endsWith(2, 3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 0_0_0_0", "true, 0_0_0_0", "true, 1_0_0_0"})
+  void aLostPartDoesNotPassForTheQuorumOfAnInsert(boolean inTransaction, String lost) {
+    create();
+    b.sql("SYSTEM STOP FETCHES");
+    String insert = "INSERT INTO t SETTINGS insert_quorum = 2 VALUES (0, 2, 2), (1, 3, 3)";
+    SimWorld.Task<Boolean> writing = beginWriting(insert, inTransaction);
+    seconds(2);
+    ruin(a, lost);
+    seconds(120);
+    b.sql("SYSTEM START FETCHES");
+    refused(unknownStatus(inTransaction), writing::join);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 0", "true, 0", "false, 2", "true, 2"})
+  void anInsertThatHasSentNothingGoesOnAfterARestore(boolean inTransaction, int quorum) {
+    create();
+    Predicate<List<Op>> numbering = SimEnsemble.touching("/block_numbers/");
+    a.ensemble().failNext(Fault.LOSE_REPLY, numbering);
+    a.ensemble().afterNext(numbering, () -> wipe("/t"));
+    String insert = "INSERT INTO t SETTINGS insert_quorum = %d VALUES (0, 2, 2)".formatted(quorum);
+    SimWorld.Task<Boolean> writing = beginWriting(insert, inTransaction);
+    seconds(2);
+    b.sql(RESTORE);
+    insert(b, 3);
+    a.sql(RESTORE);
+    assertThat(writing.join()).isTrue();
     endsWith(2, 3);
   }
 
