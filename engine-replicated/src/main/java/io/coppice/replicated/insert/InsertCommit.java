@@ -11,6 +11,7 @@ import io.coppice.parts.sent.SplitClaim;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.producer.PositionChange;
 import io.coppice.replicated.producer.ProducerZnodes;
+import io.coppice.replicated.replica.LostPartCount;
 import io.coppice.replicated.replica.Quorums;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReservedNumbers;
@@ -367,6 +368,7 @@ public final class InsertCommit {
   /** Finds out where the rows are. If that part still waits for a quorum it may yet fail. */
   private List<Map<String, String>> readKnown(Tenure tenure, List<List<String>> idsOfParts) {
     List<Read> reads = new ArrayList<>(Quorums.reads(replica.paths()));
+    reads.add(LostPartCount.total(replica.paths())); // before the ids, which a loss deletes
     reads.add(Read.children(replica.paths().quorumFailed()));
     int first = reads.size();
     idsOfParts.forEach(ids -> ids.forEach(id -> reads.add(Read.data(replica.paths().of(id)))));
@@ -394,6 +396,7 @@ public final class InsertCommit {
       for (PartName part : partsIn(texts)) {
         replica.hit(Probe.INSERT_DUPLICATE);
         quorum.expect(part, waiting.contains(part.text()) ? 1 : 0);
+        quorum.noteLostCount(Znodes.number(nodes.get(first - 2)));
       }
       found.add(texts);
     }

@@ -6,6 +6,7 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.replica.LostPartCount;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Quorums;
@@ -41,7 +42,10 @@ final class QuorumWait {
   private final Map<String, String> idsOfParts = new TreeMap<>();
   private long restoreCount;
 
-  /** The table's lost parts before the commit. Only they tell of a part that nobody abandons. */
+  /**
+   * The table's lost parts before the commit, or before a duplicate was found. Only this count
+   * tells of the loss of a part that has no znode for its quorum.
+   */
   private OptionalLong lostCount = OptionalLong.empty();
 
   private int required;
@@ -107,7 +111,7 @@ final class QuorumWait {
             tenure -> {
               tenure.session().sync();
               if (!abandonable && lostCount.isEmpty()) {
-                lostCount = OptionalLong.of(LostPartCount.total(tenure.session(), replica.paths()));
+                lostCount = OptionalLong.of(lostNow(tenure));
               }
               return tenure.peers().stream()
                   .filter(peer -> !peer.loader() || peer.name().equals(replica.name()))
@@ -170,6 +174,16 @@ final class QuorumWait {
     idsOfParts.put(part, id);
   }
 
+  /** Notes how many parts the table had lost when an id still named an earlier insert's part. */
+  void noteLostCount(long count) {
+    lostCount = OptionalLong.of(lostCount.orElse(count));
+  }
+
+  private long lostNow(Tenure tenure) {
+    Read count = tenure.watched(LostPartCount.total(replica.paths()));
+    return Znodes.number(tenure.session().read(List.of(count)).get(0));
+  }
+
   /** A drop or a loss removes the ids. A move to another shard and a DELETE do not. */
   private boolean staysDuplicate(Tenure tenure, PartName part) {
     return Optional.ofNullable(idsOfParts.get(part.text()))
@@ -224,22 +238,48 @@ final class QuorumWait {
                     Replica.partNames(Znodes.names(node)).stream()
                         .anyMatch(there -> there.covers(part)))
             .count();
+    boolean done;
+    if (holders == 0) {
+      done = isDropped(tenure, part);
+    } else {
+      boolean excused = replica.loader() && replica.parts().covering(part).isEmpty();
+      done = holders + (excused ? 1 : 0) >= count;
+    }
     // A replica whose znodes are lost can't tell whose rows the names stand for.
     tenure.require(Read.data(replica.own().host()));
-    if (lostCount.isPresent()
-        && lostCount.getAsLong() != LostPartCount.total(tenure.session(), replica.paths())) {
+    if (lostCount.isPresent() && lostCount.getAsLong() != lostNow(tenure)) {
       throw unknown(part, "was waiting for its quorum when the table lost a part");
     }
-    if (holders == 0 && tenure.queue().awaits(part)) {
+    return done;
+  }
+
+  /**
+   * Whether a part that no replica lists is dropped, and no retry would store it again. The queue
+   * tells a drop from a loss: it still asks for a lost part, or for one that was made of it.
+   */
+  private boolean isDropped(Tenure tenure, PartName part) {
+    if (abandonable && !staysDuplicate(tenure, part)) {
       throw unknown(part, "was dropped or lost meanwhile");
-    } else if (holders == 0 && (!abandonable || staysDuplicate(tenure, part))) {
-      // No retry would store a dropped part again. A drop ends the part before its znode.
-      return replica.parts().covering(part).isEmpty();
-    } else if (holders == 0) {
-      throw unknown(part, "was dropped meanwhile");
     }
-    boolean excused = replica.loader() && replica.parts().covering(part).isEmpty();
-    return holders + (excused ? 1 : 0) >= count;
+    try {
+      tenure.log().pull();
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.ABORTED) {
+        throw e;
+      }
+      throw unknown(part, "is on no replica, and " + e.getMessage());
+    }
+    if (!tenure.queue().drops(part)) {
+      if (tenure.queue().awaits(part)) {
+        throw unknown(part, "was dropped or lost meanwhile");
+      }
+      Predicate<QueueEntry> covering =
+          entry -> entry.produces().stream().anyMatch(made -> made.covers(part));
+      if (!tenure.queue().open(covering).isEmpty()) {
+        return false;
+      }
+    }
+    return replica.parts().covering(part).isEmpty(); // a drop ends the part before its znode
   }
 
   private EngineException unknown(PartName part, String what) {

@@ -1,6 +1,7 @@
 package io.coppice.replicated.producer;
 
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult.Committed;
@@ -159,9 +160,21 @@ public final class ProducerZnodes {
     return look(tenure, key).flatMap(Seen::position);
   }
 
-  /** The parts of the producer's last insert. 1 RTT. */
+  /**
+   * The parts of the producer's last insert. 1 RTT.
+   *
+   * @throws EngineException UNKNOWN_STATUS_OF_INSERT if the position is unknown, as after a loss
+   */
   public List<PartName> lastParts(Tenure tenure, String key) {
-    return look(tenure, key).map(Seen::parts).orElse(List.of());
+    Optional<Seen> seen = look(tenure, key);
+    if (seen.flatMap(Seen::position).filter(position -> !position.isKnown()).isPresent()) {
+      throw tenure
+          .replica()
+          .error(
+              ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+              "the producer's position became unknown during the insert; see system.coppice_producers");
+    }
+    return seen.map(Seen::parts).orElse(List.of());
   }
 
   /** Empty if the table has never had a producer. A position is not remembered during a pause. */

@@ -24,9 +24,9 @@ public final class LostPartCount {
     return unacknowledged;
   }
 
-  /** How many parts the table has ever given up. 1 RTT. */
-  public static long total(Coordinator session, TablePaths paths) {
-    return Znodes.number(session.get(paths.of(COUNT)));
+  /** Reads how many parts the table has ever given up. */
+  public static Read total(TablePaths paths) {
+    return Read.data(paths.of(COUNT));
   }
 
   /** The operation that counts one more. A table with the znodes of 18.16 gets the counter. */
@@ -41,7 +41,7 @@ public final class LostPartCount {
 
   /** The reads whose answers {@link #update} takes. Only the first needs a watch. */
   static List<Read> reads(TablePaths paths) {
-    return List.of(Read.data(paths.of(COUNT)), Read.data(paths.of(ACKNOWLEDGED)));
+    return List.of(total(paths), Read.data(paths.of(ACKNOWLEDGED)));
   }
 
   void update(List<Optional<Znode>> nodes) {

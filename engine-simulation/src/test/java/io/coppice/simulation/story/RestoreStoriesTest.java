@@ -154,15 +154,22 @@ class RestoreStoriesTest extends TwoReplicas {
     endsWith(3);
   }
 
-  @Test
-  void aDropEndsTheWaitOfATransactionForItsQuorum() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDropEndsTheWaitOfATransactionForItsQuorum(boolean mutationWaits) {
     create();
     b.sql("SYSTEM STOP FETCHES");
     SimWorld.Task<Boolean> writing =
         beginWriting("INSERT INTO t SETTINGS insert_quorum = 2 VALUES (0, 2, 2)", true);
     seconds(2);
+    if (mutationWaits) {
+      a.sql("SYSTEM STOP MERGES");
+      a.sql("ALTER TABLE t UPDATE v = 5 WHERE 1 SETTINGS mutations_sync = 0");
+      seconds(10);
+    }
     a.sql("ALTER TABLE t DROP PARTITION 0");
     assertThat(writing.join()).isTrue();
+    a.sql("SYSTEM START MERGES");
     b.sql("SYSTEM START FETCHES");
     endsWith();
   }
@@ -209,6 +216,98 @@ class RestoreStoriesTest extends TwoReplicas {
     seconds(120);
     b.sql("SYSTEM START FETCHES");
     refused(unknownStatus(inTransaction), writing::join);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 0", "false, 1", "true, 0", "true, 1"})
+  void aLostPartDoesNotPassForTheQuorumOfADuplicate(boolean inTransaction, int partition) {
+    create("max_replicated_merges_in_queue = 0", "remove_empty_parts = 0");
+    a.sql("INSERT INTO t VALUES (0, 0, 0), (1, 1, 1)"); // an empty part needs a neighbour
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES");
+    String insert = "INSERT INTO t SETTINGS insert_quorum = 2 VALUES (0, 2, 2), (1, 3, 3)";
+    SimWorld.Task<Boolean> first = beginWriting(insert, true);
+    seconds(2);
+    SimWorld.Task<Boolean> retry = beginWriting(insert, inTransaction);
+    seconds(2);
+    ruin(a, a.sql("SELECT _part FROM t WHERE x > 1 AND p = " + partition).get(0));
+    seconds(20);
+    b.sql("SYSTEM START FETCHES");
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, first::join);
+    refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, retry::join);
+    a.sql(insert);
+    endsWith(0, 1, 2, 3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"t", "u"})
+  void aLostPartDoesNotPassForTheQuorumOfAProducersRetry(String table) {
+    create();
+    world.everywhere(table("u"));
+    a.sql("CREATE MATERIALIZED VIEW copy TO u AS SELECT * FROM t");
+    b.sql("SYSTEM STOP FETCHES");
+    String insert =
+        "INSERT INTO t SETTINGS insert_quorum = %d, coppice_producer = 'p', coppice_producer_sequence = 0 VALUES (0, 2, 2)";
+    a.sql(insert.formatted(0));
+    SimWorld.Task<Boolean> retry = beginWriting(insert.formatted(2), false);
+    seconds(2);
+    a.damage(table, "0_0_0_0");
+    a.sql("CHECK TABLE " + table);
+    seconds(120);
+    b.sql("SYSTEM START FETCHES");
+    refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, retry::join);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDamagedPartDoesNotPassForADroppedOneAfterAMutation(boolean damaged) {
+    create("old_parts_lifetime = 1", "cleanup_delay_period = 1");
+    b.sql("SYSTEM STOP FETCHES");
+    SimWorld.Task<Boolean> writing =
+        beginWriting("INSERT INTO t SETTINGS insert_quorum = 2 VALUES (0, 2, 2)", true);
+    seconds(2);
+    a.sql("ALTER TABLE t UPDATE v = 5 WHERE 1");
+    seconds(200);
+    assertThat(world.keeper().paths()).doesNotContain("/t/replicas/a/parts/0_0_0_0");
+    if (damaged) {
+      ruin(a, a.sql("SELECT _part FROM t").get(0));
+      seconds(120);
+    }
+    b.sql("SYSTEM START FETCHES");
+    if (damaged) {
+      refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, writing::join);
+    } else {
+      assertThat(writing.join()).isTrue();
+      endsWith(2);
+    }
+  }
+
+  @Test
+  void aDamagedPartDoesNotPassForADroppedOneOnAReplicaThatLags() {
+    create();
+    b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    insert(a, 2);
+    ruin(a, "0_0_0_0");
+    seconds(5);
+    refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, () -> insert(b, 2, "insert_quorum = 2"));
+    b.sql("SYSTEM START PULLING REPLICATION LOG");
+    seconds(120);
+    insert(b, 2, "insert_quorum = 2");
+    endsWith(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"FETCHES", "REPLICATION QUEUES"})
+  void aDuplicateOfDeletedRowsSucceedsOnAReplicaThatLags(String activity) {
+    create("old_parts_lifetime = 1", "cleanup_delay_period = 1");
+    b.sql("SYSTEM STOP " + activity);
+    insert(a, 2);
+    a.sql("ALTER TABLE t DELETE WHERE x = 2");
+    seconds(200);
+    assertThat(world.keeper().paths()).noneMatch(path -> path.contains("/replicas/a/parts/"));
+    insert(b, 2, "insert_quorum = 2");
+    b.sql("SYSTEM START " + activity);
+    endsWith();
   }
 
   @ParameterizedTest
