@@ -38,6 +38,7 @@ import org.apache.arrow.memory.RootAllocator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -554,6 +555,30 @@ class TransactionHazardsTest extends TwoTables {
             "INSERT INTO u VALUES (0, 5, 0)");
     refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> commit(a, inserts));
     b.sql("SYSTEM START FETCHES u");
+    commit(a, inserts);
+    allShow(5, 5);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"t, false", "u, false", "t, true", "u, true"})
+  void aRetryWaitsForTheQuorumOfAllTables(String lagging, boolean asProducer) {
+    b.sql("SYSTEM STOP FETCHES " + lagging);
+    String name =
+        asProducer
+            ? "coppice_producer = 'p', coppice_producer_sequence = 0"
+            : "insert_deduplicate = 1";
+    List<String> inserts =
+        List.of(
+            "INSERT INTO t SETTINGS %s, insert_quorum = 2, insert_quorum_timeout = 20000 VALUES (0, 5, 0)"
+                .formatted(name),
+            "INSERT INTO u SETTINGS %s VALUES (0, 5, 0)".formatted(name));
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> commit(a, inserts));
+    refused(
+        lagging.equals("t")
+            ? ErrorCode.UNKNOWN_STATUS_OF_INSERT
+            : ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
+        () -> commit(a, inserts));
+    b.sql("SYSTEM START FETCHES " + lagging);
     commit(a, inserts);
     allShow(5, 5);
   }

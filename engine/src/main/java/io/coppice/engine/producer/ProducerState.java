@@ -186,7 +186,7 @@ public final class ProducerState {
   public void awaitRepeated(InsertSettings settings) {
     for (ProducerTree node : tree.storing()) {
       if (valid(node).filter(position -> position.next() > sequence.first()).isPresent()) {
-        node.positions().orElseThrow().awaitQuorum(keys.key(node), settings);
+        route.positions(node.table()).awaitQuorum(keys.key(node), settings);
         node.table()
             .table()
             .orElseThrow()

@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.insert.PositionStore;
 import io.coppice.replicated.insert.InsertCommit;
+import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.producer.PositionChange;
 import io.coppice.replicated.producer.ProducerZnodes;
@@ -88,7 +89,12 @@ public record ReplicatedPositions(ReplicatedTable protocol, ProducerZnodes znode
 
   @Override
   public void awaitQuorum(String key, InsertSettings settings) {
-    new InsertCommit(protocol.tenures(), settings.replicated())
+    awaitQuorum(key, settings.replicated());
+  }
+
+  /** Waits until the parts of a producer's last insert have a quorum. */
+  public void awaitQuorum(String key, ReplicatedInsert asked) {
+    new InsertCommit(protocol.tenures(), asked)
         .awaitEarlier(() -> ReplicaWaits.during(protocol, tenure -> znodes.lastParts(tenure, key)));
   }
 

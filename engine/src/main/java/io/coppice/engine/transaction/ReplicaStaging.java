@@ -71,7 +71,8 @@ public final class ReplicaStaging implements TableInsert.Commit {
   }
 
   /** For each part, the texts of the ids that the table has. */
-  private List<Map<String, String>> find(List<DedupIds.Ids> ids) {
+  static List<Map<String, String>> find(
+      ReplicatedStorage storage, ReplicatedInsert asked, List<DedupIds.Ids> ids) {
     return ids.stream().allMatch(DedupIds.Ids.NONE::equals)
         ? Collections.nCopies(ids.size(), Map.of())
         : ReplicaWaits.repeating(
@@ -102,7 +103,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
         storage.protocol().tenures(),
         asked,
         List.of(znodes.claims(blocks, partitions).onlyChecking()));
-    List<Map<String, String>> known = new ArrayList<>(find(own));
+    List<Map<String, String>> known = new ArrayList<>(find(storage, asked, own));
     boolean repeated = known.stream().anyMatch(found -> !found.isEmpty());
     Coordinator session = session();
     return scope
@@ -112,6 +113,9 @@ public final class ReplicaStaging implements TableInsert.Commit {
               ReplicaWrites writes = all.replica(table);
               writes.claim(blocks.allClaims(), claims);
               for (int i = 0; i < known.size(); i++) {
+                if (!known.get(i).isEmpty()) {
+                  writes.noteDuplicate(own.get(i), asked);
+                }
                 known.set(i, orStaged(known.get(i), writes, own.get(i)));
               }
               znodes.groups(ids).forEach(group -> share(group, own, known));
@@ -203,7 +207,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
         ids.isEmpty()
             ? DedupIds.Ids.NONE
             : new ReplicaIds(replica, asked.version(), false).of(ids.get().run(), Optional.empty());
-    Map<String, String> known = find(List.of(own)).get(0);
+    Map<String, String> known = find(storage, asked, List.of(own)).get(0);
     Coordinator session = session();
     long rows = builder.rowCount();
     return scope
@@ -213,10 +217,13 @@ public final class ReplicaStaging implements TableInsert.Commit {
               ReplicaWrites writes = all.replica(table);
               boolean fresh = orStaged(known, writes, own).isEmpty();
               all.repeats.note(scope, !known.isEmpty(), fresh);
+              if (!known.isEmpty()) {
+                writes.noteDuplicate(own, asked);
+              }
+              writes.ask(asked);
               if (!fresh) {
                 return new InsertResult(0, List.of(), 0, rows, 0);
               }
-              writes.ask(asked);
               writes.ids.add(
                   partition.get(),
                   writes.files.peekBlock(),

@@ -1,5 +1,7 @@
 package io.coppice.engine.transaction;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.SipHash;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.table.HeldTable;
@@ -21,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +45,10 @@ final class ReplicaWrites {
   private final long transaction;
   private final Map<String, SplitClaim> splits = new HashMap<>();
   private final List<ClaimZnodes> claims = new ArrayList<>();
+
+  /** The ids of parts that the table had already, by the quorum that their inserts waited for. */
+  private final Map<ReplicatedInsert, List<DedupIds.Ids>> duplicates = new LinkedHashMap<>();
+
   private ReplicatedInsert asked = ReplicatedInsert.DEFAULT;
   private long aliases;
 
@@ -99,14 +106,49 @@ final class ReplicaWrites {
 
   /** The commit waits for the largest quorum that an insert has asked for. */
   void ask(ReplicatedInsert more) {
-    int majority = replica().shard().activity().size() / 2 + 1;
-    if (count(more, majority) >= count(asked, majority)) {
+    if (count(more) >= count(asked)) {
       asked = more;
     }
   }
 
-  private static int count(ReplicatedInsert insert, int majority) {
-    return insert.quorum() == ReplicatedInsert.MAJORITY ? majority : insert.quorum();
+  private int count(ReplicatedInsert insert) {
+    return insert.quorum() == ReplicatedInsert.MAJORITY
+        ? replica().shard().activity().size() / 2 + 1
+        : insert.quorum();
+  }
+
+  /** Notes a part that the table has already, and the quorum that its insert has waited for. */
+  void noteDuplicate(DedupIds.Ids found, ReplicatedInsert waited) {
+    duplicates.computeIfAbsent(waited, any -> new ArrayList<>()).add(found);
+  }
+
+  /** Waits until the rows that the table had already have the quorum of the whole transaction. */
+  void awaitRepeated() {
+    try {
+      duplicates.forEach(
+          (waited, found) -> {
+            if (isBelowQuorum(waited)
+                && ReplicaStaging.find(storage, asked, found).stream().anyMatch(Map::isEmpty)) {
+              throw TransactionErrors.conflict(
+                  table.name(), "the table has forgotten an insert that the transaction repeats");
+            }
+          });
+      positions.repeats().stream()
+          .filter(repeat -> isBelowQuorum(repeat.asked()))
+          .forEach(repeat -> storage.positions().awaitQuorum(repeat.key(), asked));
+    } catch (EngineException e) {
+      throw e.code() == ErrorCode.UNKNOWN_STATUS_OF_INSERT
+          ? new EngineException(
+              ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
+              "the transaction repeats rows that are not confirmed; run it again: "
+                  + e.getMessage(),
+              e)
+          : e;
+    }
+  }
+
+  private boolean isBelowQuorum(ReplicatedInsert waited) {
+    return Math.max(1, count(waited)) < count(asked);
   }
 
   /** What follows the part's name in the ids of the next insert. No other insert has the same. */

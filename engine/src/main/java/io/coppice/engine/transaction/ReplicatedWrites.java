@@ -110,6 +110,9 @@ final class ReplicatedWrites {
     List<ReplicaWrites> used = new ArrayList<>();
     List<RunningInserts.Entry> counted = new ArrayList<>();
     try {
+      for (ReplicaWrites writes : tables.values()) {
+        writes.positions.repeats().forEach(repeat -> writes.ask(repeat.asked()));
+      }
       List<InsertCommit> commits = new ArrayList<>();
       for (ReplicaWrites writes : tables.values()) {
         if (writes.table.tryBegin()) {
@@ -117,6 +120,7 @@ final class ReplicatedWrites {
         }
         writes.requireSameDefinition();
         tables.values().forEach(writes::shareQuorum);
+        writes.awaitRepeated();
         writes.prepare().ifPresent(commits::add);
       }
       for (ReplicaWrites writes : tables.values()) {

@@ -1,6 +1,8 @@
 package io.coppice.engine.transaction;
 
+import io.coppice.engine.InsertSettings;
 import io.coppice.engine.insert.PositionStore;
+import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
@@ -8,9 +10,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -22,6 +26,10 @@ final class StagedPositions implements PositionStore {
   private final PositionStore stored;
   private final String table;
   private final Map<String, PositionChange> changes = new ConcurrentSkipListMap<>();
+  private final Set<Repeat> repeats = new CopyOnWriteArraySet<>();
+
+  /** An insert that has repeated rows of a producer, and the quorum that it has waited for. */
+  record Repeat(String key, ReplicatedInsert asked) {}
 
   StagedPositions(PositionStore stored, String table) {
     this.stored = stored;
@@ -31,6 +39,16 @@ final class StagedPositions implements PositionStore {
   /** One change for each position. */
   Collection<PositionChange> changes() {
     return List.copyOf(changes.values());
+  }
+
+  List<Repeat> repeats() {
+    return List.copyOf(repeats);
+  }
+
+  @Override
+  public void awaitQuorum(String key, InsertSettings settings) {
+    stored.awaitQuorum(key, settings);
+    repeats.add(new Repeat(key, settings.replicated()));
   }
 
   /** Only staged positions are trusted, because an old one would fail the whole transaction. */
