@@ -202,9 +202,11 @@ public final class InsertCommit {
    * Looks for the ids of some parts, and commits nothing. It waits for the quorum of those that it
    * finds.
    *
+   * @param together the places of parts that are dropped together, for each such group
    * @return for each part, the texts of the ids that are there
    */
-  public List<Map<String, String>> find(List<DedupIds.Ids> parts) {
+  public List<Map<String, String>> find(
+      List<DedupIds.Ids> parts, Collection<List<Integer>> together) {
     List<List<String>> ids = parts.stream().map(DedupIds.Ids::all).toList();
     quorum.prepare();
     List<Map<String, String>> found =
@@ -218,6 +220,13 @@ public final class InsertCommit {
               tenure.session().sync(); // an id that a drop has deleted must not count
               return readKnown(tenure, ids);
             });
+    for (List<Integer> group : together) {
+      if (group.stream().anyMatch(i -> found.get(i).isEmpty())
+          && group.stream()
+              .anyMatch(i -> parts.get(i).written().stream().anyMatch(found.get(i)::containsKey))) {
+        quorum.refuseIfRestMayBeLost();
+      }
+    }
     quorum.await();
     return found;
   }
@@ -267,15 +276,18 @@ public final class InsertCommit {
   }
 
   /** Only a written id stands for its whole group: earlier releases commit part by part. */
-  private static void shareKnown(List<PartCommit> group) {
+  private void shareKnown(List<PartCommit> group) {
     group.stream()
         .filter(slice -> slice.part.ids().stream().anyMatch(slice.known::containsKey))
         .findFirst()
         .ifPresent(
-            found ->
-                group.stream()
-                    .filter(PartCommit::open)
-                    .forEach(slice -> slice.known.putAll(found.known)));
+            found -> {
+              List<PartCommit> rest = group.stream().filter(PartCommit::open).toList();
+              if (!rest.isEmpty()) {
+                quorum.refuseIfRestMayBeLost();
+              }
+              rest.forEach(slice -> slice.known.putAll(found.known));
+            });
   }
 
   private void commit(List<PartCommit> slices, boolean atomic) {
@@ -321,7 +333,9 @@ public final class InsertCommit {
     } finally {
       roundTrips += attempt.roundTrips();
     }
-    conclude(tenure, attempt);
+    // A part with a reserved number has not looked for its ids, and its group must wait for it.
+    boolean whole = atomic && quorum.required() > 0 && !attempt.unnumbered().isEmpty();
+    conclude(tenure, attempt, whole ? slices : attempt.unnumbered());
     return null;
   }
 
@@ -339,8 +353,11 @@ public final class InsertCommit {
 
   /** Learns from an attempt that has ended, and reads the ids that were in its way. */
   void conclude(Tenure tenure, CommitAttempt attempt) {
+    conclude(tenure, attempt, attempt.unnumbered());
+  }
+
+  private void conclude(Tenure tenure, CommitAttempt attempt, List<PartCommit> refused) {
     heldBack = attempt.isHeldBack();
-    List<PartCommit> refused = attempt.unnumbered();
     if (!refused.isEmpty()) {
       Iterator<Map<String, String>> found =
           readKnown(tenure, refused.stream().map(one -> one.part.allIds()).toList()).iterator();
@@ -377,6 +394,13 @@ public final class InsertCommit {
     Set<String> waiting = new HashSet<>(Znodes.names(nodes.get(2)));
     nodes.get(1).ifPresent(status -> waiting.add(QuorumEntry.parse(status.text()).part().text()));
     Set<String> failed = Set.copyOf(Znodes.names(nodes.get(first - 1)));
+    Optional<Znode> losses = nodes.get(first - 2);
+    if (Znodes.number(losses) > 0
+        && nodes.subList(first, nodes.size()).stream()
+            .flatMap(Optional::stream)
+            .anyMatch(id -> id.createdZxid() < losses.orElseThrow().modifiedZxid())) {
+      quorum.noteLossSinceEarlierInsert();
+    }
     Iterator<Optional<Znode>> next = nodes.listIterator(first);
     List<Map<String, String>> found = new ArrayList<>();
     for (List<String> ids : idsOfParts) {
@@ -396,7 +420,7 @@ public final class InsertCommit {
       for (PartName part : partsIn(texts)) {
         replica.hit(Probe.INSERT_DUPLICATE);
         quorum.expect(part, waiting.contains(part.text()) ? 1 : 0);
-        quorum.noteLostCount(Znodes.number(nodes.get(first - 2)));
+        quorum.noteLostCount(Znodes.number(losses));
       }
       found.add(texts);
     }

@@ -327,6 +327,48 @@ class RestoreStoriesTest extends TwoReplicas {
     endsWith(2, 3);
   }
 
+  /** The parts that a view writes commit together if a retry may choose other partitions. */
+  private void createWithVaryingPartitions() {
+    create();
+    world.everywhere(
+        "CREATE TABLE s (x Int32) ENGINE = ReplicatedMergeTree('/s', '{replica}') ORDER BY x");
+    a.sql(
+        "CREATE MATERIALIZED VIEW copy TO t AS SELECT x % 2 + (now() < 0) AS p, x, x AS v FROM s");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 0_0_0_0", "false, 1_0_0_0", "true, 1_0_0_0"})
+  void aRetryOfPartsThatCommitTogetherFailsIfOneIsLost(boolean inTransaction, String lost) {
+    createWithVaryingPartitions();
+    b.sql("SYSTEM STOP FETCHES t");
+    String insert =
+        "INSERT INTO s SETTINGS insert_quorum = 2, insert_quorum_timeout = 20000 VALUES (2), (3)";
+    refused(unknownStatus(inTransaction), beginWriting(insert, inTransaction)::join);
+    ruin(a, lost);
+    b.sql("SYSTEM START FETCHES t");
+    seconds(240);
+    assertThat(rows(a)).hasSize(1);
+    assertThat(
+            refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, beginWriting(insert, inTransaction)::join))
+        .contains("has lost a part since");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anEarlierLossDoesNotFailARetryOfPartsThatCommitTogether(boolean inTransaction) {
+    createWithVaryingPartitions();
+    b.sql("SYSTEM STOP FETCHES t");
+    insert(a, 1);
+    ruin(a, "0_0_0_0");
+    b.sql("SYSTEM START FETCHES t");
+    seconds(240);
+    String insert = "INSERT INTO s SETTINGS insert_quorum = 2 VALUES (2), (3)";
+    assertThat(beginWriting(insert, inTransaction).join()).isTrue();
+    a.sql("ALTER TABLE t DROP PARTITION 1");
+    assertThat(beginWriting(insert, inTransaction).join()).isTrue();
+    endsWith(2);
+  }
+
   @Test
   void anOpenTransactionCommitsAfterARestore() {
     create();

@@ -73,11 +73,19 @@ public final class ReplicaStaging implements TableInsert.Commit {
   /** For each part, the texts of the ids that the table has. */
   static List<Map<String, String>> find(
       ReplicatedStorage storage, ReplicatedInsert asked, List<DedupIds.Ids> ids) {
+    return find(storage, asked, ids, List.of());
+  }
+
+  private static List<Map<String, String>> find(
+      ReplicatedStorage storage,
+      ReplicatedInsert asked,
+      List<DedupIds.Ids> ids,
+      List<List<Integer>> groups) {
     return ids.stream().allMatch(DedupIds.Ids.NONE::equals)
         ? Collections.nCopies(ids.size(), Map.of())
         : ReplicaWaits.repeating(
             storage.protocol(),
-            () -> new InsertCommit(storage.protocol().tenures(), asked).find(ids));
+            () -> new InsertCommit(storage.protocol().tenures(), asked).find(ids, groups));
   }
 
   private Coordinator session() {
@@ -103,7 +111,8 @@ public final class ReplicaStaging implements TableInsert.Commit {
         storage.protocol().tenures(),
         asked,
         List.of(znodes.claims(blocks, partitions).onlyChecking()));
-    List<Map<String, String>> known = new ArrayList<>(find(storage, asked, own));
+    List<List<Integer>> groups = znodes.groups(ids);
+    List<Map<String, String>> known = new ArrayList<>(find(storage, asked, own, groups));
     boolean repeated = known.stream().anyMatch(found -> !found.isEmpty());
     Coordinator session = session();
     return scope
@@ -118,7 +127,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
                 }
                 known.set(i, orStaged(known.get(i), writes, own.get(i)));
               }
-              znodes.groups(ids).forEach(group -> share(group, own, known));
+              groups.forEach(group -> share(group, own, known));
               List<Integer> fresh = new ArrayList<>();
               for (int i = 0; i < known.size(); i++) {
                 if (known.get(i).isEmpty()) {
