@@ -31,7 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
+import java.util.function.IntFunction;
 
 /**
  * The parts of one insert on their way through the coordinator, all in the same two round trips:
@@ -256,12 +256,16 @@ public final class InsertCommit {
     return tenures.await(replica.progress(), asked.patience(), any -> condition.getAsBoolean());
   }
 
-  /** Waits until the parts of an earlier insert have the quorum of this one, if it has one. */
-  public void awaitEarlier(Supplier<List<PartName>> parts) {
+  /**
+   * Waits until the parts of earlier inserts have the quorum of this one, if it has one.
+   *
+   * @param parts gets the number of replicas that the quorum needs
+   */
+  public void awaitEarlier(IntFunction<List<PartName>> parts) {
     quorum.neverAbandon();
     quorum.prepare();
     if (quorum.required() > 0) {
-      parts.get().forEach(part -> quorum.expect(part, 0));
+      parts.apply(quorum.required()).forEach(part -> quorum.expect(part, 0));
       quorum.await();
     }
   }

@@ -163,16 +163,20 @@ public final class ProducerZnodes {
   /**
    * The parts of the producer's last insert. 1 RTT.
    *
-   * @throws EngineException UNKNOWN_STATUS_OF_INSERT if the position is unknown, as after a loss
+   * @param next the caller relies on the table to have the rows below this number
+   * @throws EngineException UNKNOWN_STATUS_OF_INSERT if the position is unknown or lower, as after
+   *     a loss or a restore
    */
-  public List<PartName> lastParts(Tenure tenure, String key) {
+  public List<PartName> lastParts(Tenure tenure, String key, long next) {
     Optional<Seen> seen = look(tenure, key);
-    if (seen.flatMap(Seen::position).filter(position -> !position.isKnown()).isPresent()) {
+    if (seen.flatMap(Seen::position)
+        .map(now -> !now.isKnown() || now.next() < next)
+        .orElse(next > 0)) {
       throw tenure
           .replica()
           .error(
               ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-              "the producer's position became unknown during the insert; see system.coppice_producers");
+              "the producer's position became unknown or went back during the insert; see system.coppice_producers");
     }
     return seen.map(Seen::parts).orElse(List.of());
   }

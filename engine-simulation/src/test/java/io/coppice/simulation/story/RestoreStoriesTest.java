@@ -327,6 +327,72 @@ class RestoreStoriesTest extends TwoReplicas {
     endsWith(2, 3);
   }
 
+  private static String ofProducer(int sequence, int quorum, String rows) {
+    return "INSERT INTO t SETTINGS insert_quorum = %d, insert_quorum_timeout = 60000, coppice_producer = 'p', coppice_producer_sequence = %d VALUES %s"
+        .formatted(quorum, sequence, rows);
+  }
+
+  @Test
+  void aProducersRetryWaitsForAnInsertBeforeItsLast() {
+    create();
+    a.sql("SYSTEM STOP REPLICATED SENDS");
+    String first = ofProducer(0, 2, "(0, 2, 2)");
+    refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, () -> a.sql(first));
+    b.sql(ofProducer(1, 0, "(1, 3, 3)"));
+    seconds(5);
+    refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, () -> a.sql(first));
+    a.sql("SYSTEM START REPLICATED SENDS");
+    seconds(120);
+    a.sql(first);
+    endsWith(2, 3);
+  }
+
+  @Test
+  void aProducersRetryWaitsForItsQuorumAfterARestore() {
+    create();
+    b.sql("SYSTEM STOP FETCHES");
+    String insert = ofProducer(0, 2, "(0, 2, 2)");
+    refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, () -> a.sql(insert));
+    world.loseZnodes();
+    a.sql(RESTORE);
+    b.sql(RESTORE);
+    assertThat(rows(b)).isEmpty();
+    refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, () -> a.sql(insert));
+    b.sql("SYSTEM START FETCHES");
+    a.sql(insert);
+    endsWith(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"t", "u"})
+  void aRestoreOfOneTableDoesNotPassForTheQuorumOfAProducersRetry(String table) {
+    create();
+    world.everywhere(table("u"));
+    a.sql("CREATE MATERIALIZED VIEW copy TO u AS SELECT * FROM t");
+    b.sql("SYSTEM STOP FETCHES");
+    a.sql(ofProducer(0, 0, "(0, 2, 2)"));
+    SimWorld.Task<Boolean> retry = beginWriting(ofProducer(0, 2, "(0, 2, 2)"), false);
+    seconds(2);
+    wipe("/" + table);
+    a.ensemble().expireSession();
+    b.ensemble().expireSession();
+    seconds(2);
+    b.sql("SYSTEM RESTORE REPLICA " + table);
+    b.sql("INSERT INTO " + table + " VALUES (0, 3, 3)");
+    a.sql("SYSTEM RESTORE REPLICA " + table);
+    b.sql("SYSTEM START FETCHES");
+    assertThat(a.sql("SELECT x FROM " + table + " WHERE x = 2")).isEmpty();
+    refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, retry::join);
+  }
+
+  @Test
+  void aProducerRepeatsItsRowsWithinATransaction() {
+    create();
+    String insert = ofProducer(0, 2, "(0, 2, 2)");
+    TwoTables.commit(a, List.of(insert, insert));
+    endsWith(2);
+  }
+
   /** The parts that a view writes commit together if a retry may choose other partitions. */
   private void createWithVaryingPartitions() {
     create();

@@ -62,6 +62,6 @@ public interface PositionStore {
   SortedMap<String, Position> edit(
       Predicate<String> keys, Consumer<SortedMap<String, Position>> change) throws IOException;
 
-  /** Waits until the rows of the producer's last insert have the quorum that a retry asks for. */
-  default void awaitQuorum(String key, InsertSettings settings) {}
+  /** Waits until the producer's rows below a number have the quorum that a retry asks for. */
+  default void awaitQuorum(String key, long next, InsertSettings settings) {}
 }

@@ -185,8 +185,9 @@ public final class ProducerState {
   /** A retry is answered only when the rows that it repeats are visible and have their quorum. */
   public void awaitRepeated(InsertSettings settings) {
     for (ProducerTree node : tree.storing()) {
-      if (valid(node).filter(position -> position.next() > sequence.first()).isPresent()) {
-        route.positions(node.table()).awaitQuorum(keys.key(node), settings);
+      Optional<Long> next = valid(node).map(Position::next).filter(one -> one > sequence.first());
+      if (next.isPresent()) {
+        route.positions(node.table()).awaitQuorum(keys.key(node), next.get(), settings);
         node.table()
             .table()
             .orElseThrow()

@@ -10,6 +10,7 @@ import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.producer.PositionChange;
 import io.coppice.replicated.producer.ProducerZnodes;
+import io.coppice.replicated.producer.UnfetchedParts;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.table.SyncMode;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The positions of a replicated table, which are in the coordinator. Thread-safe. */
 @Internal
@@ -88,14 +90,22 @@ public record ReplicatedPositions(ReplicatedTable protocol, ProducerZnodes znode
   }
 
   @Override
-  public void awaitQuorum(String key, InsertSettings settings) {
-    awaitQuorum(key, settings.replicated());
+  public void awaitQuorum(String key, long next, InsertSettings settings) {
+    awaitQuorum(key, next, settings.replicated());
   }
 
-  /** Waits until the parts of a producer's last insert have a quorum. */
-  public void awaitQuorum(String key, ReplicatedInsert asked) {
+  /** Waits until a producer's rows below a number have a quorum. */
+  public void awaitQuorum(String key, long next, ReplicatedInsert asked) {
     new InsertCommit(protocol.tenures(), asked)
-        .awaitEarlier(() -> ReplicaWaits.during(protocol, tenure -> znodes.lastParts(tenure, key)));
+        .awaitEarlier(
+            quorum ->
+                ReplicaWaits.during(
+                    protocol,
+                    tenure ->
+                        Stream.concat(
+                                znodes.lastParts(tenure, key, next).stream(),
+                                UnfetchedParts.of(tenure, key, quorum).stream())
+                            .toList()));
   }
 
   @Override

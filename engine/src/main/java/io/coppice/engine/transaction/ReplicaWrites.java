@@ -135,7 +135,7 @@ final class ReplicaWrites {
           });
       positions.repeats().stream()
           .filter(repeat -> isBelowQuorum(repeat.asked()))
-          .forEach(repeat -> storage.positions().awaitQuorum(repeat.key(), asked));
+          .forEach(repeat -> storage.positions().awaitQuorum(repeat.key(), repeat.next(), asked));
     } catch (EngineException e) {
       throw e.code() == ErrorCode.UNKNOWN_STATUS_OF_INSERT
           ? new EngineException(

@@ -29,7 +29,7 @@ final class StagedPositions implements PositionStore {
   private final Set<Repeat> repeats = new CopyOnWriteArraySet<>();
 
   /** An insert that has repeated rows of a producer, and the quorum that it has waited for. */
-  record Repeat(String key, ReplicatedInsert asked) {}
+  record Repeat(String key, long next, ReplicatedInsert asked) {}
 
   StagedPositions(PositionStore stored, String table) {
     this.stored = stored;
@@ -46,9 +46,11 @@ final class StagedPositions implements PositionStore {
   }
 
   @Override
-  public void awaitQuorum(String key, InsertSettings settings) {
-    stored.awaitQuorum(key, settings);
-    repeats.add(new Repeat(key, settings.replicated()));
+  public void awaitQuorum(String key, long next, InsertSettings settings) {
+    PositionChange staged = changes.get(key);
+    long storedNext = staged == null ? next : staged.before().map(Position::next).orElse(0L);
+    stored.awaitQuorum(key, storedNext, settings);
+    repeats.add(new Repeat(key, storedNext, settings.replicated()));
   }
 
   /** Only staged positions are trusted, because an old one would fail the whole transaction. */
