@@ -92,6 +92,11 @@ public record PositionKey(String producer, Optional<Source> source, String path)
     return key -> key.equals(name) || key.startsWith(name + "@");
   }
 
+  /** Matches all keys of a key's producer. The rename of a view or a source moves a key. */
+  static Predicate<String> ofSameProducer(String key) {
+    return parse(key).map(one -> ofProducer(one.producer)).orElse(key::equals);
+  }
+
   /**
    * Whether a producer resumes at the position with this key. The position of a target whose source
    * stores rows only tells how far a failed insert has come.

@@ -378,7 +378,15 @@ public final class ProducerZnodes {
         insert.flatMap(entry -> LoggedPosition.parse(entry.blockId())).map(LoggedPosition::key);
     // An entry of ba281d02 does not name its producer, and has no id either.
     if (key.isPresent() || insert.filter(entry -> !entry.blockId().isEmpty()).isEmpty()) {
-      edit(tenure, one -> key.map(one::equals).orElse(true), Position::afterLoss);
+      edit(
+          tenure,
+          key.map(PositionKey::ofSameProducer).orElse(any -> true),
+          all ->
+              Position.afterLoss(
+                  // The position may have moved to another key since the insert.
+                  key.filter(all::containsKey)
+                      .map(one -> all.subMap(one, one + "\0"))
+                      .orElse(all)));
     }
   }
 

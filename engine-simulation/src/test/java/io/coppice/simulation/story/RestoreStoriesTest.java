@@ -385,6 +385,36 @@ class RestoreStoriesTest extends TwoReplicas {
     refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, retry::join);
   }
 
+  /** Only a has the first insert's part in t. The second insert has moved the view's position. */
+  private void renameTheViewBetweenTwoInserts() {
+    create();
+    world.everywhere(table("s"));
+    world.everywhere("CREATE MATERIALIZED VIEW copy TO t AS SELECT * FROM s");
+    a.sql("SYSTEM STOP REPLICATED SENDS t");
+    a.sql(throughView(0, 0, "(0, 2, 2)"));
+    world.everywhere("RENAME TABLE copy TO renamed");
+    b.sql(throughView(1, 0, "(1, 3, 3)"));
+    seconds(5);
+  }
+
+  private static String throughView(int sequence, int quorum, String rows) {
+    return ofProducer(sequence, quorum, rows).replace("INTO t", "INTO s");
+  }
+
+  @Test
+  void aProducersRetryFailsIfAPartOfARenamedViewIsLost() {
+    renameTheViewBetweenTwoInserts();
+    a.stop();
+    try (SimClient client = b.connect()) {
+      client.sql("SET coppice_allow_row_loss = 1");
+      client.sql("SYSTEM DROP REPLICA 'a' FROM TABLE t");
+    }
+    seconds(600);
+    assertThat(rows(b)).containsExactly(3);
+    assertThat(world.keeper().get("/t/lost_part_count").orElseThrow().text()).isEqualTo("1");
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> b.sql(throughView(0, 0, "(0, 2, 2)")));
+  }
+
   @Test
   void aProducerRepeatsItsRowsWithinATransaction() {
     create();
