@@ -50,7 +50,7 @@ public final class ProducerZnodes {
   /** A writer waits at most so long for a backup, which then takes its snapshot again. */
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
 
-  private static final String ROOT = "temp/coppice_producers";
+  static final String ROOT = "temp/coppice_producers";
 
   private static final Pattern TEXT =
       Pattern.compile("format version: 1\nmark: (.*)\nparts: (.*)\n");

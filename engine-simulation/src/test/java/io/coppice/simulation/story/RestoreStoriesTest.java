@@ -2,6 +2,8 @@ package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.backup.store.Destinations;
+import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Op;
@@ -9,6 +11,8 @@ import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.fixtures.Sweep;
 import io.coppice.query.Session;
+import io.coppice.replicated.producer.UnfetchedParts;
+import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
@@ -402,6 +406,17 @@ class RestoreStoriesTest extends TwoReplicas {
   }
 
   @Test
+  void aProducersRetryWaitsForThePartsOfARenamedView() {
+    renameTheViewBetweenTwoInserts();
+    String retry = throughView(0, 2, "(0, 2, 2)");
+    refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, () -> a.sql(retry));
+    a.sql("SYSTEM START REPLICATED SENDS t");
+    seconds(120);
+    a.sql(retry);
+    endsWith(2, 3);
+  }
+
+  @Test
   void aProducersRetryFailsIfAPartOfARenamedViewIsLost() {
     renameTheViewBetweenTwoInserts();
     a.stop();
@@ -413,6 +428,81 @@ class RestoreStoriesTest extends TwoReplicas {
     assertThat(rows(b)).containsExactly(3);
     assertThat(world.keeper().get("/t/lost_part_count").orElseThrow().text()).isEqualTo("1");
     refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> b.sql(throughView(0, 0, "(0, 2, 2)")));
+  }
+
+  /** A replica may leave after the retry has counted the active ones. */
+  @Test
+  void theSearchForAProducersPartsNeedsAQuorumOfActiveReplicas() {
+    create();
+    b.stop();
+    a.sql(ofProducer(0, 0, "(0, 2, 2)"));
+    seconds(30);
+    ReplicatedTable table = replica(a);
+    refused(
+        ErrorCode.TOO_FEW_LIVE_REPLICAS,
+        () ->
+            a.call(
+                Duration.ofMinutes(1),
+                engine -> table.tenures().during(tenure -> UnfetchedParts.of(tenure, "p", 2))));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"t", "u"})
+  void aProducersRetryWaitsForThePartsOfABackup(String lagging) {
+    create();
+    world.everywhere(table("u"));
+    a.sql("CREATE MATERIALIZED VIEW copy TO u AS SELECT * FROM t");
+    String insert = ofProducer(0, 2, "(0, 2, 2)");
+    a.sql(insert);
+    Destinations places = Destinations.NONE.withDisk("b", new SimDisk(0));
+    a.engine().backups().configure(a.engine().backups().config().withDestinations(places));
+    a.sql("BACKUP TABLE t, TABLE u TO Disk('b', 'both')");
+    a.sql("TRUNCATE TABLE t");
+    a.sql("TRUNCATE TABLE u");
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES " + lagging);
+    a.sql("RESTORE TABLE t, TABLE u FROM Disk('b', 'both')");
+    refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, () -> a.sql(insert));
+    b.sql("SYSTEM START FETCHES " + lagging);
+    a.sql(insert);
+    endsWith(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aProducersRetryDoesNotWaitForAnotherWriterOnAStoppedReplica(int deduplicate) {
+    SimReplica c = world.add("c");
+    create();
+    String insert = ofProducer(0, 2, "(0, 2, 2)");
+    a.sql(insert);
+    world.settle();
+    c.sql("SYSTEM STOP REPLICATED SENDS");
+    insert(c, 3, "insert_deduplicate = " + deduplicate);
+    c.stop();
+    seconds(30);
+    a.sql(insert);
+    c.start();
+    endsWith(2, 3);
+  }
+
+  @Test
+  void aProducersRetrySucceedsBesideMergesAndAReplicaThatLags() {
+    SimReplica c = world.add("c");
+    create("old_parts_lifetime = 1", "cleanup_delay_period = 1");
+    c.sql("SYSTEM STOP FETCHES");
+    List<String> inserts =
+        IntStream.range(0, 4)
+            .mapToObj(x -> ofProducer(x, 2, "(%d, %d, 0)".formatted(x / 2, x)))
+            .toList();
+    inserts.forEach(a::sql);
+    a.sql("OPTIMIZE TABLE t FINAL");
+    a.sql("ALTER TABLE t DELETE WHERE p = 0 SETTINGS mutations_sync = 0");
+    seconds(200);
+    b.start();
+    seconds(30);
+    List.of(a, b, c).forEach(machine -> inserts.forEach(machine::sql));
+    c.sql("SYSTEM START FETCHES");
+    endsWith(2, 3);
   }
 
   @Test

@@ -102,9 +102,10 @@ public record ReplicatedPositions(ReplicatedTable protocol, ProducerZnodes znode
                 ReplicaWaits.during(
                     protocol,
                     tenure ->
+                        // The position comes last: it tells of a loss that has emptied a queue.
                         Stream.concat(
-                                znodes.lastParts(tenure, key, next).stream(),
-                                UnfetchedParts.of(tenure, key, quorum).stream())
+                                UnfetchedParts.of(tenure, key, quorum).stream(),
+                                znodes.lastParts(tenure, key, next).stream())
                             .toList()));
   }
 
