@@ -381,12 +381,15 @@ public final class ProducerZnodes {
       edit(
           tenure,
           key.map(PositionKey::ofSameProducer).orElse(any -> true),
-          all ->
-              Position.afterLoss(
-                  // The position may have moved to another key since the insert.
-                  key.filter(all::containsKey)
-                      .map(one -> all.subMap(one, one + "\0"))
-                      .orElse(all)));
+          all -> {
+            SortedMap<String, Position> affected = new TreeMap<>(all);
+            // The position may have moved to another key since the insert.
+            if (key.isPresent() && all.containsKey(key.get())) {
+              affected.keySet().retainAll(List.of(key.get()));
+            }
+            Position.afterLoss(affected);
+            all.putAll(affected);
+          });
     }
   }
 
