@@ -555,6 +555,32 @@ class RestoreStoriesTest extends TwoReplicas {
     endsWith(2);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void partsThatCommitTogetherAreRetriedBesideMergesAndAStoppedReplica(boolean inTransaction) {
+    SimReplica c = world.add("c");
+    createWithVaryingPartitions();
+    c.stop();
+    List<String> inserts =
+        IntStream.range(0, 6)
+            .mapToObj(
+                i ->
+                    "INSERT INTO s SETTINGS insert_quorum = 2 VALUES (%d), (%d)"
+                        .formatted(2 * i, 2 * i + 1))
+            .toList();
+    for (String insert : inserts) {
+      assertThat(beginWriting(insert, inTransaction).join()).isTrue();
+      assertThat(beginWriting(insert, inTransaction).join()).isTrue();
+    }
+    a.sql("OPTIMIZE TABLE t FINAL");
+    a.sql("ALTER TABLE t UPDATE v = 0 WHERE 1 SETTINGS mutations_sync = 0");
+    a.start();
+    seconds(30);
+    inserts.forEach(insert -> assertThat(beginWriting(insert, inTransaction).join()).isTrue());
+    c.start();
+    endsWith(IntStream.range(0, 12).boxed().toArray(Integer[]::new));
+  }
+
   @Test
   void anOpenTransactionCommitsAfterARestore() {
     create();
