@@ -92,9 +92,15 @@ public record PositionKey(String producer, Optional<Source> source, String path)
     return key -> key.equals(name) || key.startsWith(name + "@");
   }
 
-  /** Matches all keys of a key's producer. The rename of a view or a source moves a key. */
-  static Predicate<String> ofSameProducer(String key) {
-    return parse(key).map(one -> ofProducer(one.producer)).orElse(key::equals);
+  /**
+   * Matches the keys that a position may have had, or may get. The rename of a view or a source
+   * moves a position in a target. The position in the table that the producer inserts into stays.
+   */
+  static Predicate<String> ofSamePosition(String key) {
+    return parse(key)
+        .filter(one -> !one.path.isEmpty())
+        .map(one -> ofProducer(one.producer).and(other -> other.contains("@")))
+        .orElse(key::equals);
   }
 
   /**

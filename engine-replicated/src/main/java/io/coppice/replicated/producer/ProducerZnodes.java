@@ -380,7 +380,7 @@ public final class ProducerZnodes {
     if (key.isPresent() || insert.filter(entry -> !entry.blockId().isEmpty()).isEmpty()) {
       edit(
           tenure,
-          key.map(PositionKey::ofSameProducer).orElse(any -> true),
+          key.map(PositionKey::ofSamePosition).orElse(any -> true),
           all -> {
             SortedMap<String, Position> affected = new TreeMap<>(all);
             // The position may have moved to another key since the insert.

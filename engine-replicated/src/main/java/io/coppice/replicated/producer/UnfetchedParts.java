@@ -59,7 +59,7 @@ public final class UnfetchedParts {
     active.forEach(peer -> entries.addAll(peer.queue(session)));
     List<VirtualParts> held =
         Peer.parts(session, active).values().stream().map(VirtualParts::of).toList();
-    Predicate<String> keys = PositionKey.ofSameProducer(key);
+    Predicate<String> keys = PositionKey.ofSamePosition(key);
     Predicate<PartName> scarce =
         part -> held.stream().filter(one -> one.holding(part).isPresent()).count() < quorum;
     return entries.stream()

@@ -419,15 +419,38 @@ class RestoreStoriesTest extends TwoReplicas {
   @Test
   void aProducersRetryFailsIfAPartOfARenamedViewIsLost() {
     renameTheViewBetweenTwoInserts();
+    loseReplicaA();
+    assertThat(rows(b)).containsExactly(3);
+    assertThat(world.keeper().get("/t/lost_part_count").orElseThrow().text()).isEqualTo("1");
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> b.sql(throughView(0, 0, "(0, 2, 2)")));
+  }
+
+  private void loseReplicaA() {
     a.stop();
     try (SimClient client = b.connect()) {
       client.sql("SET coppice_allow_row_loss = 1");
       client.sql("SYSTEM DROP REPLICA 'a' FROM TABLE t");
     }
     seconds(600);
-    assertThat(rows(b)).containsExactly(3);
-    assertThat(world.keeper().get("/t/lost_part_count").orElseThrow().text()).isEqualTo("1");
+  }
+
+  @Test
+  void aLostPartOfARenamedViewDoesNotStopTheProducerOfItsTarget() {
+    renameTheViewBetweenTwoInserts();
+    b.sql(ofProducer(0, 0, "(2, 4, 4)"));
+    loseReplicaA();
+    b.sql(ofProducer(1, 0, "(2, 5, 5)"));
+    assertThat(rows(b)).containsExactly(3, 4, 5);
     refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> b.sql(throughView(0, 0, "(0, 2, 2)")));
+  }
+
+  @Test
+  void theProducerOfATargetDoesNotWaitForThePartsOfAView() {
+    renameTheViewBetweenTwoInserts();
+    String insert = ofProducer(0, 2, "(2, 4, 4)");
+    b.sql(insert);
+    b.sql(insert);
+    assertThat(rows(b)).containsExactly(3, 4);
   }
 
   /** A replica may leave after the retry has counted the active ones. */
