@@ -239,10 +239,17 @@ public final class ProducerZnodes {
 
   private SortedMap<String, Seen> seen(Coordinator session, String parent, Predicate<String> keys) {
     session.sync();
-    SortedMap<String, Seen> all = new TreeMap<>();
-    Znodes.data(session, parent, session.children(parent).stream().filter(keys).toList())
-        .forEach((key, node) -> all.put(key, parse(key, node, 0)));
-    return all;
+    for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+      List<String> listed = session.children(parent).stream().filter(keys).toList();
+      SortedMap<String, Seen> all = new TreeMap<>();
+      Znodes.data(session, parent, listed)
+          .forEach((key, node) -> all.put(key, parse(key, node, 0)));
+      // A position that has gone since the listing may have moved to a key that is not listed.
+      if (all.size() == listed.size()) {
+        return all;
+      }
+    }
+    throw Znodes.overtaken("read the producers in " + parent);
   }
 
   private static SortedMap<String, Position> positionsOf(SortedMap<String, Seen> seen) {

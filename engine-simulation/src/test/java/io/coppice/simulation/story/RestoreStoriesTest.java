@@ -11,6 +11,8 @@ import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.fixtures.Sweep;
 import io.coppice.query.Session;
+import io.coppice.replicated.producer.Position;
+import io.coppice.replicated.producer.ProducerZnodes;
 import io.coppice.replicated.producer.UnfetchedParts;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.simulation.SimClient;
@@ -451,6 +453,37 @@ class RestoreStoriesTest extends TwoReplicas {
     b.sql(insert);
     b.sql(insert);
     assertThat(rows(b)).containsExactly(3, 4);
+  }
+
+  /** The loss of a part is noted by such an edit. */
+  @Test
+  void anEditFindsAPositionThatMovesWhileItIsRead() {
+    create();
+    world.everywhere(table("s"));
+    world.everywhere("CREATE MATERIALIZED VIEW copy TO t AS SELECT * FROM s");
+    a.sql(throughView(0, 0, "(0, 2, 2)"));
+    String path =
+        world.keeper().paths().stream()
+            .filter(one -> one.startsWith("/t/temp/coppice_producers/marks/p@"))
+            .findFirst()
+            .orElseThrow();
+    Predicate<String> moving =
+        key -> {
+          if (path.endsWith("/" + key)) {
+            world
+                .keeper()
+                .apply(Op.create(path + "2", world.keeper().get(path).orElseThrow().text()));
+            world.keeper().apply(Op.delete(path));
+          }
+          return true;
+        };
+    ReplicatedTable table = replica(a);
+    ProducerZnodes znodes = table.positions().znodes();
+    a.call(
+        Duration.ofMinutes(1),
+        engine ->
+            table.tenures().during(tenure -> znodes.edit(tenure, moving, Position::afterLoss)));
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> a.sql(throughView(0, 0, "(0, 2, 2)")));
   }
 
   /** A replica may leave after the retry has counted the active ones. */
