@@ -486,6 +486,22 @@ class RestoreStoriesTest extends TwoReplicas {
     refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> a.sql(throughView(0, 0, "(0, 2, 2)")));
   }
 
+  /** The rows of the other insert cancel each other. */
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void aProducersRetryFailsIfAPartOfItsTransactionIsLost(boolean merging, boolean producerFirst) {
+    world.everywhere(table("t").replace("ReplicatedMergeTree", "ReplicatedSummingMergeTree"));
+    a.sql("SYSTEM STOP REPLICATED SENDS t");
+    a.sql(merging ? "SYSTEM START MERGES t" : "SYSTEM STOP MERGES t");
+    String insert = ofProducer(0, 0, "(0, 2, 2)");
+    String other = "INSERT INTO t VALUES (0, 1, 1), (0, 1, -1)";
+    TwoTables.commit(a, producerFirst ? List.of(insert, other) : List.of(other, insert));
+    seconds(5);
+    loseReplicaA();
+    assertThat(rows(b)).isEmpty();
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> b.sql(insert));
+  }
+
   /** A replica may leave after the retry has counted the active ones. */
   @Test
   void theSearchForAProducersPartsNeedsAQuorumOfActiveReplicas() {
