@@ -232,7 +232,7 @@ final class LostParts {
       ops.addAll(DedupIds.forgetting(tenure, part));
       ops.addAll(PartRegistry.creation(replica, part, PartHeader.of(disk.within(directory))));
       placed.add(replica.registry().place(tenure, directory, part));
-      producers.noteLoss(tenure, Optional.of(entry.entry()));
+      producers.noteLoss(tenure, Optional.of(entry));
       commit(part, ops);
       try {
         for (PartName piece : PartRegistry.within(replica.parts().active(), part)) {
@@ -261,7 +261,7 @@ final class LostParts {
     ops.addAll(DedupIds.forgetting(tenure, whole));
     ops.addAll(Quorums.read(tenure).ending(whole));
     ops.add(replica.append(replica.entry(new Action.DropRange(whole, true))));
-    producers.noteLoss(tenure, Optional.of(entry.entry()).filter(any -> whole.equals(part)));
+    producers.noteLoss(tenure, Optional.of(entry).filter(any -> whole.equals(part)));
     commit(part, ops);
   }
 

@@ -9,8 +9,8 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
-import io.coppice.replicated.log.LogEntry;
 import io.coppice.replicated.probe.Probe;
+import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
@@ -380,24 +380,42 @@ public final class ProducerZnodes {
    *
    * @param insert the entry of the insert that made the part; empty if it may have any rows
    */
-  public void noteLoss(Tenure tenure, Optional<LogEntry> insert) {
+  public void noteLoss(Tenure tenure, Optional<QueueEntry> insert) {
     Optional<String> key =
-        insert.flatMap(entry -> LoggedPosition.parse(entry.blockId())).map(LoggedPosition::key);
+        insert
+            .flatMap(entry -> LoggedPosition.parse(entry.entry().blockId()))
+            .map(LoggedPosition::key);
     // An entry of ba281d02 does not name its producer, and has no id either.
-    if (key.isPresent() || insert.filter(entry -> !entry.blockId().isEmpty()).isEmpty()) {
+    if (key.isPresent() || insert.filter(entry -> !entry.entry().blockId().isEmpty()).isEmpty()) {
       edit(
           tenure,
           key.map(PositionKey::ofSamePosition).orElse(any -> true),
           all -> {
             SortedMap<String, Position> affected = new TreeMap<>(all);
             // The position may have moved to another key since the insert.
-            if (key.isPresent() && all.containsKey(key.get())) {
+            if (key.isPresent()
+                && all.containsKey(key.get())
+                && !isNewer(tenure, key.get(), insert.orElseThrow())) {
               affected.keySet().retainAll(List.of(key.get()));
             }
             Position.afterLoss(affected);
             all.putAll(affected);
           });
     }
+  }
+
+  /** Whether a key was created after an entry, as for a new view with a former name. 1 RTT. */
+  private boolean isNewer(Tenure tenure, String key, QueueEntry entry) {
+    String parent = entry.stored() ? replica.own().queue() : replica.paths().log();
+    List<Optional<Znode>> nodes =
+        tenure
+            .session()
+            .read(List.of(Read.data(path(key)), Read.data(parent + "/" + entry.node())));
+    return nodes
+        .get(0)
+        .flatMap(
+            position -> nodes.get(1).filter(node -> node.createdZxid() < position.createdZxid()))
+        .isPresent();
   }
 
   private List<Op> difference(SortedMap<String, Seen> before, SortedMap<String, Position> after) {

@@ -427,6 +427,36 @@ class RestoreStoriesTest extends TwoReplicas {
     refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> b.sql(throughView(0, 0, "(0, 2, 2)")));
   }
 
+  @Test
+  void aNewViewWithAFormerNameDoesNotHideTheLossOfAPart() {
+    world.add("c");
+    renameTheViewBetweenTwoInserts();
+    world.everywhere("CREATE MATERIALIZED VIEW copy TO t AS SELECT p, x + 100 AS x, v FROM s");
+    b.sql(throughView(2, 0, "(1, 4, 4)"));
+    loseReplicaA();
+    b.sql("DROP VIEW copy");
+    assertThat(rows(b)).containsExactly(3, 4, 104);
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> b.sql(throughView(0, 0, "(0, 2, 2)")));
+  }
+
+  @Test
+  void aLostPartOfAViewDoesNotStopTheProducerOfAnotherSource() {
+    create();
+    for (String source : List.of("s", "u")) {
+      world.everywhere(table(source));
+      world.everywhere(
+          "CREATE MATERIALIZED VIEW of_%s TO t AS SELECT * FROM %s".formatted(source, source));
+    }
+    a.sql("SYSTEM STOP REPLICATED SENDS t");
+    a.sql(throughView(0, 0, "(0, 2, 2)"));
+    b.sql(ofProducer(0, 0, "(1, 3, 3)").replace("INTO t", "INTO u"));
+    seconds(5);
+    loseReplicaA();
+    b.sql(ofProducer(1, 0, "(1, 4, 4)").replace("INTO t", "INTO u"));
+    assertThat(rows(b)).containsExactly(3, 4);
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> b.sql(throughView(0, 0, "(0, 2, 2)")));
+  }
+
   private void loseReplicaA() {
     a.stop();
     try (SimClient client = b.connect()) {
