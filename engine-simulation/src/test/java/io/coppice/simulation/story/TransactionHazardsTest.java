@@ -605,4 +605,18 @@ class TransactionHazardsTest extends TwoTables {
     commit(b, inserts);
     allShow(5, 5);
   }
+
+  @Test
+  void aRetryThatItsFirstAttemptOvertakesIsAConflict() {
+    List<String> inserts =
+        List.of("INSERT INTO t VALUES (0, 1, 0)", "INSERT INTO u VALUES (0, 1, 0)");
+    try (SimClient retry = b.connect()) {
+      retry.sql("BEGIN");
+      retry.sql(inserts.get(0));
+      commit(a, inserts);
+      refused(ErrorCode.SERIALIZATION_ERROR, () -> retry.sql(inserts.get(1)));
+    }
+    commit(b, inserts);
+    allShow(1, 1);
+  }
 }

@@ -1,5 +1,6 @@
 package io.coppice.engine.transaction;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.coordination.Coordinator;
 import io.coppice.engine.Event;
 import io.coppice.engine.InsertResult;
@@ -88,6 +89,19 @@ public final class ReplicaStaging implements TableInsert.Commit {
             () -> new InsertCommit(storage.protocol().tenures(), asked).find(ids, groups));
   }
 
+  /**
+   * An earlier attempt of the transaction may have committed since its first inserts looked for
+   * their ids, or they have read from a ZooKeeper server that lagged. Another run then drops all.
+   */
+  private void noteRepeats(WriteSet all, boolean dropsRows, boolean storesRows) {
+    try {
+      all.repeats.note(scope, dropsRows, storesRows);
+    } catch (EngineException torn) {
+      all.replicas.all().forEach(writes -> writes.requireUnknownIds(session()));
+      throw torn;
+    }
+  }
+
   private Coordinator session() {
     return ReplicaWaits.ask(storage.protocol(), session -> session);
   }
@@ -134,7 +148,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
                   fresh.add(i);
                 }
               }
-              all.repeats.note(scope, repeated, !fresh.isEmpty());
+              noteRepeats(all, repeated, !fresh.isEmpty());
               blocks.position().ifPresent(writes.positions::change);
               writes.ask(asked);
               List<PartName> names =
@@ -225,7 +239,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
             all -> {
               ReplicaWrites writes = all.replica(table);
               boolean fresh = orStaged(known, writes, own).isEmpty();
-              all.repeats.note(scope, !known.isEmpty(), fresh);
+              noteRepeats(all, !known.isEmpty(), fresh);
               if (!known.isEmpty()) {
                 writes.noteDuplicate(own, asked);
               }

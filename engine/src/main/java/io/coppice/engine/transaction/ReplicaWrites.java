@@ -3,6 +3,7 @@ package io.coppice.engine.transaction;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.SipHash;
+import io.coppice.coordination.Coordinator;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.TableState;
@@ -17,6 +18,7 @@ import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.producer.PositionChange;
 import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -115,6 +117,14 @@ final class ReplicaWrites {
     return insert.quorum() == ReplicatedInsert.MAJORITY
         ? replica().shard().activity().size() / 2 + 1
         : insert.quorum();
+  }
+
+  /** Throws a conflict if the table has got one of the staged ids. 1 RTT. */
+  void requireUnknownIds(Coordinator session) {
+    List<String> staged = List.copyOf(ids.suffixes().keySet());
+    if (!Znodes.data(session, replica().paths().root(), staged).isEmpty()) {
+      throw TransactionErrors.conflict(table.name(), "another insert has stored the same rows");
+    }
   }
 
   /** Notes a part that the table has already, and the quorum that its insert has waited for. */
