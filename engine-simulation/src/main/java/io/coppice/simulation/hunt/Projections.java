@@ -18,7 +18,7 @@ final class Projections {
   private static final List<String> QUERIES =
       List.of(
           "SELECT p, sum(v), sum(id), count() FROM t GROUP BY p ORDER BY p",
-          "SELECT p, id, v FROM t WHERE v >= 0 ORDER BY id",
+          "SELECT p, id, v FROM t WHERE v >= 0 ORDER BY id, p, v",
           "SELECT id, v FROM t WHERE id % 3 = 1 ORDER BY id");
 
   private Projections() {}
