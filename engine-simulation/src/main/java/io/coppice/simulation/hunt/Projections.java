@@ -19,7 +19,7 @@ final class Projections {
       List.of(
           "SELECT p, sum(v), sum(id), count() FROM t GROUP BY p ORDER BY p",
           "SELECT p, id, v FROM t WHERE v >= 0 ORDER BY id, p, v",
-          "SELECT id, v FROM t WHERE id % 3 = 1 ORDER BY id");
+          "SELECT id, v FROM t WHERE id % 3 = 1 ORDER BY id, v");
 
   private Projections() {}
 
