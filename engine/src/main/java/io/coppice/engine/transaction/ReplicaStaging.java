@@ -35,7 +35,7 @@ import java.util.Optional;
 /**
  * The last step of a transaction's insert into one replicated table. It drops the parts that the
  * table has, and gives the others to the transaction. ZooKeeper is asked without the transaction's
- * lock. Confined to one thread.
+ * lock, except before a refusal. Confined to one thread.
  */
 public final class ReplicaStaging implements TableInsert.Commit {
   private final InsertScope scope;
@@ -93,11 +93,12 @@ public final class ReplicaStaging implements TableInsert.Commit {
    * An earlier attempt of the transaction may have committed since its first inserts looked for
    * their ids, or they have read from a ZooKeeper server that lagged. Another run then drops all.
    */
-  private void noteRepeats(WriteSet all, boolean dropsRows, boolean storesRows) {
+  private void noteRepeats(
+      WriteSet all, Coordinator session, boolean dropsRows, boolean storesRows) {
     try {
       all.repeats.note(scope, dropsRows, storesRows);
     } catch (EngineException torn) {
-      all.replicas.all().forEach(writes -> writes.requireUnknownIds(session()));
+      all.replicas.all().forEach(writes -> writes.requireUnknownIds(session));
       throw torn;
     }
   }
@@ -148,7 +149,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
                   fresh.add(i);
                 }
               }
-              noteRepeats(all, repeated, !fresh.isEmpty());
+              noteRepeats(all, session, repeated, !fresh.isEmpty());
               blocks.position().ifPresent(writes.positions::change);
               writes.ask(asked);
               List<PartName> names =
@@ -239,7 +240,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
             all -> {
               ReplicaWrites writes = all.replica(table);
               boolean fresh = orStaged(known, writes, own).isEmpty();
-              noteRepeats(all, !known.isEmpty(), fresh);
+              noteRepeats(all, session, !known.isEmpty(), fresh);
               if (!known.isEmpty()) {
                 writes.noteDuplicate(own, asked);
               }
