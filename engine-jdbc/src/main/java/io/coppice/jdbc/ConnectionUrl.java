@@ -69,7 +69,8 @@ record ConnectionUrl(
     }
     UserLogin login = new UserLogin(options.remove("user"), options.remove("password"));
     Optional<String> database = Optional.ofNullable(options.remove("database"));
-    String mode = QueryKeys.STANDARD_SQL.name();
+    // Loading QueryKeys needs the module jdk.unsupported, whose absence the engine reports later.
+    String mode = "standard_sql";
     if (flag(options.getOrDefault(mode, "0").toUpperCase(Locale.ROOT))) {
       options.put(mode, "1");
       options.putIfAbsent("transactions", "1");
