@@ -139,6 +139,13 @@ class LockHistoriesTest {
     play(Seeds.seed(), Seeds.count(Sweep.size(1, 5)), Fault.NONE);
   }
 
+  /** A writer whose file was deleted kept its lock on a hard link of that file. */
+  @Test
+  @Tag("kept")
+  void aLinkedCopyOpensAfterTheOriginalHasLostItsFile() throws IOException {
+    play(230001, 1, Fault.NONE);
+  }
+
   @ParameterizedTest
   @CsvSource({
     "TRUSTS_THE_SYSTEMS_LOCK, the owner keeps",

@@ -159,8 +159,25 @@ public final class LockFile implements Closeable, LocalDisk.Fence {
         return Optional.of("the directory " + file.getParent() + " was moved or deleted");
       }
       loss = how.map(text -> "the lock of the directory is lost, because " + file + " " + text);
+      if (loss.isPresent()) {
+        unlock();
+      }
     }
     return loss;
+  }
+
+  /** The file may live on as a hard link in a copy of the directory, which must open. */
+  private void unlock() {
+    try {
+      for (FileLock lock : locks) {
+        if (lock != null) {
+          lock.release();
+        }
+      }
+    } catch (IOException e) {
+      System.getLogger(LockFile.class.getName())
+          .log(System.Logger.Level.DEBUG, "can't unlock " + file, e);
+    }
   }
 
   /** The same, but a file that cannot be read at the moment is no loss. */
