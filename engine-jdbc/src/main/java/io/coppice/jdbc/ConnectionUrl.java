@@ -69,8 +69,7 @@ record ConnectionUrl(
     }
     UserLogin login = new UserLogin(options.remove("user"), options.remove("password"));
     Optional<String> database = Optional.ofNullable(options.remove("database"));
-    // Loading QueryKeys needs the module jdk.unsupported, whose absence the engine reports later.
-    String mode = "standard_sql";
+    String mode = QueryKeys.STANDARD_SQL.name();
     if (flag(options.getOrDefault(mode, "0").toUpperCase(Locale.ROOT))) {
       options.put(mode, "1");
       options.putIfAbsent("transactions", "1");

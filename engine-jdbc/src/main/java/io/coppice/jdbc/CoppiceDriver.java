@@ -1,5 +1,6 @@
 package io.coppice.jdbc;
 
+import io.coppice.base.bytes.RequiredModules;
 import io.coppice.engine.runtime.ClassPreloading;
 import io.coppice.query.Session;
 import java.sql.Connection;
@@ -43,7 +44,12 @@ public final class CoppiceDriver implements Driver {
       return null;
     }
     ClassPreloading.start();
-    ConnectionUrl parsed = Errors.translated(() -> ConnectionUrl.parse(url, properties));
+    ConnectionUrl parsed =
+        Errors.translated(
+            () -> {
+              RequiredModules.check();
+              return ConnectionUrl.parse(url, properties);
+            });
     SharedEngine shared = Errors.translated(() -> SharedEngine.acquire(parsed));
     Session session =
         Errors.translated(

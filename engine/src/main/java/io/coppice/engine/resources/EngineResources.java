@@ -1,6 +1,7 @@
 package io.coppice.engine.resources;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.RequiredModules;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.disk.ReadOnlyDisk;
@@ -112,11 +113,7 @@ public final class EngineResources {
       Function<EngineResources, Distribution> distributing)
       throws IOException {
     this.config = config;
-    if (ModuleLayer.boot().findModule("jdk.unsupported").isEmpty()) {
-      throw EngineException.of(
-          ErrorCode.SUPPORT_IS_DISABLED,
-          "Coppice needs the module jdk.unsupported; add 'requires jdk.unsupported;' to your module-info.java");
-    }
+    RequiredModules.check();
 
     if (config.readOnly() && !config.disk().exists("")) {
       throw EngineException.of(
