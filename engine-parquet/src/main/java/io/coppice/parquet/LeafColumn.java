@@ -21,15 +21,15 @@ final class LeafColumn {
   private final Node leaf;
   private final List<Node> lists;
   private final ColumnReader reader;
-  private final Runnable nullList;
+  private final LostNulls lostNulls;
   private long left;
 
   /**
    * @param lists around the values, the outermost first
    * @param count of values, and of what stands for lacking ones
    */
-  LeafColumn(Node leaf, List<Node> lists, ColumnReader reader, long count, Runnable nullList) {
-    this.nullList = nullList;
+  LeafColumn(Node leaf, List<Node> lists, ColumnReader reader, long count, LostNulls lostNulls) {
+    this.lostNulls = lostNulls;
     this.leaf = leaf;
     this.lists = lists;
     this.reader = reader;
@@ -96,6 +96,9 @@ final class LeafColumn {
         if (definition >= leaf.definition()) {
           to.setter().set(row, reader);
         } else {
+          if (!nullable) {
+            lostNulls.inValue(leaf.leaf().orElseThrow());
+          }
           setNull(to.values(), row, nullable);
         }
       }
@@ -127,7 +130,7 @@ final class LeafColumn {
       end(to.lists().get(depth), counts[depth], counts[depth + 1]);
       if (!element) {
         if (definition < lists.get(depth).definition()) {
-          nullList.run();
+          lostNulls.inList(leaf.leaf().orElseThrow());
         }
         break;
       }

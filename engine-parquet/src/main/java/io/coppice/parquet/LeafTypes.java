@@ -10,6 +10,7 @@ import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.InputNames;
+import io.coppice.rowformat.read.FormerTypes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -160,7 +161,7 @@ final class LeafTypes {
           want.holdsNull()
               || (nullAsDefault
                   ? !inner.equals(want)
-                  : file.nullable() || !sameDefault(inner, want));
+                  : file.nullable() || !FormerTypes.sameDefault(inner, want));
       return keeps ? new NullableType(inner) : inner;
     }
     DataType bare = want.bare();
@@ -252,14 +253,6 @@ final class LeafTypes {
     return file instanceof MapType map
         ? element.bare().isTuple() ? wantedInside(map.entry(), element.bare()) : List.of()
         : List.of(Optional.of(element));
-  }
-
-  /** Whether the default of one type surely converts to that of another. */
-  private static boolean sameDefault(DataType from, DataType to) {
-    return from.equals(to)
-        || (from.isNumber() && to.isNumber())
-        || (from.isDateOrDate32() && to.isDateOrDate32())
-        || (from.isInstant() && to.isInstant());
   }
 
   private static List<String> names(TupleType type) {

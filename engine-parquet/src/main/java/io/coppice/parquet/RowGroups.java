@@ -7,7 +7,6 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.stream.DirectMemory;
-import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.rowformat.columnar.ByteRanges;
 import io.coppice.rowformat.columnar.ColumnarFile;
@@ -20,9 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
@@ -43,20 +39,18 @@ final class RowGroups implements ColumnarFile {
   private final String name;
   private final FileMetaData footer;
   private final Map<String, Node> nodes = new LinkedHashMap<>();
+  private final LostNulls lostNulls;
 
-  /** Is told the column of each list or map that is NULL, which no type holds. */
-  private final Consumer<String> nullLists;
-
-  private RowGroups(RowGroups stored, List<Node> columns, Consumer<String> nullLists) {
+  private RowGroups(RowGroups stored, List<Node> columns, LostNulls lostNulls) {
     this.file = stored.file;
     this.name = stored.name;
     this.footer = stored.footer;
-    this.nullLists = nullLists;
+    this.lostNulls = lostNulls;
     columns.forEach(node -> nodes.put(node.name(), node));
   }
 
   private RowGroups(ParquetFile file, String name) throws IOException {
-    this.nullLists = column -> {};
+    this.lostNulls = LostNulls.ACCEPTED;
     this.file = file;
     this.name = name;
     this.footer = file.footer();
@@ -121,23 +115,9 @@ final class RowGroups implements ColumnarFile {
             .map(new LogicalColumns(footer, zone)::of)
             .map(node -> LogicalColumns.withNullableFields(node, false))
             .toList();
-    Set<String> noted = ConcurrentHashMap.newKeySet();
+    boolean former = !logical.equals(stored) && !settings.infersNewTypes();
     return new RowGroups(
-        this,
-        logical.equals(stored) || settings.infersNewTypes() ? logical : stored,
-        column -> {
-          if (!settings.is(FormatSetting.NULL_AS_DEFAULT) && settings.infersNewTypes()) {
-            throw EngineException.of(
-                ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-                "column %s has a list or map that is NULL; input_format_null_as_default = 1 reads it as empty",
-                column);
-          }
-          if (noted.add(column)) {
-            settings.note(
-                name,
-                "column " + column + " has a list or map that is NULL, which is read as empty");
-          }
-        });
+        this, former ? stored : logical, LostNulls.inferred(name, settings, former));
   }
 
   @Override
@@ -150,7 +130,7 @@ final class RowGroups implements ColumnarFile {
                     LogicalColumns.inZonesOf(
                         node, declared.getOrDefault(node.name(), node.type()), zone))
             .toList(),
-        nullLists);
+        lostNulls);
   }
 
   @Override
@@ -341,12 +321,7 @@ final class RowGroups implements ColumnarFile {
         decoders.add(
             node.leaf().isPresent() && FlatColumn.reads(node, type, chunk(group, node))
                 ? new FlatColumn(node, type, pages.of(node))
-                : new VectorColumn(
-                    node,
-                    type,
-                    pages,
-                    footer.getCreated_by(),
-                    () -> nullLists.accept(node.name())));
+                : new VectorColumn(node, type, pages, footer.getCreated_by(), lostNulls));
       }
     }
 

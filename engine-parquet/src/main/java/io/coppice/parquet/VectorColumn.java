@@ -36,7 +36,7 @@ import org.apache.parquet.schema.Type.Repetition;
 final class VectorColumn implements ColumnDecoder {
   private final Node column;
   private final DataType type;
-  private final Runnable nullList;
+  private final LostNulls lostNulls;
   private final Map<Node, LeafColumn> leaves = new IdentityHashMap<>();
 
   /** The rows of the present batch, and the elements of each of its lists. */
@@ -54,11 +54,10 @@ final class VectorColumn implements ColumnDecoder {
 
   /**
    * @param writer the footer's {@code created_by}, or null
-   * @param nullList is run for each list or map that is NULL
    */
-  VectorColumn(Node column, DataType type, Pages pages, String writer, Runnable nullList)
+  VectorColumn(Node column, DataType type, Pages pages, String writer, LostNulls lostNulls)
       throws IOException {
-    this.nullList = nullList;
+    this.lostNulls = lostNulls;
     this.column = column;
     this.type = type;
     begin(column, List.of(), pages, version(writer));
@@ -94,7 +93,7 @@ final class VectorColumn implements ColumnDecoder {
             lists,
             new ColumnReaderImpl(descriptor, chunk, new PrimitiveConverter() {}, version),
             chunk.getTotalValueCount(),
-            nullList));
+            lostNulls));
   }
 
   private static PrimitiveTypeName physical(Type type) {

@@ -1,10 +1,13 @@
 package io.coppice.rowformat.read;
 
+import io.coppice.language.type.DataType;
+
 /** What inference has met in a query that may keep the types of earlier releases. Thread-safe. */
 public final class FormerTypes {
   private final boolean used;
   private volatile boolean differs;
   private volatile boolean readsPipe;
+  private volatile boolean storesDefaults;
 
   public FormerTypes() {
     this(true);
@@ -30,6 +33,23 @@ public final class FormerTypes {
   /** Whether the present inference may give other columns. */
   public boolean differs() {
     return differs;
+  }
+
+  public void markStoringDefaults() {
+    storesDefaults = true;
+  }
+
+  /** Whether the statement stores the same for a NULL field as for the default of its type. */
+  public boolean storesDefaults() {
+    return storesDefaults;
+  }
+
+  /** Whether the default of one type surely converts to that of another. */
+  public static boolean sameDefault(DataType from, DataType to) {
+    return from.equals(to)
+        || (from.isNumber() && to.isNumber())
+        || (from.isDateOrDate32() && to.isDateOrDate32())
+        || (from.isInstant() && to.isInstant());
   }
 
   public void markPipe() {

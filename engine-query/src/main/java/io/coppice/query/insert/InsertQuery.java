@@ -74,6 +74,9 @@ public final class InsertQuery {
       }
       return QueryPlanner.of(context).planResult(query);
     }
+    if (storesDefaults(query, former.columns(), target)) {
+      met.markStoringDefaults();
+    }
     if (!met.differs()) {
       return former;
     }
@@ -86,6 +89,7 @@ public final class InsertQuery {
               former.columns(),
               presentColumns(context, query),
               context.surroundings().zone(),
+              met.storesDefaults(),
               !SKIPS_FIRST_ROW.matcher(query.text(0)).find())) {
         context.formats().note("INSERT", FORMER_NOTE);
         return former;
@@ -118,25 +122,70 @@ public final class InsertQuery {
    */
   public static Rows planForNewTable(Context context, Query.Body query, Planning planning)
       throws IOException {
-    boolean copies =
-        query instanceof Select select
-            && select.items().stream()
-                .allMatch(
-                    item ->
-                        item instanceof Expression.Asterisk
-                            || item instanceof Expression.Identifier)
-            && select.from().orElse(null) instanceof Select.Source.Function source
-            && !source.call().name().equalsIgnoreCase("view")
-            && select.with().isEmpty()
-            && select.joins().isEmpty()
-            && Stream.of(
-                    select.prewhere(),
-                    select.where(),
-                    select.having(),
-                    select.qualify(),
-                    select.offset())
-                .allMatch(Optional::isEmpty);
-    return planUntargeted(context, query, planning, !copies);
+    return planUntargeted(context, query, planning, !copies(query));
+  }
+
+  private static boolean copies(Query.Body query) {
+    return query instanceof Select select
+        && select.items().stream()
+            .allMatch(
+                item ->
+                    item instanceof Expression.Asterisk || item instanceof Expression.Identifier)
+        && select.from().orElse(null) instanceof Select.Source.Function source
+        && !source.call().name().equalsIgnoreCase("view")
+        && select.with().isEmpty()
+        && select.joins().isEmpty()
+        && Stream.of(
+                select.prewhere(),
+                select.where(),
+                select.having(),
+                select.qualify(),
+                select.offset())
+            .allMatch(Optional::isEmpty);
+  }
+
+  /**
+   * Whether a query only copies the fields of groups into columns that would store a NULL as the
+   * same default.
+   */
+  private static boolean storesDefaults(
+      Query.Body query, List<OutputColumn> given, List<ColumnDefinition> target) {
+    if (!(query instanceof Select select)
+        || !copies(select)
+        || given.size() != target.size()
+        || select.distinct()
+        || select.groupByAll()
+        || !select.groupBy().isEmpty()
+        || select.limitBy().isPresent()
+        || (select.limit().isPresent() && (select.orderByAll() || !select.orderBy().isEmpty()))) {
+      return false;
+    }
+    for (int i = 0; i < given.size(); i++) {
+      DataType type = given.get(i).type();
+      boolean isField = given.get(i).name().contains(".") && !type.nullable();
+      if ((isField && target.get(i).expression().isPresent())
+          || ((isField || type.contains(DataType::isTuple))
+              && !keepsDefaults(type, target.get(i).type()))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean keepsDefaults(DataType given, DataType target) {
+    DataType to = target.withoutLowCardinality();
+    return given.isContainer()
+        ? given.kind() == to.kind()
+            && given.children().size() == to.children().size()
+            && (!(given instanceof DataType.TupleType a && to instanceof DataType.TupleType b)
+                || IntStream.range(0, a.elements().size())
+                    .allMatch(
+                        i ->
+                            b.elements().get(i).name().isEmpty()
+                                || b.elements().get(i).name().equals(a.elements().get(i).name())))
+            && IntStream.range(0, to.children().size())
+                .allMatch(i -> keepsDefaults(given.children().get(i), to.children().get(i)))
+        : given.nullable() || (!to.holdsNull() && FormerTypes.sameDefault(given, to));
   }
 
   private static Rows planUntargeted(
@@ -225,6 +274,7 @@ public final class InsertQuery {
       List<OutputColumn> former,
       List<OutputColumn> present,
       ZoneId zone,
+      boolean storesDefaults,
       boolean byNames) {
     if (present.size() != target.size()) {
       return false;
@@ -236,6 +286,9 @@ public final class InsertQuery {
     for (int i = 0; i < target.size(); i++) {
       DataType before = former.get(i).type();
       DataType now = present.get(i).type();
+      if (storesDefaults && isAlike(before, now)) {
+        continue; // at most a field has become Nullable
+      }
       if (!before.equals(now) && needsWallTime(now, target.get(i).type(), zone)) {
         needing = Optional.of(target.get(i).name());
       } else if (!before.equals(now) && !isAlike(now, target.get(i).type())) {

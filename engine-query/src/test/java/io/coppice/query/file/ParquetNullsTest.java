@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -13,6 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A NULL of Parquet becomes the default of the declared type, whatever the file's type is. */
@@ -121,6 +124,67 @@ class ParquetNullsTest extends FileStatements {
     assertThat(converted)
         .as("String and its own kind convert, with and without a value")
         .isGreaterThanOrEqualTo(6);
+  }
+
+  /** The group g has the required field x, which is 7. The second group is NULL. */
+  private void writeOptionalGroup() throws IOException {
+    try (InputStream in = ParquetNullsTest.class.getResourceAsStream("optional-group.parquet")) {
+      Files.copy(in, directory.resolve("a.parquet"));
+    }
+  }
+
+  /** Regression: these statements saw 0 for the field of the NULL group. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "v Nullable(Int64); g.x + 1 AS v; ''; 8|\\N; 8|1",
+        "`g.x` Nullable(Int32); g.x; ''; 7|\\N; 7|0",
+        "`g.x` Int32 DEFAULT 5; g.x; ''; 7|5; 7|0",
+        "`g.x` String; g.x; ''; 7|; 7|0",
+        "g Tuple(x Nullable(Int32)); *; ''; (7)|(NULL); (7)|(0)",
+        "`g.x` Int32; g.x; WHERE g.x < 9; 7; 7|0",
+        "`g.x` Int32; g.x; ORDER BY g.x LIMIT 1; 7; 0"
+      })
+  void anInsertSeesNoDefaultForANullGroupUnlessItAsks(
+      String column, String item, String clauses, String withNull, String withDefault)
+      throws IOException {
+    writeOptionalGroup();
+    run("CREATE TABLE t (" + column + ") ENGINE = MergeTree ORDER BY ()");
+    String insert = "INSERT INTO t SELECT " + item + " FROM file('DIR/a.parquet') " + clauses;
+    assertThat(refuses(ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN, insert))
+        .hasMessageContainingAll("a.parquet", "g.x", "coppice_former_schema_inference = 0");
+    run(insert + " SETTINGS coppice_former_schema_inference = 0");
+    assertThat(rows("SELECT * FROM t")).isEqualTo(withNull);
+    run("TRUNCATE TABLE t", insert + " SETTINGS input_format_null_as_default = 1");
+    assertThat(rows("SELECT * FROM t")).isEqualTo(withDefault);
+  }
+
+  @Test
+  void neitherDoesANewTableOrAViewWithDeclaredColumns() throws IOException {
+    writeOptionalGroup();
+    String query = " AS SELECT g.x + 1 AS v FROM file('DIR/a.parquet')";
+    refuses(ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN, "CREATE TABLE t ORDER BY ()" + query);
+    String view = "CREATE OR REPLACE VIEW v (v Nullable(Int64))" + query;
+    run(view);
+    refuses(ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN, "SELECT * FROM v");
+    run(view + " SETTINGS coppice_former_schema_inference = 0");
+    assertThat(rows("SELECT * FROM v")).isEqualTo("8|\\N");
+    run(view + " SETTINGS input_format_null_as_default = 1");
+    assertThat(rows("SELECT * FROM v")).isEqualTo("8|1");
+  }
+
+  @Test
+  void aCopyIntoColumnsWithoutNullStoresDefaultsForANullGroup() throws IOException {
+    writeOptionalGroup();
+    run(
+        "CREATE TABLE t (g Tuple(x Int64), x Int8) ORDER BY ()",
+        "INSERT INTO t SELECT *, g.x FROM file('DIR/a.parquet')");
+    assertThat(rows("SELECT * FROM t")).isEqualTo("(7) 7|(0) 0");
+    run(
+        "CREATE TABLE u (other Tuple(x Int32)) ORDER BY ()",
+        "INSERT INTO u SELECT * FROM file('DIR/a.parquet')");
+    assertThat(rows("SELECT * FROM u")).isEqualTo("(7)|(0)");
   }
 
   @Test
