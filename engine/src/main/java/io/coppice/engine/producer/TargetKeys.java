@@ -131,10 +131,20 @@ final class TargetKeys {
         .map(key -> stored.get(key.text()));
   }
 
-  /** Gives each position the key of its view, and deletes those of views that are gone. */
+  /**
+   * Gives each position the key of its view, and deletes those of views that are gone. If one of
+   * those is unknown, all become so: a lost part names its view as it was called then, and another
+   * view may have had that name.
+   */
   void rename(Map<String, Position> positions, Function<ProducerTree, String> keyOf) {
+    SortedMap<String, Position> renamed = new TreeMap<>();
+    taken.forEach((branch, key) -> renamed.put(keyOf.apply(branch), stored.get(key.text())));
+    if (own.stream()
+        .anyMatch(key -> !taken.containsValue(key) && !stored.get(key.text()).isKnown())) {
+      Position.afterLoss(renamed);
+    }
     Stream.concat(own.stream(), adopted.stream()).map(PositionKey::text).forEach(positions::remove);
-    taken.forEach((branch, key) -> positions.put(keyOf.apply(branch), stored.get(key.text())));
+    positions.putAll(renamed);
   }
 
   /** Deletes all positions that the source could go on with; false if there is none. */
