@@ -229,7 +229,7 @@ final class LostParts {
     Disk disk = replica.local().directory();
     List<PartRegistry.Placed> placed = new ArrayList<>();
     try {
-      ops.addAll(DedupIds.forgetting(tenure, part));
+      ops.addAll(DedupIds.forgettingLost(tenure, part));
       ops.addAll(PartRegistry.creation(replica, part, PartHeader.of(disk.within(directory))));
       placed.add(replica.registry().place(tenure, directory, part));
       producers.noteLoss(tenure, Optional.of(entry));
@@ -258,7 +258,7 @@ final class LostParts {
                     part, "its neighbours are not yet fetched from replica " + peer.name());
               }
             });
-    ops.addAll(DedupIds.forgetting(tenure, whole));
+    ops.addAll(DedupIds.forgettingLost(tenure, whole));
     ops.addAll(Quorums.read(tenure).ending(whole));
     ops.add(replica.append(replica.entry(new Action.DropRange(whole, true))));
     producers.noteLoss(tenure, Optional.of(entry).filter(any -> whole.equals(part)));

@@ -22,6 +22,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -188,10 +190,7 @@ public final class DedupIds {
    * for one request, the oldest are forgotten here and now.
    */
   public static List<Op> forgetting(Tenure tenure, PartName range) {
-    List<MovedParts.Origin> origins =
-        new ArrayList<>(List.of(new MovedParts.Origin(0, range, tenure.paths(), Long.MAX_VALUE)));
-    origins.addAll(MovedParts.within(tenure.session(), tenure.paths(), range));
-    Found found = find(tenure.session(), origins);
+    Found found = find(tenure.session(), origins(tenure, range));
     List<List<Op>> pieces = tenure.pieces(found.deletions());
     int done = 0;
     while (pieces.size() > 1
@@ -201,6 +200,53 @@ public final class DedupIds {
     }
     // If some are left over, another has come between: the last piece that was tried says so again.
     return found.guarded(pieces.isEmpty() ? List.of() : pieces.get(pieces.size() - 1), done);
+  }
+
+  private static List<MovedParts.Origin> origins(Tenure tenure, PartName range) {
+    List<MovedParts.Origin> origins =
+        new ArrayList<>(List.of(new MovedParts.Origin(0, range, tenure.paths(), Long.MAX_VALUE)));
+    origins.addAll(MovedParts.within(tenure.session(), tenure.paths(), range));
+    return origins;
+  }
+
+  /**
+   * As {@link #forgetting}, for a part that is lost. The ids of other parts of the same commit are
+   * first written again, so that their version tells a retry of the loss. Nothing else changes an
+   * id.
+   */
+  public static List<Op> forgettingLost(Tenure tenure, PartName lost) {
+    Coordinator session = tenure.session();
+    List<MovedParts.Origin> origins = origins(tenure, lost);
+    for (TablePaths table : origins.stream().map(MovedParts.Origin::table).distinct().toList()) {
+      List<MovedParts.Origin> parts =
+          origins.stream().filter(one -> one.table().equals(table)).toList();
+      Map<String, Znode> ids = Znodes.data(session, table.root(), list(session, table, id -> true));
+      Set<Long> commits =
+          ids.values().stream()
+              .filter(id -> names(id, parts))
+              .map(Znode::createdZxid)
+              .collect(Collectors.toSet());
+      List<Op> marks = new ArrayList<>();
+      ids.forEach(
+          (id, node) -> {
+            if (commits.contains(node.createdZxid())
+                && !names(node, parts)
+                && !isOfPartlyLost(node)) {
+              marks.add(Op.set(table.of(id), node.text(), node.version()));
+            }
+          });
+      for (List<Op> piece : tenure.pieces(marks)) {
+        if (!(tenure.multi(piece) instanceof Committed)) {
+          throw Znodes.overtaken("mark the deduplication ids beside the lost part " + lost);
+        }
+      }
+    }
+    return forgetting(tenure, lost);
+  }
+
+  /** Whether another part of the commit that wrote an id is lost. */
+  static boolean isOfPartlyLost(Znode id) {
+    return id.version() > 0;
   }
 
   /** Forgets the ids that other shards have for the rows of a table that is being dropped. */
@@ -278,6 +324,11 @@ public final class DedupIds {
             .map(partition -> partition + "_")
             .distinct()
             .toList();
+    return list(session, table, id -> prefixes.stream().anyMatch(id::startsWith));
+  }
+
+  private static List<String> list(
+      Coordinator session, TablePaths table, Predicate<String> wanted) {
     Iterator<Optional<Znode>> listed =
         session
             .read(
@@ -286,7 +337,7 @@ public final class DedupIds {
     List<String> ids = new ArrayList<>();
     for (String directory : TablePaths.WINDOW_DIRECTORIES) {
       Znodes.names(listed.next()).stream()
-          .filter(id -> prefixes.stream().anyMatch(id::startsWith))
+          .filter(wanted)
           .forEach(id -> ids.add(directory + "/" + id));
     }
     return ids;

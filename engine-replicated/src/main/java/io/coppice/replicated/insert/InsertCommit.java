@@ -15,6 +15,7 @@ import io.coppice.replicated.replica.LostPartCount;
 import io.coppice.replicated.replica.Quorums;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReservedNumbers;
+import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
 import io.coppice.replicated.replica.Znodes;
@@ -61,6 +62,10 @@ public final class InsertCommit {
   private final List<Marking> markings = new ArrayList<>();
   private Optional<TypeCheck> typeCheck = Optional.empty();
   private boolean heldBack;
+
+  /** Whether the table may have lost a part of an earlier attempt. */
+  private boolean partlyLost;
+
   private List<PartCommit> all = List.of();
   private int roundTrips;
 
@@ -224,7 +229,7 @@ public final class InsertCommit {
       if (group.stream().anyMatch(i -> found.get(i).isEmpty())
           && group.stream()
               .anyMatch(i -> parts.get(i).written().stream().anyMatch(found.get(i)::containsKey))) {
-        quorum.refuseIfRestMayBeLost();
+        refuseIfPartlyLost();
       }
     }
     quorum.await();
@@ -288,10 +293,21 @@ public final class InsertCommit {
             found -> {
               List<PartCommit> rest = group.stream().filter(PartCommit::open).toList();
               if (!rest.isEmpty()) {
-                quorum.refuseIfRestMayBeLost();
+                refuseIfPartlyLost();
               }
               rest.forEach(slice -> slice.known.putAll(found.known));
             });
+  }
+
+  /** Guards parts that are dropped together, although the table may have the rows of only some. */
+  private void refuseIfPartlyLost() {
+    if (partlyLost) {
+      EngineException refusal =
+          replica.error(
+              ErrorCode.DUPLICATE_DATA_PART,
+              "the retry could lose or double rows: the table has some parts of an earlier attempt, and has lost a part since; look for the missing rows, and insert only those");
+      throw all.stream().allMatch(PartCommit::open) ? new Unfit(refusal) : refusal;
+    }
   }
 
   private void commit(List<PartCommit> slices, boolean atomic) {
@@ -338,7 +354,7 @@ public final class InsertCommit {
       roundTrips += attempt.roundTrips();
     }
     // A part with a reserved number has not looked for its ids, and its group must wait for it.
-    boolean whole = atomic && quorum.required() > 0 && !attempt.unnumbered().isEmpty();
+    boolean whole = atomic && !attempt.unnumbered().isEmpty();
     conclude(tenure, attempt, whole ? slices : attempt.unnumbered());
     return null;
   }
@@ -399,17 +415,23 @@ public final class InsertCommit {
     nodes.get(1).ifPresent(status -> waiting.add(QuorumEntry.parse(status.text()).part().text()));
     Set<String> failed = Set.copyOf(Znodes.names(nodes.get(first - 1)));
     Optional<Znode> losses = nodes.get(first - 2);
-    if (Znodes.number(losses) > 0
+    // ClickHouse and earlier releases mark no id when they give a part up.
+    if (quorum.required() > 0
+        && Znodes.number(losses) > 0
         && nodes.subList(first, nodes.size()).stream()
             .flatMap(Optional::stream)
             .anyMatch(id -> id.createdZxid() < losses.orElseThrow().modifiedZxid())) {
-      quorum.noteLossSinceEarlierInsert();
+      partlyLost = true;
     }
     Iterator<Optional<Znode>> next = nodes.listIterator(first);
     List<Map<String, String>> found = new ArrayList<>();
     for (List<String> ids : idsOfParts) {
       Map<String, String> texts = new LinkedHashMap<>();
-      ids.forEach(id -> next.next().ifPresent(node -> texts.put(id, node.text())));
+      for (String id : ids) {
+        Optional<Znode> node = next.next();
+        node.ifPresent(one -> texts.put(id, one.text()));
+        node.filter(DedupIds::isOfPartlyLost).ifPresent(one -> notePartlyLost(id, one.text()));
+      }
       if (texts.keySet().stream().anyMatch(ClaimZnodes::isSizes)) {
         throw new Unfit(SplitClaim.Kind.SIZES.refusal());
       }
@@ -429,6 +451,18 @@ public final class InsertCommit {
       found.add(texts);
     }
     return found;
+  }
+
+  /**
+   * A retry may have fewer parts than the attempt that wrote an id, so it may miss no other id.
+   * Only a transaction also commits parts together that a retry adds one by one.
+   */
+  private void notePartlyLost(String id, String text) {
+    partlyLost = true;
+    boolean ofTransaction = !BlockNote.holderIn(text).equals(BlockNote.partIn(text));
+    if (!ofTransaction || TablePaths.name(id).startsWith(DedupIds.ANY_PARTITION + "_")) {
+      refuseIfPartlyLost();
+    }
   }
 
   private static List<PartName> partsIn(Map<String, String> texts) {

@@ -51,7 +51,6 @@ final class QuorumWait {
   private int required;
   private boolean abandonable = true;
   private boolean grouped;
-  private boolean lossSinceEarlierInsert;
 
   QuorumWait(Tenures tenures, ReplicatedInsert asked) {
     this.tenures = tenures;
@@ -178,23 +177,6 @@ final class QuorumWait {
   /** Notes how many parts the table had lost when an id still named an earlier insert's part. */
   void noteLostCount(long count) {
     lostCount = OptionalLong.of(lostCount.orElse(count));
-  }
-
-  /** Notes that the table has lost a part after an id of this insert was written. */
-  void noteLossSinceEarlierInsert() {
-    lossSinceEarlierInsert = true;
-  }
-
-  /**
-   * Guards a group of parts that is dropped whole, although the table has the ids of only some. A
-   * loss may have deleted the others.
-   */
-  void refuseIfRestMayBeLost() {
-    if (required > 0 && lossSinceEarlierInsert) {
-      throw replica.error(
-          ErrorCode.UNKNOWN_STATUS_OF_INSERT,
-          "the table knows only some partitions of an earlier attempt, and has lost a part since; a retry can't add the others, so look for the missing rows and insert only those");
-    }
   }
 
   private long lostNow(Tenure tenure) {

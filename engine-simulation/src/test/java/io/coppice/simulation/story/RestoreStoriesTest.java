@@ -241,6 +241,7 @@ class RestoreStoriesTest extends TwoReplicas {
     b.sql("SYSTEM START FETCHES");
     refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, first::join);
     refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, retry::join);
+    seconds(240); // a retry fails in the same way until the part is given up
     a.sql(insert);
     endsWith(0, 1, 2, 3);
   }
@@ -436,6 +437,23 @@ class RestoreStoriesTest extends TwoReplicas {
     loseReplicaA();
     b.sql("DROP VIEW copy");
     assertThat(rows(b)).containsExactly(3, 4, 104);
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> b.sql(throughView(0, 0, "(0, 2, 2)")));
+  }
+
+  /** Regression: the loss was noted for the other view, and forgotten with it. */
+  @Test
+  void anExchangeOfViewsDoesNotHideTheLossOfAPart() {
+    create();
+    world.everywhere(table("s"));
+    world.everywhere("CREATE MATERIALIZED VIEW one TO t AS SELECT * FROM s");
+    world.everywhere("CREATE MATERIALIZED VIEW two TO t AS SELECT * FROM s WHERE x > 100");
+    a.sql("SYSTEM STOP REPLICATED SENDS t");
+    a.sql(throughView(0, 0, "(0, 2, 2)"));
+    world.everywhere("EXCHANGE TABLES one AND two");
+    b.sql(throughView(1, 0, "(1, 3, 3)"));
+    seconds(5);
+    loseReplicaA();
+    b.sql("DROP VIEW one");
     refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> b.sql(throughView(0, 0, "(0, 2, 2)")));
   }
 
@@ -636,9 +654,33 @@ class RestoreStoriesTest extends TwoReplicas {
     b.sql("SYSTEM START FETCHES t");
     seconds(240);
     assertThat(rows(a)).hasSize(1);
-    assertThat(
-            refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, beginWriting(insert, inTransaction)::join))
+    assertThat(refused(ErrorCode.DUPLICATE_DATA_PART, beginWriting(insert, inTransaction)::join))
         .contains("has lost a part since");
+  }
+
+  /** Regression: without a quorum, or with fewer partitions, the retry was acknowledged. */
+  @ParameterizedTest
+  @CsvSource({"false, 100", "false, 100000", "true, 100", "true, 100000"})
+  void soDoesARetryWithoutAQuorumOrWithFewerPartitions(boolean inTransaction, int secondsOfTwo) {
+    create();
+    world.everywhere(
+        "CREATE TABLE s (x Int32) ENGINE = ReplicatedMergeTree('/s', '{replica}') ORDER BY x");
+    a.sql(
+        "CREATE MATERIALIZED VIEW copy TO t AS SELECT x %% 2 * (now() < %d) AS p, x, x AS v FROM s"
+            .formatted(world.time().wallMillis() / 1000 + secondsOfTwo));
+    b.sql("SYSTEM STOP FETCHES t");
+    String insert = "INSERT INTO s VALUES (2), (3)";
+    String other = "INSERT INTO s VALUES (4), (5)";
+    a.sql("SYSTEM STOP MERGES t");
+    assertThat(beginWriting(insert, inTransaction).join()).isTrue();
+    ruin(a, "1_0_0_0");
+    assertThat(beginWriting(other, inTransaction).join()).isTrue();
+    b.sql("SYSTEM START FETCHES t");
+    seconds(240);
+    assertThat(rows(a)).containsExactly(2, 4, 5);
+    refused(ErrorCode.DUPLICATE_DATA_PART, beginWriting(insert, inTransaction)::join);
+    assertThat(beginWriting(other, inTransaction).join()).as("it has lost nothing").isTrue();
+    assertThat(rows(a)).containsExactly(2, 4, 5);
   }
 
   @ParameterizedTest
