@@ -1,6 +1,7 @@
 package io.coppice.parts.name;
 
 import io.coppice.base.check.Check;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.util.Optional;
@@ -99,6 +100,12 @@ public record PartName(
   public static PartName parseWithDays(String text) {
     return tryParseWithDays(text)
         .orElseThrow(() -> bad(text, "YYYYMMDD_YYYYMMDD_MINBLOCK_MAXBLOCK_LEVEL"));
+  }
+
+  /** The name in a table of either format version. */
+  @Internal
+  public static PartName parseAny(String text) {
+    return tryParse(text).or(() -> tryParseWithDays(text)).orElseGet(() -> parse(text));
   }
 
   private static EngineException bad(String text, String expected) {

@@ -62,7 +62,7 @@ public final class FinalRanges {
     Map<String, List<Input>> groups = new LinkedHashMap<>();
     for (int i = 0; i < parts.parts().size(); i++) {
       Input input = new Input(parts.parts().get(i), parts.granules().get(i), 1);
-      String partition = together ? "" : PartName.parse(input.part().name()).partition();
+      String partition = together ? "" : PartName.parseAny(input.part().name()).partition();
       groups.computeIfAbsent(partition, any -> new ArrayList<>()).add(input);
     }
     List<Stretch> stretches = new ArrayList<>();

@@ -111,7 +111,7 @@ public final class FinalRead implements BatchStream {
         new Schema(wanted.stream().map(n -> ArrowMapping.field(n, known.get(n).type())).toList());
     Map<String, List<Integer>> merged = new LinkedHashMap<>();
     for (int i = 0; i < parts.parts().size(); i++) {
-      String partition = together ? "" : PartName.parse(parts.parts().get(i).name()).partition();
+      String partition = together ? "" : PartName.parseAny(parts.parts().get(i).name()).partition();
       merged.computeIfAbsent(partition, p -> new ArrayList<>()).add(i);
     }
     this.groups = merged.values().iterator();

@@ -52,7 +52,7 @@ final class RowOrigin {
   /** What a column would hold for a granule of a part that lacks it. */
   static FieldVector of(String column, LoadedPart part, int granule, BufferAllocator allocator) {
     int rows = part.rowsIn(granule);
-    long block = PartName.parse(part.name()).minBlock();
+    long block = PartName.parseAny(part.name()).minBlock();
     UInt8Vector values = new UInt8Vector(column, allocator);
     boolean done = false;
     try {

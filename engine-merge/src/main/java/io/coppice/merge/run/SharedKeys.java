@@ -69,7 +69,7 @@ public final class SharedKeys {
     Map<String, List<LoadedPart>> groups = new LinkedHashMap<>();
     for (LoadedPart part : parts) {
       if (chosen.containsKey(part.name())) {
-        String partition = together ? "" : PartName.parse(part.name()).partition();
+        String partition = together ? "" : PartName.parseAny(part.name()).partition();
         groups.computeIfAbsent(partition, any -> new ArrayList<>()).add(part);
       }
     }

@@ -94,7 +94,7 @@ final class PatchedColumn implements AutoCloseable {
       BufferAllocator allocator)
       throws IOException {
     Map<Origin, Source> byOrigin = new HashMap<>();
-    PartName name = PartName.parse(part.name());
+    PartName name = PartName.parseAny(part.name());
     int granules = patch.granuleCount();
     try (StoredColumns stored = new StoredColumns(patch, allocator);
         VarCharVector parts = (VarCharVector) stored.read(VirtualColumns.PART, 0, granules);
@@ -112,7 +112,7 @@ final class PatchedColumn implements AutoCloseable {
         PartName of =
             known.computeIfAbsent(
                 new String(parts.get(row), java.nio.charset.StandardCharsets.UTF_8),
-                PartName::parse);
+                PartName::parseAny);
         if (of.equals(name) || (!hasIds(part) && isMutationOf(name, of))) {
           newest.merge(offsets.get(row), source, Source::orNewer);
         } else if (name.covers(of)) {

@@ -203,7 +203,7 @@ public final class VirtualColumns {
     String text =
         switch (name) {
           case PART -> part.name();
-          case PARTITION_ID -> PartName.parse(part.name()).partition();
+          case PARTITION_ID -> PartName.parseAny(part.name()).partition();
           case "_part_index" -> Integer.toString(place.index());
           case "_part_starting_offset" -> Long.toString(place.startingRow());
           case "_part_uuid" -> uuid(part).toString();
@@ -211,9 +211,9 @@ public final class VirtualColumns {
           case "_disk_name" -> "default";
           case "_table" -> table.name();
           case "_database" -> database;
-          case BLOCK_NUMBER -> Long.toString(PartName.parse(part.name()).minBlock());
+          case BLOCK_NUMBER -> Long.toString(PartName.parseAny(part.name()).minBlock());
           case "_part_data_version" -> {
-            PartName parsed = PartName.parse(part.name());
+            PartName parsed = PartName.parseAny(part.name());
             yield Long.toString(parsed.mutation() > 0 ? parsed.mutation() : parsed.minBlock());
           }
           default -> throw new AssertionError("virtual column " + name);
