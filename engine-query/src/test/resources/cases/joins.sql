@@ -201,3 +201,11 @@ SELECT l.id, r.k, r.v FROM t AS l LEFT JOIN (SELECT e AS k, e AS v FROM t WHERE 
 -- expect:
 -- 1	x	x
 -- 2	y	y
+
+-- case array_join_of_alias: the alias of a column stands for that column in ARRAY JOIN
+SELECT sizes AS size FROM (SELECT [3, 4] AS sizes) ARRAY JOIN size;
+WITH sizes AS size SELECT sum(size), sum(sizes) FROM (SELECT [3, 4] AS sizes) ARRAY JOIN size;
+-- expect:
+-- 3
+-- 4
+-- 7	7

@@ -356,3 +356,11 @@ SELECT (randConstant() AS r) = r, r = (SELECT r), arrayMap(x -> r, [1]) = [r], t
 SELECT groupArray(v) FROM (SELECT * FROM values('s String, n UInt8, v UInt8', ('a', 1, 7), ('b', 1, 9)) ORDER BY s, n WITH FILL FROM 0 TO 3 INTERPOLATE (v));
 -- expect:
 -- [0,7,7,0,9,9]
+
+-- case negative_positions: a negative position counts from the last column
+SELECT count(), number % 2 FROM numbers(3) GROUP BY -1 ORDER BY -2;
+SELECT 1 ORDER BY -2;
+-- expect:
+-- 1	1
+-- 2	0
+-- error 36

@@ -356,7 +356,10 @@ final class JoinAnalyzer {
         resolved instanceof Identifier name
             && name.parts().size() == 1
             && item.bare() instanceof Identifier written
-            && scope.resolve(written).equals(Optional.of(name));
+            && scope
+                .resolve(written)
+                .map(name::equals)
+                .orElse(scope.types().containsKey(name.name()));
     return List.of(new Array(resolved, column ? alias : Optional.of(ColumnNames.of(item))));
   }
 }

@@ -537,21 +537,21 @@ final class SelectAnalyzer {
         : select.groupBy().stream().map(key -> positional(key, items)).toList();
   }
 
-  /** Replaces an integer by the item at that position. Any other expression stays. */
+  /** Replaces an integer by the item at that position; -1 is the last. Other expressions stay. */
   private Expression positional(Expression written, List<Expression> items) {
     if (!(written instanceof Literal.IntegerLiteral number)
         || !QueryKeys.ENABLE_POSITIONAL_ARGUMENTS.in(context.settings())) {
       return names.resolve(written);
     }
     BigInteger place = number.value();
-    if (place.signum() <= 0 || place.compareTo(BigInteger.valueOf(items.size())) > 0) {
+    if (place.signum() == 0 || place.abs().compareTo(BigInteger.valueOf(items.size())) > 0) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
           "position %s is not one of the %d columns of SELECT",
           place,
           items.size());
     }
-    return items.get(place.intValue() - 1);
+    return items.get(place.intValue() + (place.signum() < 0 ? items.size() : -1));
   }
 
   private void addItems(
