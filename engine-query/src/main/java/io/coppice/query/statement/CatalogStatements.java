@@ -30,6 +30,7 @@ import io.coppice.query.insert.Inserts;
 import io.coppice.query.resolve.NewExpressions;
 import io.coppice.query.resolve.StatementResolver;
 import io.coppice.query.settings.Settings;
+import io.coppice.query.system.BuiltInTables;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -173,6 +174,9 @@ final class CatalogStatements {
 
   void detach(Detach detach) {
     if (!detach.database()) {
+      if (detach.ifExists() && lacksDatabase(context, detach.name())) {
+        return;
+      }
       new ViewStatements(context).requireKind(detach.kind(), full(detach.name()));
       engine.detachTable(full(detach.name()), detach.ifExists(), detach.permanently());
       return;
@@ -186,7 +190,23 @@ final class CatalogStatements {
     engine.detachDatabase(detach.name().table(), detach.ifExists());
   }
 
+  static boolean lacksDatabase(Context context, TableName table) {
+    String database = table.database().orElse(context.database());
+    return !context.engine().databases().contains(database)
+        && !BuiltInTables.databases(context.engine()).contains(database);
+  }
+
   void drop(Drop drop) {
+    List<TableName> names =
+        drop.names().stream()
+            .filter(name -> drop.database() || !drop.ifExists() || !lacksDatabase(context, name))
+            .toList();
+    if (!names.isEmpty()) {
+      dropNamed(drop.of(names));
+    }
+  }
+
+  private void dropNamed(Drop drop) {
     new Safeguards(context).check(drop);
     if (!drop.database()) {
       List<TableName> names = drop.names().stream().map(this::full).toList();

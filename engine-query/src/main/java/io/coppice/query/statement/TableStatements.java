@@ -108,6 +108,9 @@ final class TableStatements {
   }
 
   void truncate(TruncateTable truncate) throws IOException {
+    if (truncate.ifExists() && CatalogStatements.lacksDatabase(context, truncate.table())) {
+      return;
+    }
     new Safeguards(context).check(truncate);
     change(
         new TruncateTable(full(truncate.table()), truncate.ifExists(), false, context.settings()),
