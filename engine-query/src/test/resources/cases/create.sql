@@ -115,3 +115,61 @@ SHOW CREATE DATABASE commented;
 DROP DATABASE commented;
 -- expect:
 -- CREATE DATABASE commented\nENGINE = Atomic\nCOMMENT \'hello\'
+
+-- case copy_with_folding_engine: a copy whose engine combines rows takes the keys; it kept one row in all
+CREATE TABLE stock (item UInt32, day UInt8, n UInt32) ENGINE = MergeTree PARTITION BY day ORDER BY item;
+INSERT INTO stock VALUES (1, 1, 5), (2, 1, 6), (2, 2, 7);
+CREATE TABLE latest AS stock ENGINE = ReplacingMergeTree;
+INSERT INTO latest SELECT * FROM stock;
+SELECT count() FROM latest;
+CREATE TABLE sums AS stock ENGINE = SummingMergeTree(n) PARTITION BY tuple();
+INSERT INTO sums SELECT * FROM stock;
+SELECT item, n FROM sums FINAL ORDER BY item;
+CREATE TABLE twin CLONE AS stock ENGINE = MergeTree;
+SELECT count() FROM twin;
+-- expect:
+-- 3
+-- 1	5
+-- 2	13
+-- 3
+
+-- case copy_with_own_clauses: a copy without ENGINE has the clauses that it names; they were ignored
+CREATE TABLE stock (item UInt32, day Date) ENGINE = ReplacingMergeTree ORDER BY item TTL day + 1 SETTINGS index_granularity = 7;
+CREATE TABLE wider AS stock ORDER BY (item, day) TTL day + 20000 SETTINGS min_bytes_for_wide_part = 1;
+CREATE TABLE parted AS stock PARTITION BY day;
+CREATE TABLE keyed (a UInt8, b UInt8) ENGINE = ReplacingMergeTree PRIMARY KEY (a, b);
+CREATE TABLE shorter AS keyed PRIMARY KEY a;
+SELECT engine_full FROM system.tables WHERE name IN ('wider', 'parted', 'shorter') ORDER BY name;
+-- expect:
+-- ReplacingMergeTree PARTITION BY day ORDER BY item TTL day + 1 SETTINGS index_granularity = 7
+-- ReplacingMergeTree PRIMARY KEY a ORDER BY (a, b) SETTINGS index_granularity = 8192
+-- ReplacingMergeTree ORDER BY (item, day) TTL day + 20000 SETTINGS index_granularity = 7, min_bytes_for_wide_part = 1
+
+-- case if_exists_without_database: IF EXISTS also holds where the database is missing
+DROP TABLE IF EXISTS nowhere.t;
+DROP VIEW IF EXISTS nowhere.t;
+DROP DICTIONARY IF EXISTS nowhere.t;
+DETACH TABLE IF EXISTS nowhere.t;
+TRUNCATE TABLE IF EXISTS nowhere.t;
+DROP TABLE nowhere.t;
+DROP TABLE IF EXISTS system.one;
+-- expect:
+-- error 81
+-- error 81
+
+-- case old_syntax_part_names: FINAL and virtual columns read the part names of the old syntax
+CREATE TABLE moves (day Date, k UInt8, sign Int8, version UInt8) ENGINE = VersionedCollapsingMergeTree(day, k, 8192, sign, version);
+INSERT INTO moves VALUES ('2020-01-05', 1, 1, 1), ('2020-01-06', 2, 1, 1);
+INSERT INTO moves VALUES ('2020-01-05', 1, -1, 1);
+SELECT k FROM moves FINAL SETTINGS do_not_merge_across_partitions_select_final = 1;
+SELECT DISTINCT _partition_id, _part_data_version > 0 FROM moves;
+-- expect:
+-- 2
+-- 202001	1
+
+-- case null_without_type: a column that says NULL and takes its type from a default holds NULL
+CREATE TABLE marks (n NULL DEFAULT 1, s DEFAULT 'x' NULL) ENGINE = MergeTree ORDER BY ();
+INSERT INTO marks VALUES (NULL, NULL);
+SELECT * FROM marks;
+-- expect:
+-- \N	\N

@@ -57,12 +57,16 @@ final class CreateTableBuilder {
   private Optional<String> comment = Optional.empty();
   private boolean attaching;
 
+  /** Whether AS names a table, which may give the sorting key. */
+  private boolean copying;
+
   CreateTableBuilder(TreeBuilder expressions) {
     this.expressions = expressions;
   }
 
   CreateTable build(ClickHouseParser.CreateTableContext tree) {
     attaching = tree.ATTACH() != null;
+    copying = tree.tableName().size() > 1;
     read(tree.tableElement(), tree.tableClause());
     if (tree.FROM() != null) {
       throw SyntaxErrors.error(
@@ -146,7 +150,7 @@ final class CreateTableBuilder {
       throw SyntaxErrors.error(
           keyClause.orElseThrow(), "one PRIMARY KEY, as in PRIMARY KEY (a, b)");
     }
-    if (orderBy.isEmpty() && primaryKey.isPresent()) {
+    if (orderBy.isEmpty() && primaryKey.isPresent() && !copying) {
       Expression key = primaryKey.get();
       orderBy =
           Optional.of(
@@ -303,6 +307,14 @@ final class CreateTableBuilder {
     ColumnClauses clauses = clauses(name, node.dataType(), node.columnClause());
     if (clauses.type.isEmpty() && clauses.defaults.isEmpty()) {
       throw SyntaxErrors.error(node.getStop(), "a type or a default after column '" + name + "'");
+    }
+    if (clauses.type.isEmpty() && clauses.nullability.orElse(false)) { // the default gives the type
+      clauses.defaults =
+          clauses.defaults.map(
+              given ->
+                  new Column.Default(
+                      given.kind(),
+                      given.expression().map(value -> FunctionCall.of("toNullable", value))));
     }
     return clauses;
   }

@@ -17,6 +17,7 @@ import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.language.type.DataType.Element;
 import io.coppice.language.type.DataType.NestedType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -78,9 +79,19 @@ public final class NewDefinitions {
 
   private static CreateTable like(CreateTable create, CreateTable other) {
     boolean ownEngine = create.engine().isPresent();
-    // With its own engine the copy has its own key, which nobody has called unique.
+    boolean ownKey = create.orderBy().isPresent() || create.primaryKey().isPresent();
+    boolean takesKeys = !ownEngine || (!ownKey && needsKeys(create));
+    CreateTable keys = takesKeys ? other : create;
+    CreateTable sorted = ownKey ? create : keys;
+    Map<String, Literal> settings = new LinkedHashMap<>(ownEngine ? Map.of() : other.settings());
+    if (ownEngine || other.orderBy().isPresent() || other.primaryKey().isPresent()) {
+      settings.putAll(create.settings());
+    }
+    // With its own engine or key the copy has a key that nobody has called unique.
     List<CreateTable.Constraint> copied =
-        other.constraints().stream().filter(one -> !ownEngine || !UniqueKey.isMark(one)).toList();
+        other.constraints().stream()
+            .filter(one -> !(ownEngine || ownKey) || !UniqueKey.isMark(one))
+            .toList();
     return new CreateTable(
         create.attach(),
         create.orReplace(),
@@ -93,14 +104,50 @@ public final class NewDefinitions {
         create.columns().isEmpty() ? other.projections() : create.projections(),
         create.columns().isEmpty() ? copied : create.constraints(),
         ownEngine ? create.engine() : other.engine(),
-        ownEngine ? create.partitionBy() : other.partitionBy(),
-        ownEngine ? create.primaryKey() : other.primaryKey(),
-        ownEngine ? create.orderBy() : other.orderBy(),
-        ownEngine ? create.sampleBy() : other.sampleBy(),
-        ownEngine ? create.ttl() : other.ttl(),
-        ownEngine ? create.settings() : other.settings(),
+        create.partitionBy().or(keys::partitionBy),
+        sorted.primaryKey(),
+        create
+            .orderBy()
+            .or(() -> create.primaryKey().map(key -> sortingKey(key, create, other)))
+            .or(keys::orderBy),
+        create.sampleBy().or(keys::sampleBy),
+        ownEngine || !create.ttl().isEmpty() ? create.ttl() : other.ttl(),
+        settings,
         create.comment().or(other::comment),
         Optional.empty());
+  }
+
+  /** A PRIMARY KEY without ORDER BY keeps the other table's sorting key if it is a prefix of it. */
+  private static CreateTable.SortingKey sortingKey(
+      Expression primary, CreateTable create, CreateTable other) {
+    List<Expression> prefix = primary.keyElements().stream().map(Expression::bare).toList();
+    return other
+        .orderBy()
+        .filter(any -> create.engine().isEmpty() || needsKeys(create))
+        .filter(
+            key ->
+                Collections.indexOfSubList(
+                        key.elements().stream().map(Expression::bare).toList(), prefix)
+                    == 0)
+        .orElseGet(
+            () -> new CreateTable.SortingKey(primary, Collections.nCopies(prefix.size(), false)));
+  }
+
+  /**
+   * Whether a copy that names an engine and no key needs the keys of the other table. Without them,
+   * an engine that combines rows would keep only one, and the parts of a clone would not fit. Any
+   * other copy has no key, as in all releases.
+   */
+  private static boolean needsKeys(CreateTable create) {
+    Definition engine = create.engine().orElseThrow();
+    boolean clones =
+        create.source().orElse(null) instanceof CreateTable.Source.Like like && like.withRows();
+    boolean oldSyntax =
+        engine.arguments().stream().anyMatch(Literal.IntegerLiteral.class::isInstance);
+    return !oldSyntax
+        && MergingKind.ofEngine(engine.name())
+            .filter(kind -> clones || kind != MergingKind.PLAIN)
+            .isPresent();
   }
 
   /** The columns with their types, a Nested as the arrays that it is stored as. */
