@@ -196,7 +196,7 @@ SELECT 1 IN (SELECT v FROM t SETTINGS force_primary_key = 1);
 SELECT sum(v) FROM t UNION ALL SELECT 1 SETTINGS max_rows_to_read = 5;
 CREATE TABLE u ENGINE = MergeTree ORDER BY k AS SELECT k FROM t SETTINGS max_rows_to_read = 5;
 SELECT * FROM (SELECT 1 SETTINGS max_execution_time = 5);
-DESCRIBE TABLE t SETTINGS describe_compact_output = 1;
+DESCRIBE TABLE t SETTINGS describe_include_virtual_columns = 1;
 -- expect:
 -- error 158
 -- error 277
@@ -314,10 +314,10 @@ CREATE TABLE t (k Int8) ENGINE = MergeTree ORDER BY k SETTINGS assign_part_uuids
 -- case common_settings_accepted: settings that clients and common schemas send are accepted
 SET cast_string_to_dynamic_use_inference = 1, insert_distributed_sync = 1, allow_experimental_object_type = 1, max_threads = 4, log_comment = 'x', send_logs_level = 'fatal', extremes = false, use_skip_indexes = 0, database_atomic_wait_for_drop_and_detach_synchronously = 1, output_format_binary_write_json_as_string = 1, max_bytes_before_external_sort = 0;
 CREATE TABLE t (k UInt8) ENGINE = MergeTree ORDER BY k SETTINGS ttl_only_drop_parts = 1, enable_mixed_granularity_parts = 1, deduplicate_merge_projection_mode = 'drop', min_bytes_for_full_part_storage = '4G', write_final_mark = 0;
-SELECT name, status FROM system.settings WHERE name IN ('max_threads_for_indexes', 'max_rows_to_read', 'apply_deleted_mask') ORDER BY name;
+SELECT name, status FROM system.settings WHERE name IN ('max_threads_for_indexes', 'max_rows_to_read', 'apply_patch_parts') ORDER BY name;
 SELECT status, status_reason != '' FROM system.merge_tree_settings WHERE name = 'part_moves_between_shards_enable';
 -- expect:
--- apply_deleted_mask	refused
+-- apply_patch_parts	refused
 -- max_rows_to_read	honoured
 -- max_threads_for_indexes	ignored
 -- refused	1

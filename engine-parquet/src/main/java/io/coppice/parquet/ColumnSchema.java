@@ -30,6 +30,21 @@ final class ColumnSchema {
     return of(name, type.bare(), type.holdsNull() ? Repetition.OPTIONAL : Repetition.REQUIRED);
   }
 
+  /** A column whose strings are not marked as text. */
+  static Type withBinaryStrings(Type column) {
+    if (!column.isPrimitive()) {
+      return column
+          .asGroupType()
+          .withNewFields(
+              column.asGroupType().getFields().stream()
+                  .map(ColumnSchema::withBinaryStrings)
+                  .toList());
+    }
+    return LogicalTypeAnnotation.stringType().equals(column.getLogicalTypeAnnotation())
+        ? plain(column.getRepetition(), PrimitiveTypeName.BINARY, column.getName())
+        : column;
+  }
+
   private static Type tuple(String name, TupleType tuple, Repetition repetition) {
     if (tuple.elements().isEmpty() || repetition != Repetition.REQUIRED) {
       throw unsupported(name, tuple);

@@ -60,6 +60,7 @@ final class ParquetWriter implements BatchWriter {
   private final List<Field> fields;
   private final PageCompression compression;
   private final long groupRows;
+  private final long groupBytes;
   private final ParquetProperties properties;
   private final boolean writesPageIndex;
   private final int filterBytes;
@@ -88,6 +89,8 @@ final class ParquetWriter implements BatchWriter {
     this.fields = fields;
     this.compression = compression;
     this.groupRows = Math.max(1, settings.number(FormatSetting.PARQUET_ROW_GROUP));
+    this.groupBytes =
+        Math.min(MAX_GROUP_BYTES, settings.number(FormatSetting.PARQUET_ROW_GROUP_BYTES));
     this.writesPageIndex = settings.is(FormatSetting.PARQUET_PAGE_INDEX);
     this.filterBytes =
         settings.stated(FormatSetting.PARQUET_BLOOM_FILTER)
@@ -122,6 +125,9 @@ final class ParquetWriter implements BatchWriter {
     List<org.apache.parquet.schema.Type> columns = new ArrayList<>();
     for (Field field : fields) {
       columns.add(ColumnSchema.of(field.getName(), ArrowMapping.typeOf(field)));
+    }
+    if (!settings.is(FormatSetting.PARQUET_STRING_AS_STRING)) {
+      columns.replaceAll(ColumnSchema::withBinaryStrings);
     }
     ParquetWriter writer =
         new ParquetWriter(
@@ -206,8 +212,7 @@ final class ParquetWriter implements BatchWriter {
       reservedBytes = bytes;
     }
     return store.getBufferedSize()
-        >= Math.min(
-            MAX_GROUP_BYTES, Math.max(MIN_GROUP_BYTES, (Heap.freeBytes() + reservedBytes) / 4));
+        >= Math.min(groupBytes, Math.max(MIN_GROUP_BYTES, (Heap.freeBytes() + reservedBytes) / 4));
   }
 
   /** Writes the row group. */

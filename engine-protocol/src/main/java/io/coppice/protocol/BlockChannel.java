@@ -42,6 +42,7 @@ public final class BlockChannel implements AutoCloseable {
   private final Optional<FrameSource> framesIn;
   private final Optional<FrameSink> framesOut;
   private DynamicForm form;
+  private boolean lowCardinality = true;
 
   /**
    * @param codec of the frames that are sent; empty if blocks are not compressed
@@ -59,6 +60,29 @@ public final class BlockChannel implements AutoCloseable {
   /** Goes on with another form of Dynamic and JSON than that of the revision. */
   public void use(DynamicForm other) {
     form = other;
+  }
+
+  /** Says whether columns of LowCardinality are written as such, or as plain ones. */
+  public void useLowCardinality(boolean allowed) {
+    lowCardinality = allowed;
+  }
+
+  private Schema sent(Schema schema) {
+    return lowCardinality
+        ? schema
+        : new Schema(
+            schema.getFields().stream()
+                .map(
+                    one ->
+                        ArrowMapping.field(
+                            one.getName(),
+                            ArrowMapping.typeOf(one)
+                                .rewrite(
+                                    type ->
+                                        type instanceof DataType.LowCardinalityType low
+                                            ? low.inner()
+                                            : type)))
+                .toList());
   }
 
   /** Reads the block behind a packet's number and name; the caller owns it. */
@@ -82,14 +106,14 @@ public final class BlockChannel implements AutoCloseable {
   public void write(int packet, String table, Schema schema, List<IndexedVector> columns, int rows)
       throws IOException {
     begin(packet, table);
-    BlockFormat.write(schema, columns, rows, sink(true), revision, form, allocator);
+    BlockFormat.write(sent(schema), columns, rows, sink(true), revision, form, allocator);
     endFrame();
   }
 
   /** Writes a packet with a block that has no rows. */
   public void writeHeader(int packet, String table, Schema schema) throws IOException {
     begin(packet, table);
-    BlockFormat.writeHeader(schema, sink(true), revision);
+    BlockFormat.writeHeader(sent(schema), sink(true), revision);
     endFrame();
   }
 

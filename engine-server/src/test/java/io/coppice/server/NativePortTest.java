@@ -133,6 +133,42 @@ class NativePortTest {
   }
 
   @Test
+  void aClientWithoutLowCardinalityGetsAndSendsPlainColumns() throws IOException {
+    start("");
+    ask(
+        "CREATE TABLE low (s LowCardinality(String), a Array(LowCardinality(Nullable(String)))) ORDER BY s");
+    String setting = "low_cardinality_allow_in_native_format";
+    try (NativeClient client = connect();
+        VectorSchemaRoot block =
+            NativeSql.block(client, "SELECT 'x' AS s, ['y', NULL] AS a FROM numbers(3)")) {
+      try (RemoteInsert insert = client.insert(with("INSERT INTO low VALUES", setting, "0"))) {
+        assertThat(insert.header()).isEqualTo(block.getSchema());
+        insert.write(block);
+        insert.finish();
+      }
+      try (VectorSchemaRoot read =
+          NativeSql.block(client, "SELECT * FROM low SETTINGS " + setting + " = 0")) {
+        assertThat(read.getSchema()).isEqualTo(block.getSchema());
+        assertThat(read.contentToTSVString()).isEqualTo(block.contentToTSVString());
+      }
+    }
+  }
+
+  @Test
+  void theQueryLogHasTheCommentOfAStatement() throws IOException {
+    start("");
+    ask("SELECT 1 SETTINGS log_comment = 'native'");
+    Client http = new Client(server.addresses().get(0));
+    http.sql("SELECT 2 SETTINGS log_comment = 'http'");
+    Shard.eventually(
+        () ->
+            assertThat(
+                    http.sql(
+                        "SELECT log_comment FROM system.query_log WHERE log_comment != '' ORDER BY 1"))
+                .isEqualTo("http\nnative\n"));
+  }
+
+  @Test
   void settingsOfAPacketLastOneStatementAndThoseOfSetStay() throws IOException {
     start("");
     try (NativeClient client = connect()) {

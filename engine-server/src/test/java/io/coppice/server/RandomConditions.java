@@ -69,6 +69,7 @@ final class RandomConditions {
           "session_timezone = 'Europe/Berlin' | session_timezone = 'America/Anchorage' | session_timezone = 'Asia/Kathmandu' | cast_keep_nullable = 1"
               + " | input_format_try_infer_datetimes = 0 | cast_string_to_dynamic_use_inference = 1 | dynamic_throw_on_type_mismatch = 0"
               + " | date_time_input_format = 'best_effort' | join_use_nulls = 1 | join_default_strictness = 'ANY' | except_default_mode = 'DISTINCT'"
+              + " | transform_null_in = 1 | aggregate_functions_null_for_empty = 1 | any_join_distinct_right_table_keys = 1"
               + " | prefer_column_name_to_alias = 1 | prefer_localhost_replica = 0 | prefer_localhost_replica = 0");
 
   private static final Pattern HOLE = Pattern.compile("\\$[A-Z]");

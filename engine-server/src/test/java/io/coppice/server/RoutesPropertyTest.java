@@ -3,6 +3,7 @@ package io.coppice.server;
 import static io.coppice.server.OneHostCluster.run;
 import static io.coppice.server.OneHostCluster.values;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.error.EngineException;
@@ -86,6 +87,61 @@ class RoutesPropertyTest {
     assertThat(answered.keySet()).containsExactlyInAnyOrderElementsOf(routes.keySet());
   }
 
+  /** Shards resolve an expression again, which must neither lose a setting nor add the reader's. */
+  @Test
+  void theSettingsOfNullsHoldByEveryRouteAndOnlyForTheirAuthor() throws IOException {
+    List<String> off = List.of("USE shop", "SET prefer_localhost_replica = 0");
+    List<String> on =
+        List.of(
+            off.get(0),
+            off.get(1) + ", transform_null_in = 1, aggregate_functions_null_for_empty = 1");
+    try (OneHostCluster started = new OneHostCluster(directory)) {
+      cluster = started;
+      createTables();
+      addRoutes();
+      query(
+          "inner setting",
+          "SELECT k FROM (SELECT k, n FROM shop.far SETTINGS transform_null_in = 1) WHERE $");
+      query("subquery over shards", "SELECT k FROM (SELECT k, n FROM shop.far) WHERE $");
+      query("key on shards", "SELECT k FROM shop.far GROUP BY k, ($) AS found HAVING found");
+      query("state of shards", "SELECT k FROM shop.far GROUP BY k HAVING max($)");
+      List<String> wrong = new ArrayList<>();
+      for (String condition :
+          List.of(
+              "n NOT IN (2)",
+              "n IN (3, NULL) OR k = ifNull((SELECT max(k) FROM gone WHERE 0), 2)",
+              "n IN (SELECT nullIf(number, 0) FROM numbers(3))")) {
+        assertThat(selected(on, condition).orElseThrow())
+            .isNotEqualTo(selected(off, condition).orElseThrow());
+        for (Trial trial : List.of(new Trial(condition, on, off), new Trial(condition, off, on))) {
+          compare(0, trial, selected(trial.author(), condition), new TreeMap<>(), wrong);
+        }
+      }
+      assertThat(wrong).isEmpty();
+      Session naming = session(List.of("SET enable_named_columns_in_function_tuple = 1"));
+      assertThat(values(naming, "SELECT k FROM shop.far WHERE (k, x) IN ((2, 0))"))
+          .containsExactly("2");
+      for (String query :
+          List.of(
+              "SELECT (k AS a, x AS b) FROM shop.far",
+              "SELECT k FROM (SELECT k, x FROM shop.far) WHERE (k AS a, x AS b).1 = 2")) {
+        assertThatThrownBy(() -> values(naming, query), query)
+            .hasMessageContaining("across shards");
+      }
+      String twice = "remote('127.0.0.1:%1$d,127.0.0.1:%1$d', shop.t)".formatted(cluster.port);
+      for (String query :
+          List.of(
+              "SELECT toString((sum(k), count(), avgIf(k, k > 1), uniq(k))) FROM $ WHERE k > 99",
+              "SELECT toString((max(k), count())) FROM (SELECT k FROM $) WHERE k > 99",
+              "SELECT toString((n GLOBAL IN (SELECT nullIf(number, 0) FROM numbers(3)) AS found, max(k))) FROM $ GROUP BY found",
+              "SELECT n FROM $ GROUP BY n HAVING max(n) NOT IN (SELECT nullIf(number, 0) FROM numbers(3))")) {
+        assertThat(values(session(on), query.replace("$", twice)))
+            .as(query)
+            .isEqualTo(values(session(on), query.replace("$", "shop.t")));
+      }
+    }
+  }
+
   /** A parameter may be named after any column or alias that the lambda's body does not mention. */
   @Test
   void theNameOfAParameterChangesNoResult() throws IOException {
@@ -131,6 +187,15 @@ class RoutesPropertyTest {
       trial = new Trial(random.condition(), random.session(), random.session());
       expected = selected(trial.author(), trial.condition());
     } while (expected.isEmpty());
+    compare(seed, trial, expected, answered, wrong);
+  }
+
+  private void compare(
+      long seed,
+      Trial trial,
+      Optional<List<String>> expected,
+      Map<String, Integer> answered,
+      List<String> wrong) {
     for (Map.Entry<String, Function<Trial, List<String>>> route : routes.entrySet()) {
       // A policy is computed in its table's database with the default settings.
       Optional<List<String>> rows =

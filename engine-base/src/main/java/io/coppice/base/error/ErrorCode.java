@@ -291,7 +291,8 @@ public enum ErrorCode {
   UDF_EXECUTION_FAILED(754, Kind.USAGE, Retry.NEVER),
   STD_EXCEPTION(1001, Kind.CORRUPTION, Retry.NEVER),
   UNKNOWN_ROLE(511, Kind.USAGE, Retry.NEVER),
-  SERIALIZATION_ERROR(650, Kind.WEATHER, Retry.LATER);
+  SERIALIZATION_ERROR(650, Kind.WEATHER, Retry.LATER),
+  ENGINE_REQUIRED(119, Kind.USAGE, Retry.NEVER);
 
   /** Which family an error belongs to; families are handled alike. */
   public enum Kind {

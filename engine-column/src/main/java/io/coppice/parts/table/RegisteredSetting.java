@@ -4,7 +4,9 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.SettingType;
+import java.math.BigInteger;
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * A setting of ClickHouse 26.7, and what Coppice does with it.
@@ -15,6 +17,13 @@ import java.util.Locale;
  */
 public record RegisteredSetting(
     String name, String type, String defaultValue, String aliasFor, Status status, String group) {
+
+  /** The limits that 0 does not lift. */
+  private static final Set<String> WITHOUT_UNLIMITED =
+      Set.of(
+          "function_range_max_elements_in_block",
+          "input_format_json_max_depth",
+          "regexp_max_matches_per_row");
 
   /** What a value other than the default does. */
   public enum Status {
@@ -59,7 +68,17 @@ public record RegisteredSetting(
 
   /** Whether a value is refused. */
   public boolean refuses(Literal value) {
-    return status == Status.REFUSED && !isDefault(value);
+    return status == Status.REFUSED
+        && !isDefault(value)
+        && !(group.equals("raised") && raises(value));
+  }
+
+  private boolean raises(Literal value) {
+    String limit = text(value);
+    return limit.equals("0")
+        ? !WITHOUT_UNLIMITED.contains(name)
+        : limit.matches("[0-9]+")
+            && new BigInteger(limit).compareTo(new BigInteger(defaultValue)) > 0;
   }
 
   /** Whether a value is the default, however it is spelled. */

@@ -89,10 +89,11 @@ public final class SettingsRegistry {
     return queryKey(name).filter(key -> key.has(trait)).isPresent();
   }
 
-  /** Whether a setting asks for a partial result at a limit where Coppice always fails. */
+  /** Whether Coppice ignores a setting with which a shard of ClickHouse would give other rows. */
   @Internal
-  public static boolean allowsPartialResult(String name) {
-    return ofQueries().containsKey(name) && ofQueries().get(name).group().equals("at-limit");
+  public static boolean changesResultOfClickHouse(String name) {
+    return ofQueries().containsKey(name)
+        && ofQueries().get(name).group().matches("at-limit|odd-input|analyzer|newest|materialized");
   }
 
   /** The reasons for statuses, by {@link RegisteredSetting#group}. */

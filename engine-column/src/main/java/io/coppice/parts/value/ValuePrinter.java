@@ -97,7 +97,9 @@ public abstract class ValuePrinter {
     /** Slashes get no backslash. */
     KEEP_SLASHES,
     /** {@code %2E} in the key of a document is a dot. */
-    UNESCAPE_DOTS
+    UNESCAPE_DOTS,
+    /** A Decimal has all digits of its scale, in the other styles too. */
+    TRAILING_ZEROS
   }
 
   /** Prints as {@code toString} does. */
@@ -170,7 +172,11 @@ public abstract class ValuePrinter {
             (PlainType) type, json, quoted, json && look.is(Json.QUOTE_DENORMALS));
       }
       case DECIMAL ->
-          quotedIf(new DecimalText((DecimalType) type), style, look, Json.QUOTE_DECIMALS);
+          quotedIf(
+              new DecimalText((DecimalType) type, look.is(Json.TRAILING_ZEROS)),
+              style,
+              look,
+              Json.QUOTE_DECIMALS);
       case BOOL -> {
         boolean fixed = style == Style.JSON || style == Style.PLAIN || style == Style.QUOTED;
         yield new BoolText(fixed ? "true" : look.boolTrue(), fixed ? "false" : look.boolFalse());
@@ -665,9 +671,11 @@ public abstract class ValuePrinter {
 
   private static final class DecimalText extends ValuePrinter {
     private final DecimalType type;
+    private final boolean padded;
     private final int width;
 
-    DecimalText(DecimalType type) {
+    DecimalText(DecimalType type, boolean padded) {
+      this.padded = padded;
       this.width = Math.max(16, type.widthBytes());
       this.type = type;
     }
@@ -679,7 +687,19 @@ public abstract class ValuePrinter {
 
     @Override
     void appendAt(long address, TextBytes to) {
+      int point = to.size();
       ScalarText.wide(address, width, true, type.scale(), to);
+      if (padded && type.scale() > 0) {
+        while (point < to.size() && to.array()[point] != '.') {
+          point++;
+        }
+        if (point == to.size()) {
+          to.put('.');
+        }
+        while (to.size() <= point + type.scale()) {
+          to.put('0');
+        }
+      }
     }
   }
 

@@ -5,8 +5,10 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.text.ByteText;
+import io.coppice.parts.table.SettingsRegistry;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
@@ -94,7 +96,12 @@ public record DdlEntry(
   /** The settings of a session that go into its entries. */
   public static Map<String, Literal> forwarded(Map<String, Literal> settings) {
     Map<String, Literal> forwarded = new LinkedHashMap<>(settings);
-    forwarded.keySet().removeIf(name -> NOT_FORWARDED.matcher(name).matches());
+    forwarded
+        .keySet()
+        .removeIf(
+            name ->
+                NOT_FORWARDED.matcher(name).matches()
+                    || SettingsRegistry.has(name, SettingKey.Trait.COMPLETES_DEFINITION));
     LossPermissions.copy(settings, forwarded);
     return forwarded;
   }

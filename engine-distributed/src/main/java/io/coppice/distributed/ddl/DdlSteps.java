@@ -10,6 +10,7 @@ import io.coppice.coordination.Ensemble;
 import io.coppice.coordination.Znode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Statement;
@@ -271,7 +272,10 @@ final class DdlSteps {
             ChangeKeys.MUTATIONS_SYNC,
             ChangeKeys.LIGHTWEIGHT_DELETES_SYNC)) {
       // A mutation can take hours, and the whole log of a database would wait for it.
-      boolean waits = !ofDatabase || !sync.equals(ChangeKeys.MUTATIONS_SYNC);
+      boolean waits =
+          !ofDatabase
+              || !sync.equals(ChangeKeys.MUTATIONS_SYNC)
+              || ClusterKeys.DATABASE_REPLICATED_ENFORCE_SYNCHRONOUS_SETTINGS.in(settings);
       if (waits && sync.names().stream().noneMatch(settings::containsKey)) {
         settings.put(sync.name(), Literal.IntegerLiteral.of(3));
       }

@@ -87,6 +87,10 @@ record CallSensitivity(String function, List<DataType> arguments, DataType resul
 
   /** Whether another setting that changes values matters. */
   boolean to(SettingKey<?> key) {
+    if (key == TypeKeys.FUNCTION_JSON_VALUE_RETURN_TYPE_ALLOW_NULLABLE
+        || key == TypeKeys.FUNCTION_JSON_VALUE_RETURN_TYPE_ALLOW_COMPLEX) {
+      return function.equalsIgnoreCase("JSON_VALUE");
+    }
     if (key == TypeKeys.CAST_KEEP_NULLABLE) {
       // A conversion such as toString keeps the NULL of a Nullable under any setting.
       return function.toUpperCase(Locale.ROOT).contains("CAST") && takes(DataType::nullable)

@@ -429,7 +429,16 @@ final class CreateTableBuilder {
     }
 
     Column column(String name) {
-      return new Column(name, type, defaults, comment, codecs, statistics, ttl, settings);
+      return new Column(
+          name,
+          type,
+          defaults,
+          comment,
+          codecs,
+          statistics,
+          ttl,
+          settings,
+          !nullability.orElse(true));
     }
 
     void add(String column, ClickHouseParser.ColumnClauseContext node) {

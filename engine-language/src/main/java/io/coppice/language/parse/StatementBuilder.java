@@ -436,9 +436,7 @@ final class StatementBuilder {
     if (node.getStart().getType() == ClickHouseParser.DROP) {
       return new Alter.DropElement(Alter.Element.INDEX, TreeBuilder.name(name), conditional);
     }
-    if (node.UNIQUE() != null) {
-      throw UnservedWords.error("a UNIQUE index", node.UNIQUE().getSymbol());
-    }
+
     // A skip index has no order, so ASC and DESC change nothing.
     CreateTableBuilder definitions = new CreateTableBuilder(expressions);
     Expression key = definitions.sortingKey(node.direction()).expression().bare();
@@ -448,7 +446,8 @@ final class StatementBuilder {
     return new Alter.AddIndex(
         definitions.index(name, key, node.function(), node.NUMBER()),
         conditional,
-        Optional.empty());
+        Optional.empty(),
+        node.UNIQUE() != null);
   }
 
   List<Alter.Command> commands(List<ClickHouseParser.AlterItemContext> items) {

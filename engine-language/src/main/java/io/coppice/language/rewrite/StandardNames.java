@@ -65,6 +65,7 @@ public final class StandardNames {
         column.codecs(),
         column.statistics(),
         column.ttl(),
-        column.settings());
+        column.settings(),
+        column.saysNotNull());
   }
 }

@@ -175,7 +175,7 @@ public abstract class StatementRewriter {
     } else if (command instanceof Alter.ModifyColumn c) {
       return c.with(column(c.column()));
     } else if (command instanceof Alter.AddIndex c) {
-      return new Alter.AddIndex(index(c.index()), c.ifNotExists(), c.place());
+      return new Alter.AddIndex(index(c.index()), c.ifNotExists(), c.place(), c.unique());
     } else if (command instanceof Alter.AddConstraint c) {
       return new Alter.AddConstraint(constraint(c.constraint()), c.ifNotExists());
     } else if (command instanceof Alter.SetStatistics c) {

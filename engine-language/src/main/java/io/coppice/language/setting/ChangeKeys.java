@@ -1,5 +1,9 @@
 package io.coppice.language.setting;
 
+import static io.coppice.language.setting.SettingKey.Trait.COMPLETES_DEFINITION;
+import static io.coppice.language.setting.SettingKey.Trait.NOT_SENT_WITH_QUERY;
+import static io.coppice.language.setting.SettingKey.Trait.READONLY_MAY_CHANGE;
+
 import java.time.Duration;
 
 /** The query settings of CREATE, ALTER, UPDATE, DELETE and OPTIMIZE. */
@@ -167,6 +171,47 @@ public final class ChangeKeys {
               false,
               "A replica or a read-only engine answers although it may have only a part of a transaction. A transaction stores its new inserts although the tables have its others.")
           .with(SettingKey.Trait.OWN);
+
+  public static final SettingKey<Boolean> DATA_TYPE_DEFAULT_NULLABLE =
+      KEYS.flag(
+              "data_type_default_nullable",
+              false,
+              "A column of a CREATE is Nullable unless it says NOT NULL.")
+          .with(COMPLETES_DEFINITION, NOT_SENT_WITH_QUERY);
+
+  public static final SettingKey<String> DEFAULT_TABLE_ENGINE =
+      KEYS.choice(
+              "default_table_engine",
+              "DefaultTableEngine",
+              "MergeTree|Memory|None|Log|StripeLog|ReplacingMergeTree|ReplicatedMergeTree|ReplicatedReplacingMergeTree",
+              "The engine of a table that names none; None refuses such a table.")
+          .with(COMPLETES_DEFINITION, NOT_SENT_WITH_QUERY);
+
+  public static final SettingKey<String> DEFAULT_TEMPORARY_TABLE_ENGINE =
+      KEYS.choice(
+              "default_temporary_table_engine",
+              "DefaultTableEngine",
+              "Memory|MergeTree|None|Log|StripeLog|ReplacingMergeTree|ReplicatedMergeTree|ReplicatedReplacingMergeTree",
+              "The engine of a temporary table that names none.")
+          .with(COMPLETES_DEFINITION, NOT_SENT_WITH_QUERY, READONLY_MAY_CHANGE);
+
+  public static final SettingKey<Boolean> CREATE_IF_NOT_EXISTS =
+      KEYS.flag(
+              "create_if_not_exists",
+              false,
+              "CREATE of a table, view, dictionary or database implies IF NOT EXISTS.")
+          .with(COMPLETES_DEFINITION, NOT_SENT_WITH_QUERY);
+
+  public static final SettingKey<Boolean> CREATE_INDEX_IGNORE_UNIQUE =
+      KEYS.flag(
+              "create_index_ignore_unique",
+              false,
+              "CREATE UNIQUE INDEX makes a skip index, which checks nothing.")
+          .with(COMPLETES_DEFINITION, NOT_SENT_WITH_QUERY);
+
+  public static final SettingKey<Boolean> ENABLE_LIGHTWEIGHT_DELETE =
+      KEYS.flag("enable_lightweight_delete", true, "Allows the statement DELETE FROM.")
+          .alias("allow_experimental_lightweight_delete");
 
   private ChangeKeys() {}
 }

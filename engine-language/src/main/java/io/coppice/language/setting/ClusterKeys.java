@@ -4,6 +4,7 @@ import static io.coppice.language.setting.SettingKey.Trait.CHANGES_CLAUSES;
 import static io.coppice.language.setting.SettingKey.Trait.CHANGES_ROWS;
 import static io.coppice.language.setting.SettingKey.Trait.NOT_SENT_WITH_QUERY;
 import static io.coppice.language.setting.SettingKey.Trait.OWN;
+import static io.coppice.language.setting.SettingKey.Trait.READONLY_MAY_CHANGE;
 import static io.coppice.language.setting.SettingKey.Trait.SENT_WITH_ROWS;
 
 import io.coppice.base.error.ErrorCode;
@@ -176,6 +177,20 @@ public final class ClusterKeys {
               false,
               "ON CLUSTER runs on the initiator's shard first, and on the others only if it succeeds there.")
           .with(OWN);
+
+  public static final SettingKey<Boolean> IGNORE_ON_CLUSTER_FOR_REPLICATED_DATABASE =
+      KEYS.flag(
+              "ignore_on_cluster_for_replicated_database",
+              false,
+              "ON CLUSTER is ignored for a table of a Replicated database; else it is an error.")
+          .with(READONLY_MAY_CHANGE);
+
+  public static final SettingKey<Boolean> DATABASE_REPLICATED_ENFORCE_SYNCHRONOUS_SETTINGS =
+      KEYS.flag(
+              "database_replicated_enforce_synchronous_settings",
+              false,
+              "A mutation in the log of a Replicated database waits for the active replicas, unless mutations_sync is set.")
+          .with(READONLY_MAY_CHANGE);
 
   private ClusterKeys() {}
 }

@@ -483,5 +483,164 @@ public final class FormatKeys {
           "",
           "The String column that holds the name of each object of JSONObjectEachRow.");
 
+  public static final SettingKey<Boolean> FORMAT_CSV_ALLOW_DOUBLE_QUOTES =
+      KEYS.flag(
+          "format_csv_allow_double_quotes",
+          true,
+          "A field of CSV input may stand in double quotes; else they are text.");
+
+  public static final SettingKey<Boolean> FORMAT_CSV_ALLOW_SINGLE_QUOTES =
+      KEYS.flag(
+          "format_csv_allow_single_quotes",
+          false,
+          "A field of CSV input may stand in single quotes; else they are text.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_CSV_TRIM_WHITESPACES =
+      KEYS.flag(
+          "input_format_csv_trim_whitespaces",
+          true,
+          "Spaces and tabs around a text of CSV without quotes are dropped.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_WITH_NAMES_USE_HEADER =
+      KEYS.flag(
+          "input_format_with_names_use_header",
+          true,
+          "The names in a format WithNames choose the columns; else the order of the fields does.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_WITH_TYPES_USE_HEADER =
+      KEYS.flag(
+          "input_format_with_types_use_header",
+          true,
+          "The types in a format WithNamesAndTypes must be the table's; else they are skipped.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_JSON_VALIDATE_TYPES_FROM_METADATA =
+      KEYS.flag(
+          "input_format_json_validate_types_from_metadata",
+          true,
+          "The types under meta in JSON and JSONCompact must be the table's; else they are skipped.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_JSON_READ_NUMBERS_AS_STRINGS =
+      KEYS.flag(
+          "input_format_json_read_numbers_as_strings",
+          true,
+          "A String column takes a number of JSON as its text; else that is an error.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_JSON_READ_BOOLS_AS_STRINGS =
+      KEYS.flag(
+          "input_format_json_read_bools_as_strings",
+          true,
+          "A String column takes true or false of JSON as its text; else that is an error.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_JSON_READ_ARRAYS_AS_STRINGS =
+      KEYS.flag(
+          "input_format_json_read_arrays_as_strings",
+          true,
+          "A String column takes an array of JSON as its text; else that is an error.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_JSON_READ_OBJECTS_AS_STRINGS =
+      KEYS.flag(
+          "input_format_json_read_objects_as_strings",
+          true,
+          "A String column takes an object of JSON as its text; else that is an error.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_JSON_READ_BOOLS_AS_NUMBERS =
+      KEYS.flag(
+          "input_format_json_read_bools_as_numbers",
+          true,
+          "A numeric column takes true and false of JSON; else only Int8 and UInt8 do.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_JSON_NAMED_TUPLES_AS_OBJECTS =
+      KEYS.flag(
+          "input_format_json_named_tuples_as_objects",
+          true,
+          "A tuple with names is read from an object of JSON; else from an array.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_JSON_IGNORE_UNKNOWN_KEYS_IN_NAMED_TUPLE =
+      KEYS.flag(
+          "input_format_json_ignore_unknown_keys_in_named_tuple",
+          true,
+          "Members of an object that its tuple lacks are skipped; else they are an error.");
+
+  public static final SettingKey<Boolean>
+      INPUT_FORMAT_JSON_DEFAULTS_FOR_MISSING_ELEMENTS_IN_NAMED_TUPLE =
+          KEYS.flag(
+              "input_format_json_defaults_for_missing_elements_in_named_tuple",
+              true,
+              "Elements of a tuple that its object lacks are defaults; else they are an error.");
+
+  public static final SettingKey<Boolean> INPUT_FORMAT_JSON_EMPTY_AS_DEFAULT =
+      KEYS.flag(
+          "input_format_json_empty_as_default",
+          false,
+          "An empty string of JSON stands for the default of its column or element.");
+
+  public static final SettingKey<Boolean>
+      INPUT_FORMAT_JSON_COMPACT_ALLOW_VARIABLE_NUMBER_OF_COLUMNS =
+          KEYS.flag(
+              "input_format_json_compact_allow_variable_number_of_columns",
+              false,
+              "Extra values of a row of JSONCompact are skipped, and missing ones are defaults.");
+
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_JSON_VALIDATE_UTF8 =
+      KEYS.flag(
+          "output_format_json_validate_utf8",
+          false,
+          "JSONEachRow and its like replace invalid UTF-8, as the format JSON always does.");
+
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_DECIMAL_TRAILING_ZEROS =
+      KEYS.flag(
+          "output_format_decimal_trailing_zeros",
+          false,
+          "A Decimal is written with all digits of its scale.");
+
+  public static final SettingKey<Boolean> OUTPUT_FORMAT_PARQUET_STRING_AS_STRING =
+      KEYS.flag(
+          "output_format_parquet_string_as_string",
+          true,
+          "Parquet marks a String as text; else as bytes.");
+
+  public static final SettingKey<Long> OUTPUT_FORMAT_PARQUET_ROW_GROUP_SIZE_BYTES =
+      KEYS.count(
+          "output_format_parquet_row_group_size_bytes",
+          536_870_912,
+          "About how many encoded bytes end a row group of Parquet. At most 64 MiB count.");
+
+  public static final SettingKey<Boolean> LOW_CARDINALITY_ALLOW_IN_NATIVE_FORMAT =
+      KEYS.flag(
+          "low_cardinality_allow_in_native_format",
+          true,
+          "With 0, a client of the native protocol gets and sends LowCardinality columns as plain ones.");
+
+  public static final SettingKey<Long> OUTPUT_FORMAT_PRETTY_DISPLAY_FOOTER_COLUMN_NAMES =
+      KEYS.count(
+          "output_format_pretty_display_footer_column_names",
+          1,
+          "Pretty formats repeat the names below a long table.");
+
+  public static final SettingKey<Long> OUTPUT_FORMAT_PRETTY_DISPLAY_FOOTER_COLUMN_NAMES_MIN_ROWS =
+      KEYS.count(
+          "output_format_pretty_display_footer_column_names_min_rows",
+          50,
+          "Rows from which Pretty formats repeat the names.");
+
+  public static final SettingKey<Long>
+      OUTPUT_FORMAT_PRETTY_FALLBACK_TO_VERTICAL_MAX_ROWS_PER_CHUNK =
+          KEYS.count(
+              "output_format_pretty_fallback_to_vertical_max_rows_per_chunk",
+              10,
+              "The most rows that Pretty formats print as Vertical.");
+
+  public static final SettingKey<Long> OUTPUT_FORMAT_PRETTY_FALLBACK_TO_VERTICAL_MIN_COLUMNS =
+      KEYS.count(
+          "output_format_pretty_fallback_to_vertical_min_columns",
+          5,
+          "The fewest columns that Pretty formats print as Vertical.");
+
+  public static final SettingKey<Long> OUTPUT_FORMAT_PRETTY_FALLBACK_TO_VERTICAL_MIN_TABLE_WIDTH =
+      KEYS.count(
+          "output_format_pretty_fallback_to_vertical_min_table_width",
+          250,
+          "The width from which Pretty formats print a table as Vertical.");
+
   private FormatKeys() {}
 }

@@ -207,5 +207,11 @@ public final class LimitKeys {
           0,
           "Bytes that spilling must leave free on the disk.");
 
+  public static final SettingKey<Long> FUNCTION_SLEEP_MAX_MICROSECONDS_PER_BLOCK =
+      KEYS.count(
+          "function_sleep_max_microseconds_per_block",
+          3_000_000,
+          "How long sleep and sleepEachRow may wait for one block; 0 for no limit.");
+
   private LimitKeys() {}
 }

@@ -250,6 +250,65 @@ public final class QueryKeys {
           false,
           "DESCRIBE also lists subcolumns, and marks them in is_subcolumn.");
 
+  public static final SettingKey<Boolean> TRANSFORM_NULL_IN =
+      KEYS.flag(
+              "transform_null_in",
+              false,
+              "IN takes NULL for a value that equals NULL, and never gives NULL.")
+          .with(CHANGES_CLAUSES);
+
+  public static final SettingKey<Boolean> AGGREGATE_FUNCTIONS_NULL_FOR_EMPTY =
+      KEYS.flag(
+              "aggregate_functions_null_for_empty",
+              false,
+              "An aggregate function gives NULL for no rows. Counts, arrays, tuples, maps, and functions of states are excepted.")
+          .with(CHANGES_CLAUSES);
+
+  public static final SettingKey<Boolean> ENABLE_NAMED_COLUMNS_IN_FUNCTION_TUPLE =
+      KEYS.flag(
+              "enable_named_columns_in_function_tuple",
+              false,
+              "A tuple of columns and aliases has their names.")
+          .with(CHANGES_CLAUSES);
+
+  public static final SettingKey<Boolean> ANY_JOIN_DISTINCT_RIGHT_TABLE_KEYS =
+      KEYS.flag(
+              "any_join_distinct_right_table_keys",
+              false,
+              "ANY INNER JOIN keeps every left row that has a match, as SEMI LEFT JOIN does.")
+          .with(CHANGES_CLAUSES);
+
+  public static final SettingKey<Boolean> APPLY_DELETED_MASK =
+      KEYS.flag(
+              "apply_deleted_mask",
+              true,
+              "With 0, a query also reads the rows that DELETE FROM has marked and no merge has removed.")
+          .with(CHANGES_CLAUSES, CHANGES_ROWS);
+
+  public static final SettingKey<Boolean> EXACT_ROWS_BEFORE_LIMIT =
+      KEYS.flag(
+              "exact_rows_before_limit",
+              false,
+              "The outermost SELECT computes and sorts all rows before its LIMIT, and reports their number.")
+          .with(NOT_SENT_WITH_QUERY, READONLY_MAY_CHANGE);
+
+  public static final SettingKey<Boolean> DESCRIBE_COMPACT_OUTPUT =
+      KEYS.flag("describe_compact_output", false, "DESCRIBE gives only names and types.")
+          .with(NOT_SENT_WITH_QUERY, READONLY_MAY_CHANGE);
+
+  public static final SettingKey<Boolean> PRINT_PRETTY_TYPE_NAMES =
+      KEYS.flag(
+              "print_pretty_type_names",
+              true,
+              "DESCRIBE prints a tuple with names on several lines.")
+          .with(READONLY_MAY_CHANGE);
+
+  public static final SettingKey<Boolean> APPLY_MUTATIONS_ON_FLY =
+      KEYS.flag(
+          "apply_mutations_on_fly",
+          false,
+          "A query never gives rows that lack an unfinished UPDATE or DELETE. It fails then, where ClickHouse computes them.");
+
   private QueryKeys() {}
 
   private static SettingKey<String> setOperationMode(String name, String modes, String operator) {

@@ -113,5 +113,9 @@ public final class ServerKeys {
           30_000,
           "How long one read or write of a socket to S3 may block; 0 for no limit.");
 
+  public static final SettingKey<String> LOG_COMMENT =
+      KEYS.text("log_comment", "", "A text that system.query_log shows beside the statement.")
+          .with(SettingKey.Trait.READONLY_MAY_CHANGE);
+
   private ServerKeys() {}
 }

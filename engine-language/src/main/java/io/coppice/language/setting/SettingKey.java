@@ -50,6 +50,8 @@ public final class SettingKey<T> {
     CHANGES_CLAUSES,
     /** A reader chooses with it which rows a query reads, also through a view of its own rights. */
     CHANGES_ROWS,
+    /** It is written into a definition where that enters, so a DDL entry does not carry it. */
+    COMPLETES_DEFINITION,
     /** Stating its default is not the same as leaving it out. */
     DIFFERS_IF_STATED,
     /** It is read from the URL of an HTTP request or from the profile. */

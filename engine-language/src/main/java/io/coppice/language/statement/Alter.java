@@ -1,6 +1,8 @@
 package io.coppice.language.statement;
 
 import io.coppice.base.check.Internal;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import java.util.List;
@@ -137,9 +139,29 @@ public record Alter(TableName table, List<Command> commands, Map<String, Literal
       Element element, String name, boolean ifExists, Optional<PartitionId> partition)
       implements Command {}
 
-  /** {@code ADD INDEX}. */
-  public record AddIndex(CreateTable.Index index, boolean ifNotExists, Optional<Place> place)
-      implements Command {}
+  /**
+   * {@code ADD INDEX}.
+   *
+   * @param unique whether it was CREATE UNIQUE INDEX, which no table takes
+   */
+  public record AddIndex(
+      CreateTable.Index index, boolean ifNotExists, Optional<Place> place, boolean unique)
+      implements Command {
+    public AddIndex(CreateTable.Index index, boolean ifNotExists, Optional<Place> place) {
+      this(index, ifNotExists, place, false);
+    }
+
+    /** Throws NOT_IMPLEMENTED if it is unique. */
+    @Internal
+    public void refuseIfUnique() {
+      if (unique) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "a UNIQUE index is not supported; with create_index_ignore_unique = 1, %s is a skip index that checks nothing",
+            index.name());
+      }
+    }
+  }
 
   /** {@code ADD CONSTRAINT}. */
   public record AddConstraint(CreateTable.Constraint constraint, boolean ifNotExists)

@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param type absent only where a default says it
  * @param codecs in the order they are applied
  * @param settings of this column, in the order written
+ * @param saysNotNull whether the text had NOT NULL. That is neither printed nor compared
  */
 public record Column(
     String name,
@@ -24,7 +25,20 @@ public record Column(
     List<Definition> codecs,
     List<Definition> statistics,
     Optional<Expression> ttl,
-    Map<String, Literal> settings) {
+    Map<String, Literal> settings,
+    boolean saysNotNull) {
+
+  public Column(
+      String name,
+      Optional<DataType> type,
+      Optional<Default> defaults,
+      Optional<String> comment,
+      List<Definition> codecs,
+      List<Definition> statistics,
+      Optional<Expression> ttl,
+      Map<String, Literal> settings) {
+    this(name, type, defaults, comment, codecs, statistics, ttl, settings, false);
+  }
 
   public Column {
     codecs = List.copyOf(codecs);
@@ -62,5 +76,19 @@ public record Column(
   public Column with(DataType newType) {
     return new Column(
         name, Optional.of(newType), defaults, comment, codecs, statistics, ttl, settings);
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Column column && definition().equals(column.definition());
+  }
+
+  @Override
+  public int hashCode() {
+    return definition().hashCode();
+  }
+
+  private List<Object> definition() {
+    return List.of(name, type, defaults, comment, codecs, statistics, ttl, settings);
   }
 }

@@ -1197,7 +1197,7 @@ public final class Scan {
   /** Whether a condition may have a conversion: CAST, or a function such as toInt64. */
   private static boolean converts(Expression condition) {
     return condition instanceof Expression.FunctionCall call
-            && call.name().matches("to.*|(?i:.*cast.*)|JSONExtract.*")
+            && call.name().matches("to.*|(?i:.*cast.*|JSON_VALUE)|JSONExtract.*")
         || condition.children().stream().anyMatch(Scan::converts);
   }
 }

@@ -180,7 +180,10 @@ public final class FormatSettings {
 
   /** Whether a flag is set. */
   public boolean is(FormatSetting setting) {
-    return text(setting).equals("1");
+    String stated = values.get(setting);
+    return stated == null && setting.key().defaultValue() instanceof Boolean on
+        ? on
+        : text(setting).equals("1");
   }
 
   /** A number, read as unsigned and cut to what a long holds. */

@@ -113,6 +113,7 @@ public abstract class ValueText {
         option ->
             switch (option) {
               case KEEP_SLASHES -> settings.is(FormatSetting.JSON_ESCAPE_SLASHES);
+              case TRAILING_ZEROS -> !settings.is(FormatSetting.DECIMAL_TRAILING_ZEROS);
               case UNESCAPE_DOTS -> !settings.is(FormatSetting.JSON_ESCAPE_DOTS);
               default -> !settings.is(FormatSetting.valueOf("JSON_" + option.name()));
             });

@@ -2,12 +2,14 @@ package io.coppice.rowformat.parse;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.parse.TextCursor;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.BinaryValues;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.dynamic.ValueType;
 import io.coppice.parts.expression.JsonOptions;
 import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import java.time.ZoneId;
 import java.util.HashMap;
@@ -28,6 +30,7 @@ public final class Parsing implements AutoCloseable {
 
   public final FormatSettings settings;
   final JsonOptions json;
+  private final boolean emptyAsDefault;
   public final BufferAllocator allocator;
 
   /** Counts the batches. The types inside JSON depend on earlier rows of the same one. */
@@ -46,8 +49,20 @@ public final class Parsing implements AutoCloseable {
   public Parsing(ZoneId zone, FormatSettings settings, BufferAllocator allocator) {
     this.zone = zone;
     this.settings = settings;
+    this.emptyAsDefault = settings.is(FormatSetting.JSON_EMPTY_AS_DEFAULT);
     this.json = settings.json();
     this.allocator = allocator;
+  }
+
+  /** Passes over an empty string of JSON if it is next, and stands for a default. */
+  public boolean skipsEmptyString(TextCursor in) {
+    boolean empty =
+        emptyAsDefault
+            && in.end - in.position > 1
+            && in.bytes[in.position] == '"'
+            && in.bytes[in.position + 1] == '"';
+    in.position += empty ? 2 : 0;
+    return empty;
   }
 
   public void beginBlock() {

@@ -11,6 +11,8 @@ import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.Defaults;
 import io.coppice.parts.column.Vectors;
+import io.coppice.parts.text.FormatSetting;
+import io.coppice.parts.text.FormatSettings;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,7 +46,7 @@ public abstract class ValueParser {
   public static ValueParser of(DataType type, Parsing parsing) {
     List<ValueParser> children =
         type.isContainer()
-            ? type.children().stream().map(child -> of(child, parsing)).toList()
+            ? type.children().stream().map(child -> ofElement(child, parsing)).toList()
             : List.of();
     return switch (type.structure()) {
       case LOW_CARDINALITY, ALIAS -> of(type.withoutLowCardinality(), parsing);
@@ -54,15 +56,31 @@ public abstract class ValueParser {
               : new OfNullable(of(type.withoutNullable(), parsing));
       case ARRAY -> new OfList(children.get(0));
       case MAP -> new OfMap(children.get(0), children.get(1));
-      case TUPLE -> new OfTuple((TupleType) type, children);
+      case TUPLE -> new OfTuple((TupleType) type, children, parsing.settings);
       case VARIANT -> new VariantParser(type, parsing);
       case DYNAMIC -> new DynamicParser(parsing);
       case JSON -> new JsonParser((JsonType) type, parsing);
       case SCALAR, AGGREGATE, OPAQUE ->
           type == PlainType.NOTHING
               ? new OfNothing()
-              : new OfLeaf(type, LeafParser.of(type, parsing.zone, parsing.json.dayOrder()));
+              : new OfLeaf(
+                  type,
+                  LeafParser.of(type, parsing.zone, parsing.json.dayOrder()),
+                  parsing.settings);
     };
+  }
+
+  private static ValueParser ofElement(DataType type, Parsing parsing) {
+    return parsing.settings.is(FormatSetting.JSON_EMPTY_AS_DEFAULT)
+        ? new OrDefault(type, parsing)
+        : of(type, parsing);
+  }
+
+  private static void require(FormatSettings settings, FormatSetting permission, String found) {
+    if (!settings.is(permission)) {
+      throw EngineException.of(
+          ErrorCode.INCORRECT_DATA, "%s needs %s = 1", found, permission.text());
+    }
   }
 
   /** The parser of the values, if they contain no others and are never NULL. */
@@ -83,8 +101,10 @@ public abstract class ValueParser {
     private final boolean escapes;
     private final boolean string;
     private final boolean whole;
+    private final FormatSettings settings;
 
-    OfLeaf(DataType type, LeafParser leaf) {
+    OfLeaf(DataType type, LeafParser leaf, FormatSettings settings) {
+      this.settings = settings;
       this.type = type;
       this.leaf = leaf;
       this.defaults = Defaults.of(type);
@@ -150,6 +170,15 @@ public abstract class ValueParser {
           defaults.append(vector, row);
           return;
         }
+        require(
+            settings,
+            switch (in.peek()) {
+              case '{' -> FormatSetting.JSON_OBJECTS_AS_STRINGS;
+              case '[' -> FormatSetting.JSON_ARRAYS_AS_STRINGS;
+              case 't', 'f' -> FormatSetting.JSON_BOOLS_AS_STRINGS;
+              default -> FormatSetting.JSON_NUMBERS_AS_STRINGS;
+            },
+            "a value without quotes for a String");
         in.skipJson(); // numbers, objects and arrays are kept as their text
         leaf.text(in.bytes, from, in.position, vector, row);
         return;
@@ -164,13 +193,20 @@ public abstract class ValueParser {
       } else if (type == PlainType.BOOL || in.bytes[from] < 'a' || in.bytes[from] > 'z') {
         leaf.bare(in.bytes, from, in.position, vector, row);
       } else if (size == 4 && matches(in.bytes, from, "true")) {
-        leaf.bare(ONE, 0, 1, vector, row);
+        bool(ONE, vector, row);
       } else if (size == 5 && matches(in.bytes, from, "false")) {
-        leaf.bare(ZERO, 0, 1, vector, row);
+        bool(ZERO, vector, row);
       } else {
         in.position = from;
         throw in.error("expected a value of type " + type.text());
       }
+    }
+
+    private void bool(byte[] digit, FieldVector vector, int row) {
+      if (type != PlainType.UINT8 && type != PlainType.INT8) {
+        require(settings, FormatSetting.JSON_BOOLS_AS_NUMBERS, "true or false for a number");
+      }
+      leaf.bare(digit, 0, 1, vector, row);
     }
 
     private static final byte[] ONE = {'1'};
@@ -249,6 +285,44 @@ public abstract class ValueParser {
       }
       inner.json(in, vector, row);
       setValid(vector, row);
+    }
+  }
+
+  /** An element for which an empty string of JSON stands for the default. */
+  private static final class OrDefault extends ValueParser {
+    private final ValueParser element;
+    private final Defaults defaults;
+    private final Parsing parsing;
+
+    OrDefault(DataType type, Parsing parsing) {
+      this.element = of(type, parsing);
+      this.defaults = Defaults.of(type);
+      this.parsing = parsing;
+    }
+
+    @Override
+    public void escaped(TextCursor in, FieldVector vector, int row) {
+      element.escaped(in, vector, row);
+    }
+
+    @Override
+    public void plain(TextCursor in, FieldVector vector, int row) {
+      element.plain(in, vector, row);
+    }
+
+    @Override
+    public void inner(TextCursor in, FieldVector vector, int row) {
+      element.inner(in, vector, row);
+    }
+
+    @Override
+    public void json(TextCursor in, FieldVector vector, int row) {
+      in.skipSpace();
+      if (parsing.skipsEmptyString(in)) {
+        defaults.appendMissing(vector, row, 1);
+      } else {
+        element.json(in, vector, row);
+      }
     }
   }
 
@@ -447,12 +521,17 @@ public abstract class ValueParser {
     private final List<ValueParser> elements;
     private final List<Defaults> defaults = new ArrayList<>();
     private final boolean named;
+    private final FormatSettings settings;
     private final Map<String, Integer> byName = new HashMap<>();
 
-    OfTuple(TupleType type, List<ValueParser> elements) {
+    OfTuple(TupleType type, List<ValueParser> elements, FormatSettings settings) {
+      this.settings = settings;
       this.type = type;
       this.elements = elements;
-      this.named = !elements.isEmpty() && type.elements().get(0).name().isPresent();
+      this.named =
+          settings.is(FormatSetting.JSON_INPUT_NAMED_TUPLES)
+              && !elements.isEmpty()
+              && type.elements().get(0).name().isPresent();
       for (int i = 0; i < elements.size(); i++) {
         defaults.add(Defaults.of(type.elements().get(i).type()));
         byName.put(key(ByteText.bytes(type.elementName(i))), i);
@@ -538,6 +617,7 @@ public abstract class ValueParser {
         in.skipSpace();
         in.expect(':', "a colon after the name");
         if (index == null) {
+          require(settings, FormatSetting.JSON_UNKNOWN_ELEMENTS, "a name that the tuple lacks");
           in.skipJson();
         } else if (seen[index]) {
           throw new EngineException(
@@ -554,6 +634,10 @@ public abstract class ValueParser {
       }
       for (int i = 0; i < seen.length; i++) {
         if (!seen[i]) {
+          require(
+              settings,
+              FormatSetting.JSON_MISSING_ELEMENTS,
+              "an object that lacks an element of its tuple");
           defaults.get(i).append(children.get(i), row);
         }
       }

@@ -83,6 +83,14 @@ public final class CustomAsRows extends InputStream {
             ? layout.settings().text(FormatSetting.CSV_DELIMITER).charAt(0)
             : style == Style.TSV || style == Style.RAW ? '\t' : ',';
     this.hasTuples = hasTuples;
+    if (style == Style.CSV
+        && (!layout.settings().is(FormatSetting.CSV_DOUBLE_QUOTES)
+            || layout.settings().is(FormatSetting.CSV_SINGLE_QUOTES))) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "%s: CustomSeparated is read only with the default quotes of CSV",
+          name);
+    }
     ahead =
         Heap.bytes(
             8192

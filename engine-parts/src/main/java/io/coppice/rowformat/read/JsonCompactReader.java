@@ -27,6 +27,7 @@ import org.apache.arrow.memory.BufferAllocator;
 public final class JsonCompactReader extends RowReader {
   private final DataFormat format;
   private final boolean strings;
+  private final boolean variable;
   private final List<ColumnDefinition> columns = new ArrayList<>();
   private final List<Optional<Integer>> places = new ArrayList<>();
   private final List<ValueParser> parsers = new ArrayList<>();
@@ -47,6 +48,7 @@ public final class JsonCompactReader extends RowReader {
       BufferAllocator allocator) {
     super(format != DataFormat.JSON_COMPACT, in, name, table, options, allocator);
     this.format = format;
+    this.variable = options.settings().is(FormatSetting.JSON_COMPACT_VARIABLE_COLUMNS);
     this.strings = format.strings();
     this.whole = format == DataFormat.JSON_COMPACT;
   }
@@ -65,7 +67,8 @@ public final class JsonCompactReader extends RowReader {
       names = List.copyOf(described.keySet());
     }
     if (format.names() && find()) {
-      names = texts();
+      List<String> header = texts();
+      names = options.settings().is(FormatSetting.USE_NAMES) ? header : names;
     }
     List<String> written = names;
     if (whole || format.names()) {
@@ -99,6 +102,9 @@ public final class JsonCompactReader extends RowReader {
   }
 
   private void checkTypes(List<String> names, List<String> types) {
+    if (!options.settings().is(FormatSetting.USE_TYPES)) {
+      return;
+    }
     if (types.size() != names.size()) {
       throw at(0, names.size() + " names, then " + types.size() + " types");
     }
@@ -145,7 +151,7 @@ public final class JsonCompactReader extends RowReader {
   /** Moves to the next row's bracket; false at the end. */
   private boolean find() throws IOException {
     int i = 0;
-    while (input.available(i)) {
+    while (input.available(i) && !endsStatement(i)) {
       int b = input.at(i);
       if (b == '[') {
         input.consume(i);
@@ -206,6 +212,10 @@ public final class JsonCompactReader extends RowReader {
       cursor.expect('[', "an array");
       for (; i < places.size(); i++) {
         cursor.skipSpace();
+        if (variable && cursor.peek() == ']') {
+          places.get(i).ifPresent(batch::missing);
+          continue;
+        }
         if (i > 0) {
           cursor.expect(',', "a comma and value " + (i + 1) + " of " + places.size());
           cursor.skipSpace();
@@ -213,6 +223,10 @@ public final class JsonCompactReader extends RowReader {
         value(batch, places.get(i), row);
       }
       cursor.skipSpace();
+      while (variable && cursor.accept(',')) {
+        cursor.skipJson();
+        cursor.skipSpace();
+      }
       cursor.expect(']', "the end of the row after " + places.size() + " values");
     } catch (EngineException e) {
       String label =
@@ -238,6 +252,8 @@ public final class JsonCompactReader extends RowReader {
             && options.settings().is(FormatSetting.NULL_AS_DEFAULT);
     if (lacks) {
       cursor.position += "null".length();
+      batch.missing(column);
+    } else if (parsing.skipsEmptyString(cursor)) {
       batch.missing(column);
     } else if (strings) {
       if (!stringValue(

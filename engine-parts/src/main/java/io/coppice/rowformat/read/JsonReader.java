@@ -186,7 +186,7 @@ public final class JsonReader extends RowReader {
     int i = 0;
     while (!ended) {
       int b = input.at(i);
-      if (b < 0) {
+      if (b < 0 || endsStatement(i)) {
         if (array) {
           throw at(i, "the input ends inside its array");
         }
@@ -348,6 +348,9 @@ public final class JsonReader extends RowReader {
         && options.settings().is(FormatSetting.NULL_AS_DEFAULT)) {
       cursor.position += 4;
       return; // stands for the default
+    }
+    if (parsing.skipsEmptyString(cursor)) {
+      return;
     }
     if (strings) {
       seen[index] =

@@ -7,6 +7,7 @@ import io.coppice.expression.parse.TextCursor;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.text.FormatSetting;
 import io.coppice.rowformat.parse.RecordInput;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -194,7 +195,9 @@ public final class JsonWhole {
    * @throws EngineException INCORRECT_DATA
    */
   static void check(RowReader reader, ColumnDefinition column, String type) {
-    if (!Parser.type(type).equals(column.type()) && !reader.options.settings().inferred()) {
+    if (reader.options.settings().is(FormatSetting.JSON_VALIDATE_TYPES)
+        && !Parser.type(type).equals(column.type())
+        && !reader.options.settings().inferred()) {
       throw EngineException.of(
           ErrorCode.INCORRECT_DATA,
           "%s: column %s has type %s, table %s has it as %s",

@@ -105,7 +105,18 @@ public final class RowBinaryInput implements BatchReader {
     }
     List<List<String>> head = head(options.settings());
     Set<String> seen = new HashSet<>();
-    List<String> names = InputColumn.matched(table, head.get(0), options, name, "");
+    List<String> names =
+        options.settings().is(FormatSetting.USE_NAMES)
+            ? InputColumn.matched(table, head.get(0), options, name, "")
+            : InputColumn.ordinary(table, options).stream().map(ColumnDefinition::name).toList();
+    if (names.size() != head.get(0).size()) {
+      throw EngineException.of(
+          ErrorCode.INCORRECT_DATA,
+          "%s has %d columns, expected %d",
+          name,
+          head.get(0).size(),
+          names.size());
+    }
     for (int i = 0; i < names.size(); i++) {
       String column = names.get(i);
       if (!seen.add(column)) {
@@ -113,7 +124,7 @@ public final class RowBinaryInput implements BatchReader {
             ErrorCode.DUPLICATE_COLUMN, "%s: column %s appears twice", name, column);
       }
       Optional<ColumnDefinition> known = InputColumn.named(table, column, options);
-      if (format.types()) {
+      if (format.types() && (known.isEmpty() || options.settings().is(FormatSetting.USE_TYPES))) {
         add(column, Parser.type(head.get(1).get(i)), known.isPresent());
       } else {
         ColumnDefinition definition =

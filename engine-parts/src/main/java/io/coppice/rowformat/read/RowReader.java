@@ -110,6 +110,11 @@ abstract class RowReader implements BatchReader {
     return type.bare().isStringOrFixedString() || type.bare().isEnum();
   }
 
+  /** Whether only the semicolon of the INSERT is left from a place on. */
+  final boolean endsStatement(int place) throws IOException {
+    return input.at(place) == ';' && !input.available(input.afterSpace(place + 1));
+  }
+
   /** Called before a batch is given out. */
   void checkBatch() {}
 

@@ -6,6 +6,8 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.parse.TextCursor;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.text.DataFormat;
+import io.coppice.parts.text.FormatSetting;
+import io.coppice.parts.text.FormatSettings;
 import io.coppice.rowformat.parse.RecordInput;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -28,6 +30,9 @@ final class SeparatedFields {
   private final int separator;
   final int newline;
   private final boolean crlf;
+  private final boolean doubleQuotes;
+  private final boolean singleQuotes;
+  private final boolean trims;
   private final TextCursor cursor = new TextCursor();
 
   /** Where the text of the last field is. */
@@ -69,7 +74,15 @@ final class SeparatedFields {
     }
   }
 
-  SeparatedFields(RecordInput input, String name, DataFormat format, Delimiters delimiters) {
+  SeparatedFields(
+      RecordInput input,
+      String name,
+      DataFormat format,
+      Delimiters delimiters,
+      FormatSettings settings) {
+    this.doubleQuotes = settings.is(FormatSetting.CSV_DOUBLE_QUOTES);
+    this.singleQuotes = settings.is(FormatSetting.CSV_SINGLE_QUOTES);
+    this.trims = settings.is(FormatSetting.CSV_TRIM);
     this.input = input;
     this.name = name;
     this.tabs = format.tabs();
@@ -139,10 +152,10 @@ final class SeparatedFields {
   private void commaField(int place) throws IOException {
     int i = place;
     int b = input.at(i);
-    while (blank(b)) {
+    while (trims && blank(b)) {
       b = input.at(++i);
     }
-    if (b == '"') {
+    if (b == '"' ? doubleQuotes : b == '\'' && singleQuotes) {
       quotedField(i);
       return;
     }
@@ -153,21 +166,35 @@ final class SeparatedFields {
     dropCarriageReturns();
     byte[] bytes = input.bytes();
     int start = input.start();
-    while (to > from && blank(bytes[start + to - 1])) {
+    while (trims && to > from && blank(bytes[start + to - 1])) {
+      to--;
+    }
+  }
+
+  /** Drops the blanks that were kept around the last field, for a column that is no text. */
+  void trim() {
+
+    while (from < to && blank(input.bytes()[input.start() + from])) {
+      from++;
+    }
+    while (from < to && blank(input.bytes()[input.start() + to - 1])) {
       to--;
     }
   }
 
   private void quotedField(int place) throws IOException {
+    char mark = (char) input.at(place);
     int i = place + 1;
     from = place;
     unquotedSize = 0;
     while (true) {
-      int quote = input.find(i, '"', '"');
+      int quote = input.find(i, mark, mark);
       if (!input.available(quote)) {
-        throw at(place, "expected a closing double quote, found the end");
+        throw at(
+            place,
+            "expected a closing " + (mark == '"' ? "double" : "single") + " quote, found the end");
       }
-      boolean doubled = input.at(quote + 1) == '"';
+      boolean doubled = input.at(quote + 1) == mark;
       keep(i, doubled ? quote + 1 : quote);
       i = quote + (doubled ? 2 : 1);
       if (!doubled) {

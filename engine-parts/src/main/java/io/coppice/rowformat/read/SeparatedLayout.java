@@ -205,7 +205,7 @@ final class SeparatedLayout {
       }
     }
     SeparatedFields fields =
-        new SeparatedFields(input, name, format, ends.withSeparator(sample.separator()));
+        new SeparatedFields(input, name, format, ends.withSeparator(sample.separator()), settings);
     int title = settings.stated(skip) ? 0 : title(sample);
     for (int i = 0; i < title; i++) {
       fields.line();
@@ -283,7 +283,8 @@ final class SeparatedLayout {
 
   private Sample sample(byte[] head, char separator, Delimiters ends) throws IOException {
     RecordInput input = new RecordInput(new ByteArrayInputStream(head), HEAD_BYTES);
-    SeparatedFields fields = new SeparatedFields(input, "", format, ends.withSeparator(separator));
+    SeparatedFields fields =
+        new SeparatedFields(input, "", format, ends.withSeparator(separator), settings);
     List<List<Text>> lines = new ArrayList<>();
     while (lines.size() < MAX_LINES && input.available(0)) {
       try {

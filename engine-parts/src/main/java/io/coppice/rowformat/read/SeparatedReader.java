@@ -90,6 +90,7 @@ public final class SeparatedReader implements BatchReader {
   private final boolean nullAsDefault;
   private final boolean emptyAsDefault;
   private final boolean header;
+  private final boolean trims;
 
   /**
    * Places in the input's bytes: before the first of some plain lines, and after each of their
@@ -142,6 +143,7 @@ public final class SeparatedReader implements BatchReader {
     this.nullAsDefault = settings.is(FormatSetting.NULL_AS_DEFAULT);
     this.emptyAsDefault =
         settings.is(tabs ? FormatSetting.TSV_EMPTY_AS_DEFAULT : FormatSetting.CSV_EMPTY_AS_DEFAULT);
+    this.trims = tabs || settings.is(FormatSetting.CSV_TRIM);
     this.header =
         settings.is(tabs ? FormatSetting.TSV_DETECT_HEADER : FormatSetting.CSV_DETECT_HEADER);
     this.text = new DecodedText(in, name);
@@ -237,7 +239,9 @@ public final class SeparatedReader implements BatchReader {
       return opened;
     }
     int size = fields.next;
-    List<String> names = bindAt(first);
+    List<String> names =
+        bindAt(
+            format.names() && !options.settings().is(FormatSetting.USE_NAMES) ? ordinary : first);
     if (format.types()) {
       input.consume(size);
       segments.head(1);
@@ -346,6 +350,9 @@ public final class SeparatedReader implements BatchReader {
   }
 
   private void checkTypes(List<String> names, List<String> types) {
+    if (!options.settings().is(FormatSetting.USE_TYPES)) {
+      return;
+    }
     if (types.size() != names.size()) {
       throw at(0, names.size() + " names, then " + types.size() + " types");
     }
@@ -781,6 +788,9 @@ public final class SeparatedReader implements BatchReader {
 
   private void value(RowBatch batch, int field, FieldVector vector, int row) {
     Slot slot = slots[field];
+    if (!trims && !slot.bare().isStringOrFixedString()) {
+      fields.trim();
+    }
     byte[] bytes = fields.quoted ? fields.unquoted : input.bytes();
     int from = fields.quoted ? 0 : input.start() + fields.from;
     int size = fields.quoted ? fields.unquotedSize : fields.to - fields.from;

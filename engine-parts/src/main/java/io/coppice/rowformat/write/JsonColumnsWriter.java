@@ -2,6 +2,7 @@ package io.coppice.rowformat.write;
 
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.text.DataFormat;
+import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.text.TextBuffer;
 import io.coppice.parts.text.ValueText;
@@ -25,7 +26,11 @@ public final class JsonColumnsWriter extends RowTextWriter {
   private record Column(TextBuffer key, JsonValues values, TextBuffer text) {}
 
   public JsonColumnsWriter(DataFormat format, OutputStream out, Schema schema, Options options) {
-    super(format == DataFormat.JSON_COLUMNS_WITH_METADATA ? new Utf8Output(out) : out);
+    super(
+        format == DataFormat.JSON_COLUMNS_WITH_METADATA
+                || options.settings().is(FormatSetting.JSON_VALIDATE_UTF8)
+            ? new Utf8Output(out)
+            : out);
     this.format = format;
     this.described = format == DataFormat.JSON_COLUMNS_WITH_METADATA;
     this.settings = options.settings();

@@ -35,7 +35,7 @@ public final class JsonRowsWriter extends RowTextWriter {
 
   public JsonRowsWriter(DataFormat format, OutputStream out, Schema schema, Options options)
       throws IOException {
-    super(out);
+    super(options.settings().is(FormatSetting.JSON_VALIDATE_UTF8) ? new Utf8Output(out) : out);
     this.arrays = format.compact();
     this.members = format == DataFormat.JSON_OBJECT_EACH_ROW;
     this.progress = format.text().endsWith("WithProgress");

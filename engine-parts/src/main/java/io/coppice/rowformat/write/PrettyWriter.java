@@ -27,10 +27,7 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * soon one after the other; of very many rows the first and last are shown.
  */
 public final class PrettyWriter implements BatchWriter {
-  private static final int FOOTER_ROWS = 50;
-  private static final int VERTICAL_ROWS = 10;
-  private static final int VERTICAL_COLUMNS = 5;
-  private static final int VERTICAL_WIDTH = 250;
+
   private static final int NAME_CUT_TO = 24;
   private static final int NAME_CUT_LEAST = 4;
 
@@ -67,6 +64,7 @@ public final class PrettyWriter implements BatchWriter {
   }
 
   private final OutputStream out;
+  private final FormatSettings settings;
   private final Look look;
   private final Grid grid;
   private final String[] compactTop;
@@ -95,7 +93,7 @@ public final class PrettyWriter implements BatchWriter {
           case PRETTY_SPACE, PRETTY_SPACE_MONO_BLOCK -> Look.SPACE;
           default -> Look.COMPACT;
         };
-    FormatSettings settings = options.settings();
+    this.settings = options.settings();
     boolean ascii = settings.text(FormatSetting.PRETTY_CHARSET).equals("ASCII");
     this.grid = ascii ? PLAIN : LINES;
     this.compactTop = ascii ? ASCII : COMPACT_TOP;
@@ -267,7 +265,9 @@ public final class PrettyWriter implements BatchWriter {
   }
 
   private boolean vertical(List<byte[][]> shown, int[] widths) {
-    if (!mayBeVertical || shown.size() > VERTICAL_ROWS || names.size() < VERTICAL_COLUMNS) {
+    if (!mayBeVertical
+        || shown.size() > settings.number(FormatSetting.PRETTY_VERTICAL_ROWS)
+        || names.size() < settings.number(FormatSetting.PRETTY_VERTICAL_COLUMNS)) {
       return false;
     }
     long width = 0;
@@ -276,7 +276,7 @@ public final class PrettyWriter implements BatchWriter {
     }
     boolean lines =
         shown.stream().anyMatch(row -> java.util.Arrays.stream(row).anyMatch(v -> has(v, '\n')));
-    return lines || width >= VERTICAL_WIDTH;
+    return lines || width >= settings.number(FormatSetting.PRETTY_VERTICAL_WIDTH);
   }
 
   private static boolean has(byte[] value, int b) {
@@ -361,7 +361,9 @@ public final class PrettyWriter implements BatchWriter {
   }
 
   private void foot(int[] widths, String margin, int shown) {
-    boolean names = shown >= FOOTER_ROWS;
+    boolean names =
+        settings.is(FormatSetting.PRETTY_FOOTER)
+            && shown >= settings.number(FormatSetting.PRETTY_FOOTER_ROWS);
     switch (look) {
       case FULL -> {
         put(margin);

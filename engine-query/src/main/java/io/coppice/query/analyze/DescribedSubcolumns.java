@@ -3,7 +3,6 @@ package io.coppice.query.analyze;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.language.type.PrettyType;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.OutputColumn;
@@ -11,6 +10,7 @@ import io.coppice.query.exec.Rows;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.UInt1Vector;
@@ -24,7 +24,11 @@ final class DescribedSubcolumns {
   private final List<List<String>> rows;
   private final List<String> column;
 
-  private DescribedSubcolumns(List<List<String>> rows, List<String> column) {
+  private final Function<DataType, String> typeText;
+
+  private DescribedSubcolumns(
+      List<List<String>> rows, List<String> column, Function<DataType, String> typeText) {
+    this.typeText = typeText;
     this.rows = rows;
     this.column = column;
   }
@@ -34,13 +38,15 @@ final class DescribedSubcolumns {
       List<String> names,
       List<List<String>> columns,
       List<Optional<DataType>> types,
+      Function<DataType, String> typeText,
       BufferAllocator allocator) {
     List<List<String>> rows = new ArrayList<>(columns);
     for (int i = 0; i < columns.size(); i++) {
       List<String> column = columns.get(i);
       types
           .get(i)
-          .ifPresent(type -> new DescribedSubcolumns(rows, column).walk(column.get(0), type, 0));
+          .ifPresent(
+              type -> new DescribedSubcolumns(rows, column, typeText).walk(column.get(0), type, 0));
     }
     List<OutputColumn> fields = new ArrayList<>();
     names.forEach(name -> fields.add(new OutputColumn(name, PlainType.STRING)));
@@ -111,7 +117,7 @@ final class DescribedSubcolumns {
     for (int i = 0; i < arrays; i++) {
       type = new DataType.ArrayType(type);
     }
-    List<String> row = new ArrayList<>(List.of(name, PrettyType.text(type), "", ""));
+    List<String> row = new ArrayList<>(List.of(name, typeText.apply(type), "", ""));
     row.addAll(column.subList(COMMENT, column.size()));
     rows.add(row);
   }

@@ -351,7 +351,7 @@ public final class Descriptions {
       try (Analysis analysis = new Analysis(false)) {
         Relation source = QueryPlanner.of(context).relation(describe.source(), analysis);
         for (OutputColumn column : source.visible()) {
-          rows.add(List.of(column.name(), PrettyType.text(column.type()), "", "", "", "", ""));
+          rows.add(List.of(column.name(), typeText(column.type()), "", "", "", "", ""));
           types.add(Optional.of(column.type()));
         }
       }
@@ -360,16 +360,26 @@ public final class Descriptions {
     if (context.distributedDepth() == 0 || !context.access().readsAll()) {
       rows.replaceAll(row -> row.stream().map(Secrets::maskDefinition).toList());
     }
+    List<String> shown =
+        QueryKeys.DESCRIBE_COMPACT_OUTPUT.in(context.settings()) && context.distributedDepth() == 0
+            ? names.subList(0, 2)
+            : names;
     return QueryKeys.DESCRIBE_INCLUDE_SUBCOLUMNS.in(context.settings())
-        ? DescribedSubcolumns.appended(names, rows, types, context.allocator())
-        : FixedRows.texts(names, rows, context.allocator());
+        ? DescribedSubcolumns.appended(shown, rows, types, this::typeText, context.allocator())
+        : FixedRows.texts(shown, rows, context.allocator());
   }
 
-  private static List<String> described(Column column) {
+  private String typeText(DataType type) {
+    return QueryKeys.PRINT_PRETTY_TYPE_NAMES.in(context.settings())
+        ? PrettyType.text(type)
+        : type.text();
+  }
+
+  private List<String> described(Column column) {
     Optional<Expression> value = column.defaults().flatMap(Column.Default::expression);
     return List.of(
         column.name(),
-        column.type().map(PrettyType::text).orElse(""),
+        column.type().map(this::typeText).orElse(""),
         column.defaults().map(d -> d.kind().name()).orElse(""),
         value.map(Expression::text).orElse(""),
         column.comment().orElse(""),

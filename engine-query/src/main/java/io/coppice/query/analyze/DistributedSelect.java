@@ -18,6 +18,7 @@ import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.search.TextIndex;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.ArrayExpansions;
+import io.coppice.query.clause.NamedTuples;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.OutputColumn;
@@ -248,12 +249,16 @@ final class DistributedSelect {
 
   /** A SELECT as it is sent. Runs its GLOBAL parts. */
   private Select prepared(Select select, ShippedSets sets) {
-    return joins.isPresent()
-        ? joins.get().prepare(select, first, sets)
-        : sets.prepare(
-            Trees.withExpressions(
-                ShardGuards.restricted(first, select, context.searches(indexes::on)),
-                first::withoutAliases));
+    Select sent =
+        joins.isPresent()
+            ? joins.get().prepare(select, first, sets)
+            : sets.prepare(
+                Trees.withExpressions(
+                    ShardGuards.restricted(first, select, context.searches(indexes::on)),
+                    first::withoutAliases));
+    return QueryKeys.ENABLE_NAMED_COLUMNS_IN_FUNCTION_TUPLE.in(context.settings())
+        ? Trees.withExpressions(sent, new NamedTuples()::forShards)
+        : sent;
   }
 
   /** A SELECT whose aggregate functions get the columns with the types that they have here. */

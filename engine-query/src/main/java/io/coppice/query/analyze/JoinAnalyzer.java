@@ -113,6 +113,19 @@ final class JoinAnalyzer {
     boolean cross = join.kind() == Join.Kind.CROSS || join.kind() == Join.Kind.COMMA;
     Join.Kind kind = cross ? Join.Kind.INNER : join.kind();
     Join.Strictness strictness = cross ? Join.Strictness.ALL : strictness(join);
+    if (strictness == Join.Strictness.ANY
+        && kind != Join.Kind.LEFT
+        && QueryKeys.ANY_JOIN_DISTINCT_RIGHT_TABLE_KEYS.in(context.settings())) {
+      if (kind != Join.Kind.INNER) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "ANY %s JOIN is not supported with %s = 1",
+            kind,
+            QueryKeys.ANY_JOIN_DISTINCT_RIGHT_TABLE_KEYS);
+      }
+      kind = Join.Kind.LEFT;
+      strictness = Join.Strictness.SEMI;
+    }
     Map<String, String> leftKeys = new LinkedHashMap<>();
     for (String name : join.using()) {
       leftKeys.put(name, scope.leftmost(name).orElseThrow(() -> lacking(name, "left")));

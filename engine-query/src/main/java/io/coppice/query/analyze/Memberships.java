@@ -13,6 +13,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
+import io.coppice.query.clause.NullMembers;
 import io.coppice.query.plan.Expressions;
 import java.util.HashSet;
 import java.util.List;
@@ -35,10 +36,15 @@ final class Memberships {
   private final Function<Expression, Optional<DataType>> types;
   private final Set<String> columns;
 
+  /** {@code transform_null_in}. */
+  private final boolean nullIsValue;
+
   /**
    * @param types gives the type of an expression, if it is known yet
    */
-  Memberships(Function<Expression, Optional<DataType>> types, Set<String> columns) {
+  Memberships(
+      Function<Expression, Optional<DataType>> types, Set<String> columns, boolean nullIsValue) {
+    this.nullIsValue = nullIsValue;
     this.types = types;
     this.columns = columns;
   }
@@ -134,6 +140,7 @@ final class Memberships {
     if (written.name().equals(all ? "notEquals" : "equals")
         && NameResolver.isConstant(array)
         && !nullElements
+        && !matchesNull(value)
         && depth(value, DataType::isTuple) == 0) {
       // Indexes know IN.
       return Optional.of(
@@ -169,15 +176,22 @@ final class Memberships {
     return all ? FunctionCall.of("not", found) : found;
   }
 
-  /** As with a list of constants, a member that is NULL equals nothing. */
-  private static Expression equal(Expression value, Expression member) {
-    return FunctionCall.of("ifNull", FunctionCall.of("equals", value, member), FALSE);
+  /** Whether IN would take a NULL of this left side for a value. */
+  boolean matchesNull(Expression value) {
+    return nullIsValue && NullMembers.matters(types.apply(value));
+  }
+
+  /** As with a list of constants, a member that is NULL equals nothing by default. */
+  private Expression equal(Expression value, Expression member) {
+    return matchesNull(value)
+        ? FunctionCall.of("isNotDistinctFrom", value, member)
+        : FunctionCall.of("ifNull", FunctionCall.of("equals", value, member), FALSE);
   }
 
   /** IN or NOT IN, given whether the value was found. Both are NULL for NULL. */
   Expression result(String function, Expression value, Expression found) {
     Expression result = function.matches(".*[nN]otIn") ? FunctionCall.of("not", found) : found;
-    boolean nullable = types.apply(value).map(DataType::nullable).orElse(true);
+    boolean nullable = !nullIsValue && types.apply(value).map(DataType::nullable).orElse(true);
     return nullable
         ? FunctionCall.of("if", FunctionCall.of("isNull", value), new Literal.NullLiteral(), result)
         : result;

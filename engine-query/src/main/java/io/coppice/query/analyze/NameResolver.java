@@ -32,12 +32,16 @@ import io.coppice.parts.function.FunctionCatalog;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.ArrayExpansions;
+import io.coppice.query.clause.EmptyAggregates;
 import io.coppice.query.clause.JoinedRelation;
+import io.coppice.query.clause.NamedTuples;
+import io.coppice.query.clause.NullMembers;
 import io.coppice.query.clause.RandomAliases;
 import io.coppice.query.clause.RepeatedNames;
 import io.coppice.query.clause.ResultTypes;
 import io.coppice.query.clause.WindowAnalyzer;
 import io.coppice.query.clause.WindowPlan;
+import io.coppice.query.exec.ColumnNames;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.Relation;
@@ -102,6 +106,7 @@ public final class NameResolver {
   /** Whether the arguments of an aggregate function are being resolved. */
   private boolean inAggregate;
 
+  private final NamedTuples namedTuples = new NamedTuples();
   private OuterNames outer = OuterNames.NONE;
   private Optional<Correlations> correlations = Optional.empty();
 
@@ -547,6 +552,19 @@ public final class NameResolver {
       if (ofSession.isPresent() || !ExpressionCompiler.deterministic(call.name())) {
         subqueries.dependOnStatement();
       }
+      if (QueryKeys.ENABLE_NAMED_COLUMNS_IN_FUNCTION_TUPLE.in(subqueries.settings())
+          && namedTuples.concerns(call)) {
+        if (subqueries.isForShards()) {
+          throw NamedTuples.refusedOnShards();
+        }
+        return NamedTuples.named(
+            call(call),
+            call.arguments().stream()
+                .flatMap(one -> expand(one).stream())
+                .map(one -> one instanceof Literal ? "" : ColumnNames.of(unqualified(one)))
+                .toList(),
+            this::declaredType);
+      }
       return ofSession.orElseGet(
           () -> corrected(membership(call, withNeededConstants(call(call)))));
     }
@@ -578,12 +596,16 @@ public final class NameResolver {
 
   /** A resolved call, or the comparisons that it stands for if it is an IN with columns. */
   private Expression membership(FunctionCall written, Expression resolved) {
-    Expression compared =
-        Memberships.isIn(written) && written.arguments().size() == 2
-            ? memberships().in(resolved)
-            : resolved;
-    if (compared == resolved) {
+    if (!Memberships.isIn(written) || written.arguments().size() != 2) {
       return resolved;
+    }
+    Expression compared = memberships().in(resolved);
+    if (compared == resolved) {
+      Expression matched =
+          resolved instanceof FunctionCall in && Memberships.isIn(in)
+              ? subqueries.matchingNulls(in, source.types())
+              : resolved;
+      return matched == resolved ? resolved : counted(matched);
     }
     if (written.arguments().get(1).bare() instanceof Identifier name
         && name.parts().size() == 1
@@ -604,10 +626,15 @@ public final class NameResolver {
     return expanded;
   }
 
+  private Optional<DataType> declaredType(Expression resolved) {
+    return ResultTypes.declared(Trees.withEmptySets(resolved), subqueries.compiler(source.types()));
+  }
+
   private Memberships memberships() {
     return new Memberships(
         part -> ResultTypes.of(Trees.withEmptySets(part), subqueries.compiler(source.types())),
-        source.types().keySet());
+        source.types().keySet(),
+        NullMembers.isOn(subqueries.settings()));
   }
 
   /**
@@ -746,6 +773,9 @@ public final class NameResolver {
             || subqueries.isRewritten()) {
           throw OuterNames.refused("behind IN");
         }
+        if (memberships().matchesNull(left)) {
+          throw NullMembers.refused("a correlated subquery beside a Nullable value");
+        }
         return memberships()
             .result(call.name(), left, scoped(rows, () -> correlatedIn(left, rows)));
       }
@@ -809,6 +839,9 @@ public final class NameResolver {
     }
     List<Expression> parameters = call.parameters().stream().map(this::resolve).toList();
     FunctionCall made = new FunctionCall(implementation(call.name()), parameters, resolved, false);
+    if (aggregates && QueryKeys.AGGREGATE_FUNCTIONS_NULL_FOR_EMPTY.in(subqueries.settings())) {
+      made = EmptyAggregates.orNull(made, this::declaredType);
+    }
     return aggregates ? FunctionRules.ofAggregate(made, source, subqueries) : made;
   }
 

@@ -17,8 +17,11 @@ import io.coppice.query.InputTable;
 import io.coppice.query.clause.RepeatedNames;
 import io.coppice.query.clause.WithQueries;
 import io.coppice.query.context.Context;
+import io.coppice.query.context.CountedLimitRows;
+import io.coppice.query.context.QueryConstants;
 import io.coppice.query.exec.CountedRows;
 import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.LimitRows;
 import io.coppice.query.exec.NamedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
@@ -161,6 +164,34 @@ public final class QueryPlanner {
     return open(
         new Analysis(false),
         nested ? planner : analysis -> PlanCache.plan(context, body, analysis, planner));
+  }
+
+  /** As {@link #planResult}, for a client, which may ask for {@code exact_rows_before_limit}. */
+  public Rows planAnswer(Query.Body body) throws IOException {
+    if (!QueryKeys.EXACT_ROWS_BEFORE_LIMIT.in(context.settings())
+        || !(body instanceof Select select)
+        || select.limit().isEmpty()) {
+      return planResult(body);
+    }
+    if (select.withTies()
+        || QueryKeys.LIMIT.in(context.settings()) > 0
+        || QueryKeys.OFFSET.in(context.settings()) > 0) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "%s is not supported beside WITH TIES, or the settings limit and offset",
+          QueryKeys.EXACT_ROWS_BEFORE_LIMIT);
+    }
+    QueryPlanner names = with(select.with());
+    long limit = names.count("LIMIT", select.limit().get());
+    long offset = select.offset().map(one -> names.count("OFFSET", one)).orElse(0L);
+    Rows all = planResult(Trees.withoutLimit(select));
+    return new CountedLimitRows(
+        new LimitRows(all, limit, offset, all.columns().size(), context.allocator()), all);
+  }
+
+  private long count(String clause, Expression written) {
+    return QueryConstants.count(
+        context, clause, Subqueries.inSession(context, writtenOut(written)));
   }
 
   private static PlanNode limited(PlanNode plan, Map<String, Literal> settings) {

@@ -5,6 +5,7 @@ import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.expression.Expression;
 import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.search.TextIndexes;
+import io.coppice.query.clause.NullMembers;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Conjuncts;
 import io.coppice.query.context.Context;
@@ -144,6 +145,9 @@ abstract class QuerySource extends DeclaredSource {
     boolean inOrder = true;
     for (Expression condition : Conjuncts.of(context, filter)) {
       Optional<Expression> same = effects.portable(condition).filter(Conjuncts::movable);
+      if (NullMembers.isOn(inside.settings()) && !NullMembers.isOn(context.settings())) {
+        same = same.map(one -> NullMembers.unaffected(one, inside.compiler(types())));
+      }
       if (same.isPresent()
           && types().keySet().containsAll(Conjuncts.names(condition))
           && (inOrder || safe.cannotFail(condition) || TextIndexes.searches(condition))) {

@@ -20,6 +20,7 @@ import io.coppice.parts.search.Searches;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.query.clause.NullMembers;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Context;
 import io.coppice.query.plan.Expressions;
@@ -203,6 +204,12 @@ final class ReadGuard {
           relation instanceof Source source ? source.storedTable() : Optional.empty();
       if (table.isPresent()) {
         policy = TextIndexes.bind(table.get(), policy);
+      }
+      if (NullMembers.isOn(context.settings()) && table.isEmpty()) {
+        policy =
+            NullMembers.unaffected(
+                withoutAliases(policy, table, columns, relation),
+                neutral.compiler(relation.types()));
       }
       SettingEffects effects =
           new SettingEffects(relation.types(), neutral.surroundings(), context.surroundings());

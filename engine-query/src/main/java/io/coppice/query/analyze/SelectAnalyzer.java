@@ -498,6 +498,7 @@ final class SelectAnalyzer {
     select.prewhere().ifPresent(names::collect);
     select.where().ifPresent(names::collect);
     select.groupBy().forEach(names::collect);
+
     select.having().ifPresent(names::collect);
     select.orderBy().forEach(element -> names.collect(element.expression()));
     select.qualify().ifPresent(names::collect);

@@ -25,6 +25,8 @@ import io.coppice.parts.expression.ValueSet;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.InputTable;
 import io.coppice.query.clause.ElementCount;
+import io.coppice.query.clause.NullMembers;
+import io.coppice.query.clause.ResultTypes;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.QueryConstants;
 import io.coppice.query.context.SessionFunctions;
@@ -41,7 +43,9 @@ import io.coppice.query.shard.Trees;
 import io.coppice.query.source.TableSource;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -67,6 +71,9 @@ public final class Subqueries implements AutoCloseable {
 
   /** Told apart by identity: two queries may give equal sets. */
   private final List<Expression> sets = new ArrayList<>();
+
+  /** The sets whose query gave NULL, which is noted only under {@code transform_null_in}. */
+  private final Set<Expression> setsWithNull = Collections.newSetFromMap(new IdentityHashMap<>(1));
 
   private final List<SetOverflow> overflows = new ArrayList<>();
   private final Left left;
@@ -431,6 +438,29 @@ public final class Subqueries implements AutoCloseable {
         });
   }
 
+  /** A resolved IN with constants or a query, under {@code transform_null_in}. */
+  Expression matchingNulls(FunctionCall in, Map<String, DataType> columns) {
+    if (!NullMembers.isOn(settings()) || left == Left.FOR_STAGE) {
+      return in;
+    }
+    Optional<DataType> side =
+        ResultTypes.of(Trees.withEmptySets(in.arguments().get(0)), compiler(columns));
+    if (!NullMembers.matters(side)) {
+      return in;
+    }
+    Expression set = in.arguments().get(1);
+    if (set instanceof Subquery && isRewritten()) {
+      return FunctionCall.of("assumeNotNull", in); // whoever runs the query writes it out
+    }
+    dependOnStatement(); // a parameter of a cached plan could become NULL
+    return NullMembers.matching(
+        in,
+        side,
+        setName(set).isPresent()
+            ? setsWithNull.contains(set)
+            : NullMembers.occurIn(set, compiler(columns)));
+  }
+
   /** The name that EXPLAIN prints for the set of a query. */
   Optional<String> setName(Expression set) {
     for (int i = 0; i < sets.size(); i++) {
@@ -460,6 +490,10 @@ public final class Subqueries implements AutoCloseable {
     return left != Left.NOTHING;
   }
 
+  boolean isForShards() {
+    return left == Left.FOR_SHARDS;
+  }
+
   Map<String, Literal> settings() {
     return context.settings();
   }
@@ -478,10 +512,16 @@ public final class Subqueries implements AutoCloseable {
                 this::hold)
             .spillingTo(overflow());
     SetOperand operand = new SetOperand(members, columns, maxConstants.getAsLong(), subject);
+    boolean hasNull = false;
     while (!context.read().checksView() && rows.next()) {
       try (BatchMemory memory = new BatchMemory(context.allocator())) {
         ColumnBatch batch = rows.columnBatch(memory);
         operand.add(batch.columns(), batch.rows());
+        hasNull =
+            hasNull
+                || NullMembers.isOn(settings())
+                    && SetOperand.valuesOf(columns, batch.columns(), batch.rows()).stream()
+                        .anyMatch(one -> NullMembers.occurIn(one, batch.rows()));
       }
       SizeLimit.SET.check(context.settings(), members.size(), members.sizeBytes());
     }
@@ -491,6 +531,9 @@ public final class Subqueries implements AutoCloseable {
       SizeLimit.SET.check(context.settings(), members.size(), members.sizeBytes());
     }
     sets.add(set);
+    if (hasNull) {
+      setsWithNull.add(set);
+    }
     context.read().meter().built(set, members.maxSize(), members.sizeBytes(), members.heapBytes());
     return set;
   }

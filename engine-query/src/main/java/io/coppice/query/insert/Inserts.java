@@ -429,6 +429,12 @@ public final class Inserts {
     }
     Set<String> names = new HashSet<>();
     for (ColumnDefinition column : columns) {
+      if (column.defaultKind() == DefaultKind.MATERIALIZED) {
+        throw EngineException.of(
+            ErrorCode.ILLEGAL_COLUMN,
+            "column %s is MATERIALIZED: it is computed and cannot be given",
+            column.name());
+      }
       if (!names.add(column.name())) {
         throw EngineException.of(
             ErrorCode.DUPLICATE_COLUMN,

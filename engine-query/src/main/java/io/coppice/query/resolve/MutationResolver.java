@@ -21,6 +21,8 @@ import io.coppice.query.analyze.NameResolver;
 import io.coppice.query.analyze.QueryPlanner;
 import io.coppice.query.analyze.Subqueries;
 import io.coppice.query.analyze.TableFilters;
+import io.coppice.query.clause.NullMembers;
+import io.coppice.query.clause.ResultTypes;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.QueryConstants;
 import io.coppice.query.context.SetOperand;
@@ -55,6 +57,7 @@ public final class MutationResolver {
   private final QueryPlanner planner;
   private long bytes;
   private boolean hasSubqueries;
+  private boolean lastSetHadNull;
 
   public MutationResolver(Context context, TableName table) {
     context.snapshot().includeHidden(); // the mutation changes those rows too
@@ -145,12 +148,19 @@ public final class MutationResolver {
               ? set((Query.Body) set.body(), SetSubject.of(context, arguments.get(0), columns))
               : asWritten(form.arguments().get(arguments.size()), argument, columns));
     }
-    return new FunctionCall(call.name(), call.parameters(), arguments, form.operator());
+    FunctionCall whole =
+        new FunctionCall(call.name(), call.parameters(), arguments, form.operator());
+    return NullMembers.isOn(context.settings())
+            && call.arguments().stream().anyMatch(Subquery.class::isInstance)
+        ? NullMembers.matching(
+            whole, ResultTypes.of(arguments.get(0), context.compiler(columns)), lastSetHadNull)
+        : whole;
   }
 
   /** The distinct rows without NULL, which is a member of no set. */
   private Expression set(Query.Body body, SetSubject subject) {
     hasSubqueries = true;
+    lastSetHadNull = false;
     List<Expression> members = new ArrayList<>();
     try (Rows rows = planner.plan(body)) {
       // The limit on the mutation's text bounds its memory.
@@ -160,6 +170,7 @@ public final class MutationResolver {
       while (rows.next()) {
         ColumnBatch batch = rows.columnBatch(BatchMemory.ofVectors());
         List<Values> values = SetOperand.valuesOf(rows.columns(), batch.columns(), batch.rows());
+        lastSetHadNull |= values.stream().anyMatch(one -> NullMembers.occurIn(one, batch.rows()));
         int[] fresh = distinct.addValues(values, batch.rows());
         QueryConstants.members(rows.columns(), values, fresh, subject)
             .map(this::counted)

@@ -242,4 +242,14 @@ public final class Settings {
     }
     return given;
   }
+
+  /** Refuses the query of a ClickHouse whose old analyzer expects other columns from a shard. */
+  public static void requireCurrentAnalyzer(Map<String, Literal> settings) {
+    for (String name : List.of("enable_analyzer", "allow_experimental_analyzer")) {
+      if (settings.containsKey(name) && !SettingValue.isOn(settings, name)) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED, "a shard does not answer a server with %s = 0", name);
+      }
+    }
+  }
 }

@@ -2,6 +2,7 @@ package io.coppice.query.shard;
 
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ClusterKeys;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.setting.SettingKey.Trait;
@@ -17,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** The settings of a statement that concern its reading of shards. */
 public record ShardSettings(Map<String, Literal> all) {
@@ -83,7 +85,7 @@ public record ShardSettings(Map<String, Literal> all) {
             name ->
                 !SettingsRegistry.has(name, Trait.NOT_SENT_WITH_QUERY)
                     || SettingsRegistry.has(name, Trait.CHANGES_VALUES))
-        .filter(name -> !SettingsRegistry.allowsPartialResult(name)) // ClickHouse would give one
+        .filter(name -> !SettingsRegistry.changesResultOfClickHouse(name))
         .forEach(name -> sent.put(name, text(name)));
     boolean zoned = !List.of("", "UTC").contains(text(Settings.TIMEZONE));
     if (!zoned) {
@@ -91,6 +93,11 @@ public record ShardSettings(Map<String, Literal> all) {
     }
     Set<String> custom = new HashSet<>(sent.keySet());
     custom.removeIf(SettingsRegistry.ofQueries()::containsKey);
-    return new WireSettings(sent, zoned ? Set.of(Settings.TIMEZONE) : Set.of(), custom);
+    // A shard that does not know one of these must fail, because it would give other rows.
+    Set<String> important = new HashSet<>(zoned ? Set.of(Settings.TIMEZONE) : Set.of());
+    Stream.of(QueryKeys.TRANSFORM_NULL_IN, QueryKeys.AGGREGATE_FUNCTIONS_NULL_FOR_EMPTY)
+        .filter(this::get)
+        .forEach(key -> important.add(key.name()));
+    return new WireSettings(sent, important, custom);
   }
 }

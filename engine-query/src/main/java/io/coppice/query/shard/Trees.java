@@ -284,4 +284,32 @@ public final class Trees {
   public static Select withFrom(Select select, Select.Source from) {
     return withSource(select, select.with(), Optional.of(from), false, select.joins());
   }
+
+  /** A SELECT without its LIMIT and OFFSET. */
+  public static Select withoutLimit(Select select) {
+    return new Select(
+        select.with(),
+        select.distinct(),
+        select.items(),
+        select.from(),
+        select.finalRead(),
+        select.sample(),
+        select.prewhere(),
+        select.where(),
+        select.groupBy(),
+        select.groupByAll(),
+        select.withTotals(),
+        select.having(),
+        select.orderBy(),
+        select.orderByAll(),
+        select.limitBy(),
+        Optional.empty(),
+        Optional.empty(),
+        false,
+        select.settings(),
+        select.joins(),
+        select.subtotals(),
+        select.windows(),
+        select.qualify());
+  }
 }

@@ -1,5 +1,8 @@
 package io.coppice.query.source;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.MutationInfo;
 import io.coppice.engine.Replication;
 import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.table.CheckedDefaults;
@@ -45,6 +48,9 @@ public interface StoredTable {
         ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS.in(context.settings())
             ? snapshot.parts(table).allowingPartialTransactions()
             : snapshot.parts(table);
+    if (QueryKeys.APPLY_MUTATIONS_ON_FLY.in(context.settings())) {
+      requireMutated(table, held);
+    }
     return new InSnapshot(
         table.create(),
         Replication.of(table.create())
@@ -54,6 +60,29 @@ public interface StoredTable {
         QueryKeys.SELECT_SEQUENTIAL_CONSISTENCY.in(context.settings()) > 0
             ? snapshot.confirmed(table)
             : Optional.empty());
+  }
+
+  /** It asks the held parts, because a mutation may have ended since the snapshot. */
+  private static void requireMutated(TableVersion table, HeldTable held) {
+    for (MutationInfo mutation :
+        table.storage().table().map(one -> one.mutations()).orElse(List.of())) {
+      long ofAll = mutation.numbers().getOrDefault("", Long.MIN_VALUE);
+      if (mutation.commands().stream().anyMatch(one -> one.matches("(?s)\\(?(UPDATE|DELETE) .*"))
+          && held.storedParts().stream()
+              .map(part -> part.name())
+              .anyMatch(
+                  part ->
+                      !part.patch()
+                          && part.dataVersion()
+                              < mutation.numbers().getOrDefault(part.partition(), ofAll))) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "%s = 1: the unfinished mutation %s of table %s cannot be applied while reading; wait for it, as mutations_sync = 1 does",
+            QueryKeys.APPLY_MUTATIONS_ON_FLY,
+            mutation.id(),
+            table.name().text());
+      }
+    }
   }
 
   /**

@@ -169,7 +169,7 @@ public final class TableSource implements Source {
 
   @Override
   public Optional<PlanNode> projected(PlanNode node, PlanNode.Read read, List<String> used) {
-    return ProjectionChoice.of(context, this, node, read, used);
+    return readsDeleted() ? Optional.empty() : ProjectionChoice.of(context, this, node, read, used);
   }
 
   @Override
@@ -453,6 +453,13 @@ public final class TableSource implements Source {
         .skipIndexes(QueryKeys.USE_SKIP_INDEXES.in(context.settings()))
         .partOf(context.read().scans())
         .usingColumnCache(QueryKeys.USE_COLUMNS_CACHE.in(context.settings()))
-        .usingConditionCache(QueryKeys.USE_QUERY_CONDITION_CACHE.in(context.settings()));
+        .deleted(readsDeleted())
+        .usingConditionCache(
+            !readsDeleted() && QueryKeys.USE_QUERY_CONDITION_CACHE.in(context.settings()));
+  }
+
+  /** Projections and the cache of conditions need not know the rows that a DELETE has marked. */
+  private boolean readsDeleted() {
+    return !QueryKeys.APPLY_DELETED_MASK.in(context.settings());
   }
 }

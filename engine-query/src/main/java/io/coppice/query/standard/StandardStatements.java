@@ -44,10 +44,22 @@ public final class StandardStatements {
   /** The settings under which a translation has its meaning. */
   private static final Map<SettingKey<?>, Literal> IMPLIED =
       Map.of(
-          QueryKeys.JOIN_USE_NULLS, ON,
-          QueryKeys.GROUP_BY_USE_NULLS, ON,
-          QueryKeys.JOIN_DEFAULT_STRICTNESS, new Literal.StringLiteral("ALL"),
-          InsertKeys.INSERT_NULL_AS_DEFAULT, OFF);
+          QueryKeys.JOIN_USE_NULLS,
+          ON,
+          QueryKeys.GROUP_BY_USE_NULLS,
+          ON,
+          QueryKeys.TRANSFORM_NULL_IN,
+          OFF,
+          QueryKeys.AGGREGATE_FUNCTIONS_NULL_FOR_EMPTY,
+          OFF,
+          QueryKeys.ENABLE_NAMED_COLUMNS_IN_FUNCTION_TUPLE,
+          OFF,
+          QueryKeys.APPLY_DELETED_MASK,
+          ON,
+          QueryKeys.JOIN_DEFAULT_STRICTNESS,
+          new Literal.StringLiteral("ALL"),
+          InsertKeys.INSERT_NULL_AS_DEFAULT,
+          OFF);
 
   private StandardStatements() {}
 

@@ -9,6 +9,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.LoggedStatements;
 import io.coppice.engine.ReplicatedDatabases;
 import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DropDatabaseReplica;
 import io.coppice.language.statement.OnCluster;
@@ -44,7 +45,9 @@ public final class DatabaseStatements {
       return statement;
     }
     Optional<String> database = databaseOf(context.engine(), on.statement(), context.database());
-    if (database.isPresent() && !database.get().equals(on.cluster())) {
+    if (database.isPresent()
+        && !database.get().equals(on.cluster())
+        && !ClusterKeys.IGNORE_ON_CLUSTER_FOR_REPLICATED_DATABASE.in(context.settings())) {
       throw onCluster(database.get());
     }
     return database.isPresent() ? on.statement() : statement;

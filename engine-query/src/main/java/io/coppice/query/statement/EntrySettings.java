@@ -1,13 +1,14 @@
 package io.coppice.query.statement;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.ddl.DdlStatements;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
-import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.Drop;
 import io.coppice.language.statement.Rename;
 import io.coppice.language.statement.Statement;
@@ -26,9 +27,8 @@ import java.util.function.Predicate;
  * only if it could give this host another result than the others. Stateless.
  */
 public final class EntrySettings {
-  /** They choose a mechanism. The settings that {@code compatibility} changes come by name. */
-  private static final Set<String> NEUTRAL =
-      Set.of("compatibility", "enable_analyzer", "allow_experimental_analyzer");
+  /** The settings that it changes come by name. */
+  private static final String NEUTRAL = "compatibility";
 
   /** The initiator has applied these to its user. An entry runs without one. */
   private static final Set<String> OF_USERS =
@@ -46,6 +46,15 @@ public final class EntrySettings {
     Map<String, Literal> kept = new LinkedHashMap<>();
     settings.forEach(
         (name, value) -> {
+          if (SettingsRegistry.has(name, SettingKey.Trait.COMPLETES_DEFINITION)
+              && changesDefinition(name, statement)
+              && !SettingsRegistry.ofQueries().get(name).isDefault(value)) {
+            // ClickHouse may have applied it already, and its text does not tell.
+            throw EngineException.of(
+                ErrorCode.NOT_IMPLEMENTED,
+                "setting %s is not supported in a DDL entry of ClickHouse; write the definition out",
+                name);
+          }
           if (!OF_USERS.contains(name)
               && (custom.has(name)
                   || isSupported(name, value)
@@ -75,7 +84,7 @@ public final class EntrySettings {
     RegisteredSetting known = SettingsRegistry.ofQueries().get(name);
     return known == null
         || known.status() == RegisteredSetting.Status.HONOURED
-        || known.group().equals("result") && !NEUTRAL.contains(name)
+        || known.group().equals("result") && !NEUTRAL.equals(name)
         || name.endsWith("_overflow_mode");
   }
 
@@ -100,8 +109,7 @@ public final class EntrySettings {
               command ->
                   command instanceof Alter.ModifyTtl || command instanceof Alter.ModifyColumn);
       case "allow_non_metadata_alters" -> alters(statement, EntrySettings::rewritesRows);
-      case "enable_lightweight_delete", "allow_experimental_lightweight_delete" ->
-          statement instanceof DeleteRows;
+
       case "check_referential_table_dependencies", "ignore_drop_queries_probability" ->
           statement instanceof Drop || statement instanceof Rename;
       default -> false;

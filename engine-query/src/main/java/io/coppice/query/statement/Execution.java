@@ -19,7 +19,9 @@ import io.coppice.query.insert.InsertData;
 import io.coppice.query.insert.InsertQuery;
 import io.coppice.query.insert.Inserts;
 import io.coppice.query.insert.OutputFiles;
+import io.coppice.query.resolve.ImpliedClauses;
 import io.coppice.query.resolve.StatementResolver;
+import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.StagedSelect;
 import io.coppice.query.standard.StandardStatements;
 import java.io.IOException;
@@ -47,7 +49,8 @@ public record Execution(
    *
    * @param entersHere false if another server has resolved the statement already
    */
-  public StatementResult run(Statement given, boolean entersHere) throws IOException {
+  public StatementResult run(Statement written, boolean entersHere) throws IOException {
+    Statement given = entersHere ? new ImpliedClauses(context.settings()).added(written) : written;
     boolean standard = QueryKeys.STANDARD_SQL.in(context.settings());
     if (entersHere && context.distributedDepth() == 0) {
       if (standard != QueryKeys.STANDARD_SQL.in(session.settings())) {
@@ -119,6 +122,9 @@ public record Execution(
   }
 
   StatementResult query(Query query) throws IOException {
+    if (stage.isPresent()) {
+      Settings.requireCurrentAnalyzer(context.settings());
+    }
     if (query.outfile().isPresent()) {
       context.requireFiles();
     }
@@ -131,7 +137,7 @@ public record Execution(
                 planner ->
                     stage.isPresent()
                         ? planner.plan(query.body(), stage.get())
-                        : planner.planResult(query.body())),
+                        : planner.planAnswer(query.body())),
             context);
     return query.outfile().isPresent()
         ? StatementResult.written(new OutputFiles(context).write(query, rows))

@@ -5,6 +5,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
+import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.Statement;
 import io.coppice.parts.expression.Functions;
@@ -92,6 +93,8 @@ public final class ProcessList {
     private volatile End end;
     private volatile String kind = "";
 
+    private volatile String comment = "";
+
     private Running(Origin origin, Cancellation cancellation) {
       this.origin = origin;
       this.cancellation = cancellation;
@@ -100,6 +103,12 @@ public final class ProcessList {
     /** Tells what kind of statement it is. */
     public Running of(Statement statement) {
       kind = kind(statement);
+      return this;
+    }
+
+    /** Gives it the {@code log_comment}, if there is one. */
+    public Running commented(Optional<String> text) {
+      comment = cut(text.orElse(""));
       return this;
     }
 
@@ -204,6 +213,7 @@ public final class ProcessList {
           .micros("query_start_time_microseconds", begunMillis)
           .set("memory_usage", counts.peakMemoryBytes())
           .set("query_duration_ms", end.millis())
+          .set(ServerKeys.LOG_COMMENT.name(), comment)
           .set("exception_code", end.code())
           .set("exception", end.exception());
     }

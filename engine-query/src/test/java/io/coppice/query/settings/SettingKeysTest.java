@@ -59,7 +59,7 @@ class SettingKeysTest {
           Map.entry("TableScan", "the name of an argument"),
           Map.entry("CoppiceScan", "a word of a description"),
           Map.entry("SettingTables", "a column"),
-          Map.entry("EntrySettings", "the query setting compatibility, which is refused"),
+          Map.entry("EntrySettings", "the settings that an entry of ClickHouse may not have"),
           Map.entry("BulkLoad", "an option of the loader"),
           Map.entry("ServerConfig", "a key of the configuration"),
           Map.entry("ReplicaLinks", "a key of the configuration"),

@@ -66,6 +66,23 @@ class SettingsRegistryTest {
   }
 
   @Test
+  void theSettingsOfASessionDoNotChangeStandardSql() throws IOException {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
+      Session session = new Session(engine);
+      session.update(
+          "SET transform_null_in = 1, aggregate_functions_null_for_empty = 1, apply_deleted_mask = 0, data_type_default_nullable = 1, standard_sql = 1");
+      session.update("CREATE TABLE t (k INT PRIMARY KEY, v INT)");
+      session.update("INSERT INTO t VALUES (1, NULL), (2, 5), (3, 5)");
+      session.update("DELETE FROM t WHERE k = 3");
+      assertThat(Texts.tsv(session, engine.allocator(), "SELECT k FROM t WHERE v NOT IN (1)"))
+          .isEqualTo("2");
+      session.update("SET default_table_engine = 'ReplacingMergeTree'");
+      assertThatThrownBy(() -> session.update("CREATE TABLE u (k INT PRIMARY KEY)"))
+          .hasMessageContaining("needs an ENGINE clause");
+    }
+  }
+
+  @Test
   void aStoredTableWithRefusedSettingsOpensAndSaysSo() throws IOException {
     EngineConfig config = EngineConfig.at(directory).withBackgroundThreads(0);
     try (Engine engine = Engine.open(config)) {

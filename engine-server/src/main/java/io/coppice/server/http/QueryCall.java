@@ -168,7 +168,8 @@ final class QueryCall {
                           session.database(),
                           text.item().text().strip()),
                       cancellation)
-                  .of(statement));
+                  .of(statement)
+                  .commented(session.setting(ServerKeys.LOG_COMMENT, statement)));
       if (Session.runsQuery(statement)) {
         hangUp = asked.hangUp();
       }

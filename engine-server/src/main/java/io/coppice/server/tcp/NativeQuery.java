@@ -18,6 +18,7 @@ import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.parts.text.NativeForms;
 import io.coppice.protocol.BlockChannel;
@@ -215,7 +216,7 @@ final class NativeQuery implements AutoCloseable {
     logged = own.logs(statement);
     slot.admit(statement, own.database());
     list(caller, own.database(), text.item().text().strip());
-    listed.orElseThrow().of(statement);
+    listed.orElseThrow().of(statement).commented(own.setting(ServerKeys.LOG_COMMENT, statement));
 
     if (!secondary()) {
       Optional<String> level = own.setting(ServerKeys.SEND_LOGS_LEVEL, statement);
@@ -309,6 +310,7 @@ final class NativeQuery implements AutoCloseable {
   }
 
   private void useFormats(FormatSettings formats, ZoneId zone) {
+    blocks.useLowCardinality(formats.is(FormatSetting.NATIVE_LOW_CARDINALITY));
     blocks.use(NativeForms.of(BlockFormat.form(client.revision()), formats, zone));
   }
 

@@ -63,6 +63,18 @@ class DatabaseStatementsTest {
   }
 
   @Test
+  void settingsIgnoreOnClusterAndAwaitAMutationOnAllReplicas() {
+    db.sql(
+        db.a,
+        TABLE,
+        "INSERT INTO t VALUES (1, 10)",
+        "SET ignore_on_cluster_for_replicated_database = 1, database_replicated_enforce_synchronous_settings = 1",
+        "ALTER TABLE t ON CLUSTER grid UPDATE v = 11 WHERE 1");
+    assertThat(db.sql(db.a, "SELECT v FROM t")).containsExactly("11");
+    assertThat(db.sql(db.b, "SELECT v FROM t")).containsExactly("11");
+  }
+
+  @Test
   void aRevokeFollowsTheRenamesThatAReplicaHasMissed() {
     db.sql(db.a, TABLE);
     db.sql(db.b, "CREATE ROLE ann", "GRANT SELECT ON r.* TO ann", "REVOKE SELECT(v) ON t FROM ann");

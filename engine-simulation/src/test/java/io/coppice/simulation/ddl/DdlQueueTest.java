@@ -422,7 +422,7 @@ class DdlQueueTest {
             + " 2";
     String more =
         profile
-            + ", transform_null_in = true, of_a_later_release = 1, max_threads = 'x',"
+            + ", join_any_take_last_row = true, of_a_later_release = 1, max_threads = 'x',"
             + " additional_table_filters = {'t':'k > 0 OR \\', }\\' = \\'\\''}";
     assertThat(
             List.of(
@@ -443,8 +443,21 @@ class DdlQueueTest {
                 fromClickHouse(
                     "CREATE TABLE w ON CLUSTER grid ENGINE = MergeTree ORDER BY k AS SELECT * FROM"
                         + " t",
-                    "transform_null_in = true")))
+                    "join_any_take_last_row = true")))
         .containsOnly("48");
+  }
+
+  @Test
+  void theInitiatorAloneAppliesTheSettingsThatCompleteADefinition() {
+    start();
+    sql(
+        "SET data_type_default_nullable = 1, default_table_engine = 'ReplacingMergeTree', create_if_not_exists = 1",
+        "CREATE TABLE t ON CLUSTER grid (k UInt8 NOT NULL, v UInt8) ORDER BY k",
+        "CREATE TABLE t ON CLUSTER grid (other UInt8)");
+    assertThat(cluster.b.sql("SELECT type FROM system.columns WHERE table = 't'"))
+        .containsExactly("UInt8", "Nullable(UInt8)");
+    assertThat(cluster.b.sql("SELECT engine FROM system.tables WHERE name = 't'"))
+        .containsExactly("ReplacingMergeTree");
   }
 
   @Test

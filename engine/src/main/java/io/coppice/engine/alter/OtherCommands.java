@@ -111,6 +111,7 @@ final class OtherCommands {
   }
 
   private void addIndex(Alter.AddIndex add) {
+    add.refuseIfUnique();
     if (at(draft.indexes, CreateTable.Index::name, add.index().name()) >= 0) {
       if (add.ifNotExists()) {
         return;

@@ -616,6 +616,13 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
 
   /** The command that marks the rows of a DELETE. Throws if the table does not allow that. */
   public Alter.Update asUpdate(DeleteRows delete) {
+    if (!ChangeKeys.ENABLE_LIGHTWEIGHT_DELETE.in(delete.settings())) {
+      throw EngineException.of(
+          ErrorCode.SUPPORT_IS_DISABLED,
+          "can't delete from table %s: set %s = 1 to allow DELETE FROM",
+          name().text(),
+          ChangeKeys.ENABLE_LIGHTWEIGHT_DELETE);
+    }
     TableProtection.requireWritable(table, "delete from");
     requireMode("DELETE FROM", DeclaredProjections.DELETING, DeclaredProjections::afterDelete);
     return new Alter.Update(

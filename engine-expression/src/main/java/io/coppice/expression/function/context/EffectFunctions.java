@@ -14,13 +14,14 @@ import io.coppice.expression.call.Function.Resolved;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.NumberColumns;
+import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
 import java.time.Duration;
 
 /** Functions that return 0 and are called for their effect. Stateless. */
 public final class EffectFunctions {
-  private static final double MAX_SECONDS = 3;
+
   private static final long SLICE_NANOS = 50_000_000;
 
   private EffectFunctions() {}
@@ -98,17 +99,21 @@ public final class EffectFunctions {
           ErrorCode.BAD_ARGUMENTS, "function %s cannot sleep for %s seconds", call.name(), each);
     }
     boolean perRow = call.name().equals("sleepEachRow");
+    long maxMicros =
+        LimitKeys.FUNCTION_SLEEP_MAX_MICROSECONDS_PER_BLOCK.in(call.surroundings().settings());
     Cancellation statement = Cancellation.current();
     return new Resolved(
         PlainType.UINT8,
         (args, rows) -> {
           double seconds = each * (perRow ? rows : Math.min(rows, 1));
-          if (seconds > MAX_SECONDS) {
+          if (maxMicros > 0 && seconds > maxMicros / 1e6) {
             throw EngineException.of(
                 ErrorCode.TOO_SLOW,
-                "function %s: %s seconds for one block, at most 3 are allowed",
+                "function %s: %s seconds for one block, more than %s = %d",
                 call.name(),
-                seconds);
+                seconds,
+                LimitKeys.FUNCTION_SLEEP_MAX_MICROSECONDS_PER_BLOCK,
+                maxMicros);
           }
           for (long left = (long) (seconds * 1e9); left > 0; left -= SLICE_NANOS) {
             statement.check();
