@@ -10,6 +10,7 @@ SELECT x IN CAST([0, NULL], 'Array(Nullable(UInt8))'), x IN (nullIf(1, 1), 0), [
 SELECT x IN (k, NULL), x IN (k, x), x NOT IN (k, 7), arrayMap(v -> v NOT IN (1), [x]) FROM t ORDER BY k;
 SELECT max(x) IN (NULL), max(x) NOT IN (1) FROM t GROUP BY k ORDER BY k;
 SELECT x IN (1, NULL) AS found, count() FROM t GROUP BY found ORDER BY found;
+SELECT k, k NOT IN (1), k IN (NULL), k IN (k + 1, NULL) FROM t GROUP BY ROLLUP(k) ORDER BY k SETTINGS group_by_use_nulls = 1;
 -- 26.7: 1
 SELECT count() FROM t WHERE (k, x) IN ((2, NULL));
 SELECT arrayMap(v -> (v IN (NULL), v NOT IN (2, NULL)), [1, NULL]);
@@ -31,6 +32,10 @@ SELECT arrayMap(v -> v IN ((1, NULL)), [(1, NULL)]);
 -- 0	1
 -- 0	1
 -- 1	2
+-- 1	0	0	0
+-- 2	1	0	0
+-- 3	1	0	0
+-- \N	1	1	1
 -- error 48
 -- [(0,1),(1,0)]
 -- error 395

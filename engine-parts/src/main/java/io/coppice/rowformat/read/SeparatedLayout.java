@@ -259,7 +259,7 @@ final class SeparatedLayout {
     boolean crlf = false;
     boolean inside = false;
     for (int i = 0; i < head.length; i++) {
-      if (head[i] == '"' && !format.tabs()) {
+      if (head[i] == '"' && !format.tabs() && settings.is(FormatSetting.CSV_DOUBLE_QUOTES)) {
         inside = !inside && (i == 0 || "\r\n\",;\t| ".indexOf(head[i - 1]) >= 0);
       } else if (head[i] == '\r' && !inside) {
         returns++;

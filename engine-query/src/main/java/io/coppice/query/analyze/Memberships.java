@@ -18,6 +18,7 @@ import io.coppice.query.plan.Expressions;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
@@ -36,15 +37,16 @@ final class Memberships {
   private final Function<Expression, Optional<DataType>> types;
   private final Set<String> columns;
 
-  /** {@code transform_null_in}. */
-  private final boolean nullIsValue;
+  private final Map<String, Literal> settings;
 
   /**
    * @param types gives the type of an expression, if it is known yet
    */
   Memberships(
-      Function<Expression, Optional<DataType>> types, Set<String> columns, boolean nullIsValue) {
-    this.nullIsValue = nullIsValue;
+      Function<Expression, Optional<DataType>> types,
+      Set<String> columns,
+      Map<String, Literal> settings) {
+    this.settings = settings;
     this.types = types;
     this.columns = columns;
   }
@@ -178,7 +180,8 @@ final class Memberships {
 
   /** Whether IN would take a NULL of this left side for a value. */
   boolean matchesNull(Expression value) {
-    return nullIsValue && NullMembers.matters(types.apply(value));
+    return NullMembers.isOn(settings)
+        && NullMembers.matters(NullMembers.side(types.apply(value), settings));
   }
 
   /** As with a list of constants, a member that is NULL equals nothing by default. */
@@ -191,7 +194,8 @@ final class Memberships {
   /** IN or NOT IN, given whether the value was found. Both are NULL for NULL. */
   Expression result(String function, Expression value, Expression found) {
     Expression result = function.matches(".*[nN]otIn") ? FunctionCall.of("not", found) : found;
-    boolean nullable = !nullIsValue && types.apply(value).map(DataType::nullable).orElse(true);
+    boolean nullable =
+        !NullMembers.isOn(settings) && types.apply(value).map(DataType::nullable).orElse(true);
     return nullable
         ? FunctionCall.of("if", FunctionCall.of("isNull", value), new Literal.NullLiteral(), result)
         : result;

@@ -634,7 +634,7 @@ public final class NameResolver {
     return new Memberships(
         part -> ResultTypes.of(Trees.withEmptySets(part), subqueries.compiler(source.types())),
         source.types().keySet(),
-        NullMembers.isOn(subqueries.settings()));
+        subqueries.settings());
   }
 
   /**

@@ -444,7 +444,9 @@ public final class Subqueries implements AutoCloseable {
       return in;
     }
     Optional<DataType> side =
-        ResultTypes.of(Trees.withEmptySets(in.arguments().get(0)), compiler(columns));
+        NullMembers.side(
+            ResultTypes.of(Trees.withEmptySets(in.arguments().get(0)), compiler(columns)),
+            settings());
     if (!NullMembers.matters(side)) {
       return in;
     }

@@ -31,6 +31,12 @@ public final class NullMembers {
     return QueryKeys.TRANSFORM_NULL_IN.in(settings);
   }
 
+  /** The type of a left side. It is unknown where subtotals may yet make it Nullable. */
+  public static Optional<DataType> side(
+      Optional<DataType> resolved, Map<String, Literal> settings) {
+    return resolved.filter(any -> !QueryKeys.GROUP_BY_USE_NULLS.in(settings));
+  }
+
   /** Whether the setting can matter for a left side, whose type may be unknown. */
   public static boolean matters(Optional<DataType> side) {
     return side.map(
@@ -55,7 +61,7 @@ public final class NullMembers {
     }
     Expression value = in.arguments().get(0);
     Expression isNull = FunctionCall.of("isNull", value);
-    if (side.isEmpty()) { // the parameter of a lambda, or an outer column
+    if (side.isEmpty()) { // such as the parameter of a lambda
       Expression isTuple =
           FunctionCall.of(
               "startsWith",
