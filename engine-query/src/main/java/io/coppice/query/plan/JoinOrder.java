@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,6 +52,8 @@ final class JoinOrder {
 
   /** Sets of columns of one type that the conditions make equal. */
   private final List<Set<String>> equal = new ArrayList<>();
+
+  private final IdentityHashMap<Expression, Set<String>> columnsOf = new IdentityHashMap<>();
 
   /** The unfiltered rows of the table of each column. */
   private final Map<String, Double> tableRows = new HashMap<>();
@@ -94,7 +97,7 @@ final class JoinOrder {
   }
 
   private Set<String> columns(Expression expression) {
-    return Needed.columns(List.of(expression), types);
+    return columnsOf.computeIfAbsent(expression, one -> Needed.columns(List.of(one), types));
   }
 
   private PlanNode ordered() {
@@ -228,7 +231,9 @@ final class JoinOrder {
   }
 
   private boolean isKey(Expression condition, Input a, Input b) {
-    return guards.isKey(condition, a.columns(), b.columns()) && Effects.isRepeatable(condition);
+    return connects(columns(condition), a, b)
+        && guards.isKey(condition, a.columns(), b.columns())
+        && Effects.isRepeatable(condition);
   }
 
   /** Whether a condition is a key that needs to wait for no guard. */
@@ -243,7 +248,8 @@ final class JoinOrder {
   }
 
   private static boolean connects(Set<String> set, Input a, Input b) {
-    return !Collections.disjoint(set, a.columns()) && !Collections.disjoint(set, b.columns());
+    // disjoint walks its second argument, and an input may have thousands of columns.
+    return !Collections.disjoint(b.columns(), set) && !Collections.disjoint(a.columns(), set);
   }
 
   private Input joined(Input left, Input right) {
