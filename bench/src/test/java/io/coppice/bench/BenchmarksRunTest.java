@@ -156,6 +156,15 @@ class BenchmarksRunTest {
   }
 
   @Test
+  void nullableAndPlainColumnsGiveTheSameRows() throws Exception {
+    System.setProperty("coppice.bench.dir", data.toString());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    NullableColumns.run(
+        new PrintStream(out, true, StandardCharsets.UTF_8), "--rows", "2000", "--rounds", "1");
+    assertThat(out.toString(StandardCharsets.UTF_8)).contains("| geometric mean |");
+  }
+
+  @Test
   void changesRunAndPrintARowEach() throws Exception {
     System.setProperty("coppice.bench.dir", data.toString());
     ByteArrayOutputStream out = new ByteArrayOutputStream();

@@ -6,6 +6,7 @@ import io.coppice.expression.call.Call;
 import io.coppice.expression.call.Function.Argument;
 import io.coppice.expression.scalar.NumberLimits;
 import io.coppice.expression.scalar.Types;
+import io.coppice.expression.vector.Bounds;
 import io.coppice.expression.vector.Choices;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.Kernel;
@@ -72,7 +73,7 @@ public final class AccurateConversions {
     if (from.isStringOrFixedString() && to.isInteger()) {
       outside = Conversions.orNull((Values.Strings) values, from, to, call).nulls();
     } else if (from.isIntegerOrBool() && to.isInteger()) {
-      outside = integers(values, from, to).nulls();
+      outside = allFit(values, from, to) ? null : integers(values, from, to).nulls();
     } else {
       outside = beyond(values, from, to);
     }
@@ -86,6 +87,25 @@ public final class AccurateConversions {
             from.text());
       }
     }
+  }
+
+  /** Whether some signed integers surely fit a signed type of up to 64 bits. */
+  private static boolean allFit(Values values, DataType from, DataType to) {
+    if (!from.isSignedInteger() || !to.isSignedInteger() || Types.big(to)) {
+      return false;
+    }
+    if (values instanceof Values.Longs numbers) {
+      Bounds bounds = numbers.buffer().bounds();
+      return bounds.min() >= NumberLimits.min(to).longValue()
+          && bounds.max() <= NumberLimits.max(to).longValue();
+    }
+    long[] words =
+        to == PlainType.INT64 && values instanceof Values.Bigs bigs ? bigs.words() : null;
+    long excess = 0;
+    for (int i = 0; words != null && i < values.size(); i++) {
+      excess |= words[2 * i + 1] ^ words[2 * i] >> 63;
+    }
+    return words != null && excess == 0;
   }
 
   /** The numbers that are NULL or that a type does not hold; null if it takes all. */

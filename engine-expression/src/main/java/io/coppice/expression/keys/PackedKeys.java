@@ -37,11 +37,14 @@ final class PackedKeys {
 
   private boolean numbersFit = true;
 
+  /** Whether the only key needs all 64 bits, and so gets a bit for NULL only when one may come. */
+  private boolean awaitsNull;
+
   private static final class Key {
     final int index;
     final DataType type;
-    final boolean nullable;
     final int typeBits;
+    boolean nullable;
     long base;
     int bits;
 
@@ -70,6 +73,11 @@ final class PackedKeys {
       }
       all.fixedBits += key.nullable ? 1 : 0;
     }
+    if (types.size() == 1 && all.fixedBits == 1 && all.numbers.get(0).typeBits == Long.SIZE) {
+      all.awaitsNull = true;
+      all.numbers.get(0).nullable = false;
+      all.fixedBits = 0;
+    }
     if (all.numbers.size() == 1
         && all.numbers.get(0).typeBits + all.fixedBits <= Long.SIZE
         && all.strings.isEmpty()) {
@@ -81,6 +89,13 @@ final class PackedKeys {
 
   /** The keys of a block of rows, in an array that is used again; null if one does not fit. */
   long[] pack(List<IndexedValues> keys, int first, int size) {
+    if (awaitsNull && keys.get(0).values().nulls() != null) {
+      awaitsNull = false;
+      numbers.get(0).nullable = true;
+      fixedBits = 1;
+      numbersFit = false;
+      return null;
+    }
     if (keys.size() == 1 && fixedBits == 0) {
       read(numbers.get(0), keys.get(0), first, size, packed);
       return cut(packed, size, numbers.get(0).typeBits);

@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.CompactColumn;
+import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.Selection;
 import io.coppice.expression.vector.WideIntegers;
@@ -14,8 +15,8 @@ import java.util.Arrays;
 
 /**
  * {@code count}, {@code sum}, {@code avg}, {@code min} and {@code max} over the frame of each row,
- * in constant time for a row. It takes numbers without NULLs. For a partition on disk, it takes
- * only counts, and sums from the first row up to the current one.
+ * in constant time for a row. It takes numbers. For a partition on disk, it takes only counts of
+ * rows, and sums of a type without NULL from the first row up to the current one.
  */
 final class SlidingAggregation {
   /**
@@ -49,11 +50,18 @@ final class SlidingAggregation {
       Arrays.setAll(counts, row -> Math.max(0, ends[row] - starts[row]));
       return CompactColumn.ofOwn(new Values.Longs(NumberBuffer.of(counts), null));
     }
-    if (call.arguments().size() != 1 || call.type().nullable()) {
+    if (call.arguments().size() != 1) {
       return null;
     }
     DataType type = input.type(call.arguments().get(0)).withoutLowCardinality();
     CompactColumn column = piece.block().column(call.arguments().get(0));
+    if (type.nullable() || function.equals("count")) {
+      return input.spilled() || column.codes() != null || type.isVariantOrDynamic()
+          ? null
+          : skippingNulls(column, type, starts, ends);
+    } else if (call.type().nullable()) {
+      return null;
+    }
     if (function.equals("min") || function.equals("max")) {
       return input.spilled() ? null : extremes(column, type, starts, ends);
     }
@@ -63,13 +71,101 @@ final class SlidingAggregation {
             && call.frame().end() == 0;
     Values results =
         (function.equals("sum") || function.equals("avg")) && (runs || !input.spilled())
-            ? sums(column.values(), type, piece.first(), starts, ends)
+            ? sums(column.values(), type, piece.first(), starts, ends, null)
             : null;
     return results == null ? null : CompactColumn.ofOwn(results);
   }
 
-  /** The sums or the averages; null for other types, and where a sum may need more than 64 bits. */
-  private Values sums(Values column, DataType type, int first, int[] starts, int[] ends) {
+  /** As {@link #compute}, in memory. A frame without a value gives NULL, or a count of 0. */
+  private CompactColumn skippingNulls(
+      CompactColumn column, DataType type, int[] starts, int[] ends) {
+    if (function.equals("min") || function.equals("max")) {
+      return extremes(column, type, starts, ends);
+    }
+    boolean counts = function.equals("count");
+    if (call.type().nullable() == counts
+        || !(counts || function.equals("sum") || function.equals("avg"))) {
+      return null;
+    }
+    Values values = column.values();
+    int[] sizes = valueCounts(type.nullable() ? values.nulls() : null, starts, ends);
+    if (counts) {
+      return CompactColumn.ofOwn(new Values.Longs(NumberBuffer.of(sizes), null));
+    }
+    Values numbers =
+        values instanceof Values.Bigs wide && type.bare() == PlainType.INT128
+            ? narrowed(wide)
+            : withZeros(values);
+    Values results =
+        numbers instanceof Values.Nothings
+            ? null
+            : sums(numbers, type.bare(), 0, starts, ends, sizes);
+    return results == null ? null : CompactColumn.ofOwn(results.withNulls(emptyFrames(sizes)));
+  }
+
+  private static int[] valueCounts(boolean[] nulls, int[] starts, int[] ends) {
+    int[] before = Heap.ints(starts.length + 1);
+    for (int row = 0; row < starts.length; row++) {
+      before[row + 1] = before[row] + (nulls != null && nulls[row] ? 0 : 1);
+    }
+    int[] counts = Heap.ints(starts.length);
+    for (int row = 0; row < counts.length; row++) {
+      counts[row] = starts[row] < ends[row] ? before[ends[row]] - before[starts[row]] : 0;
+    }
+    return counts;
+  }
+
+  /** Null if there is none. */
+  private static boolean[] emptyFrames(int[] sizes) {
+    boolean[] empty = new boolean[sizes.length];
+    for (int row = 0; row < sizes.length; row++) {
+      empty[row] = sizes[row] == 0;
+    }
+    return NullFlags.count(empty, empty.length) == 0 ? null : empty;
+  }
+
+  /** Integers as longs, with 0 for NULL. They stay wide if a sum may need more than 64 bits. */
+  private static Values narrowed(Values.Bigs wide) {
+    long[] words = wide.words();
+    long[] all = Heap.longs(wide.size());
+    long most = Long.MAX_VALUE / Math.max(1, all.length);
+    for (int row = 0; row < all.length; row++) {
+      if (wide.isNull(row)) {
+        continue;
+      }
+      if (words == null
+          || words[2 * row + 1] != words[2 * row] >> 63
+          || words[2 * row] > most
+          || words[2 * row] < -most) {
+        return wide;
+      }
+      all[row] = words[2 * row];
+    }
+    return new Values.Longs(all);
+  }
+
+  /** Numbers with 0 in the place of NULL. */
+  private static Values withZeros(Values values) {
+    boolean[] nulls = values.nulls();
+    if (nulls != null && values instanceof Values.Longs numbers) {
+      long[] all = Heap.longs(values.size());
+      Arrays.setAll(all, row -> nulls[row] ? 0 : numbers.get(row));
+      return new Values.Longs(all);
+    } else if (nulls != null && values instanceof Values.Doubles numbers) {
+      double[] all = Heap.doubles(values.size());
+      Arrays.setAll(all, row -> nulls[row] ? 0 : numbers.buffer().getDouble(row));
+      return new Values.Doubles(all, false, null);
+    }
+    return values;
+  }
+
+  /**
+   * The sums or the averages; null for other types, and where a sum may need more than 64 bits.
+   *
+   * @param sizes the number of values in each frame; null if each row has one
+   */
+  private Values sums(
+      Values column, DataType type, int first, int[] starts, int[] ends, int[] sizes) {
     boolean mean = function.equals("avg");
     int rows = starts.length;
     double[] means;
@@ -79,7 +175,10 @@ final class SlidingAggregation {
     } else {
       boolean decimal =
           type.isDecimal() && type.widthBytes() <= Long.BYTES && !mean && !input.spilled();
-      if (!decimal && !(type.isNativeInteger() && (!mean || type.widthBytes() < Long.BYTES))) {
+      boolean narrowed = type == PlainType.INT128 && column instanceof Values.Longs;
+      if (!decimal
+          && !narrowed
+          && !(type.isNativeInteger() && (!mean || type.widthBytes() < Long.BYTES))) {
         return null;
       }
       NumberBuffer numbers = ((Values.Longs) column).buffer();
@@ -96,7 +195,7 @@ final class SlidingAggregation {
       Arrays.setAll(means, row -> (double) sums[row]);
     }
     for (int row = 0; mean && row < rows; row++) {
-      means[row] /= Math.max(0, ends[row] - starts[row]);
+      means[row] /= sizes != null ? sizes[row] : Math.max(0, ends[row] - starts[row]);
     }
     return new Values.Doubles(means, false, null);
   }
@@ -165,10 +264,10 @@ final class SlidingAggregation {
 
   /** Null for NaN and for an empty frame. */
   private CompactColumn extremes(CompactColumn column, DataType type, int[] starts, int[] ends) {
-    if (type.nullable()
-        || !(TypePredicates.heldAsLongs(type)
-            || type == PlainType.FLOAT64
-            || type == PlainType.FLOAT32)) {
+    DataType bare = type.withoutNullable();
+    if (!(TypePredicates.heldAsLongs(bare)
+        || bare == PlainType.FLOAT64
+        || bare == PlainType.FLOAT32)) {
       return null;
     }
     int rows = starts.length;
@@ -176,8 +275,11 @@ final class SlidingAggregation {
     int[] best = Selection.fillWithAll(Heap.ints(rows), rows);
     long[] words = Heap.longs(rows);
     key.words(0, best, 0, rows, words);
-    for (long word : words) {
-      if (word >= Long.MAX_VALUE - 1 || word == Long.MIN_VALUE) { // NaN, or a saturated word
+    // NULL has the last word, so it is the best only of a frame without a value.
+    for (int row = 0; row < rows; row++) {
+      long word = words[row];
+      if ((word >= Long.MAX_VALUE - 1 || word == Long.MIN_VALUE)
+          && !(type.nullable() && column.values().isNull(row))) { // NaN, or a saturated word
         return null;
       }
     }

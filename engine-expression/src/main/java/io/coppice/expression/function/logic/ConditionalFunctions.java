@@ -202,8 +202,17 @@ public final class ConditionalFunctions {
     }
     DataType result = VariantTypes.common(types, call);
     int branches = used;
+    boolean keepsFirst =
+        !result.isVariantOrDynamic()
+            && call.type(0).withoutNullable().equals(result.withoutNullable());
     Kernel kernel =
         (args, rows) -> {
+          if (keepsFirst
+              && args[0].nulls() == null
+              && !args[0].constant()
+              && !(args[0] instanceof Values.Nothings)) {
+            return args[0];
+          }
           int n = Kernel.rows(args, rows);
           List<boolean[]> flags = new ArrayList<>();
           for (int b = 0; b < branches - 1; b++) {
