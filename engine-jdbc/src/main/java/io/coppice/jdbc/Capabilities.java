@@ -229,7 +229,7 @@ abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
 
   @Override
   public final boolean supportsLikeEscapeClause() {
-    return false;
+    return true;
   }
 
   @Override
@@ -409,12 +409,12 @@ abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
 
   @Override
   public final boolean supportsSubqueriesInQuantifieds() {
-    return false;
+    return true;
   }
 
   @Override
   public final boolean supportsCorrelatedSubqueries() {
-    return false;
+    return true;
   }
 
   @Override

@@ -214,7 +214,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   @Override
   public PreparedStatement prepareStatement(String sql, int generatedKeys) throws SQLException {
-    CoppiceStatement.requireNoKeys(generatedKeys);
+    CoppiceStatement.requireKeysOption(generatedKeys);
     return prepareStatement(sql);
   }
 

@@ -219,7 +219,7 @@ final class CoppiceDatabaseMetaData extends Capabilities {
 
   private List<Object> column(ListedTable table, int index) {
     ColumnDefinition column = table.columns().get(index);
-    SqlType type = SqlType.of(column.type());
+    SqlType type = SqlType.of(column.type(), connection.isStandard());
     boolean computed =
         column.defaultKind() == DefaultKind.MATERIALIZED
             || column.defaultKind() == DefaultKind.ALIAS;
@@ -260,24 +260,24 @@ final class CoppiceDatabaseMetaData extends Capabilities {
             + " ASC_OR_DESC CARDINALITY# PAGES# FILTER_CONDITION",
         () ->
             tables(catalog, null, null)
-                .filter(table -> !unique && table.name().equals(name))
+                .filter(table -> (!unique || table.unique()) && table.name().equals(name))
                 .filter(table -> schema == null || table.database().equals(schema))
                 .flatMap(
                     table -> IntStream.range(0, table.key().size()).mapToObj(i -> key(table, i))));
   }
 
   private static List<Object> key(ListedTable table, int index) {
-    Expression key = table.key().get(index);
+
     return row(
         null,
         table.database(),
         table.name(),
-        true,
+        !table.unique(),
         null,
         "PRIMARY",
         tableIndexClustered,
         index + 1,
-        key instanceof Expression.Identifier column ? column.name() : key.text(),
+        table.keyName(index),
         null,
         null,
         null,
@@ -346,7 +346,20 @@ final class CoppiceDatabaseMetaData extends Capabilities {
 
   @Override
   public ResultSet getPrimaryKeys(String catalog, String schema, String table) throws SQLException {
-    return none(TABLE + "COLUMN_NAME KEY_SEQ# PK_NAME");
+    return listing(
+        TABLE + "COLUMN_NAME KEY_SEQ# PK_NAME",
+        () ->
+            tables(catalog, null, null)
+                .filter(one -> one.unique() && one.name().equals(table))
+                .filter(one -> schema == null || one.database().equals(schema))
+                .flatMap(CoppiceDatabaseMetaData::primaryKey));
+  }
+
+  private static Stream<List<Object>> primaryKey(ListedTable table) {
+    return IntStream.range(0, table.key().size())
+        .boxed()
+        .sorted(Comparator.comparing(table::keyName))
+        .map(i -> row(null, table.database(), table.name(), table.keyName(i), i + 1, "PRIMARY"));
   }
 
   @Override

@@ -132,11 +132,28 @@ final class CoppicePreparedStatement extends ParameterSetters {
     }
   }
 
-  /** Null before the statement has run, because the columns depend on the parameters' values. */
+  /**
+   * Before a run, it needs standard_sql. A parameter that is not set then counts as NULL, and the
+   * result is null if that is not valid.
+   */
   @Override
   public ResultSetMetaData getMetaData() throws SQLException {
     ResultSet last = getResultSet();
-    return last == null ? null : last.getMetaData();
+    if (last != null || !connection.isStandard()) {
+      return last == null ? null : last.getMetaData();
+    }
+    Object[] known = Arrays.stream(values).map(value -> value == UNSET ? null : value).toArray();
+    try {
+      return connection
+          .exclusively(() -> prepared.describe(known))
+          .map(columns -> new CoppiceResultSetMetaData(columns, true))
+          .orElse(null);
+    } catch (SQLException e) {
+      if (Arrays.asList(values).contains(UNSET)) {
+        return null;
+      }
+      throw e;
+    }
   }
 
   @Override

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
 import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.math.RoundingMode;
 import java.sql.Array;
 import java.sql.Date;
@@ -35,8 +36,8 @@ import java.util.Optional;
 import org.apache.arrow.vector.ipc.ArrowReader;
 
 /**
- * Streams the rows of a statement. A getter converts exactly or fails. Confined to one thread, but
- * any thread may close it.
+ * Streams the rows of a statement. A getter converts exactly or fails, except that one of integers
+ * drops a fraction with standard_sql. Confined to one thread, but any thread may close it.
  */
 final class CoppiceResultSet extends ForwardOnlyResultSet {
   private final CoppiceStatement statement;
@@ -109,7 +110,7 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
   private SqlType type(int column) throws SQLException {
     int index = Errors.index("column", column, columnCount);
     if (types[index] == null) {
-      types[index] = SqlType.of(cursor.type(index));
+      types[index] = SqlType.of(cursor.type(index), standard);
     }
     return types[index];
   }
@@ -153,10 +154,30 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
   @Override
   public long getLong(int column) throws SQLException {
     try {
-      return isNull(column) ? 0 : cursor.getLong(column - 1);
+      return isNull(column)
+          ? 0
+          : standard && hasFraction(column) ? wholePart(column) : cursor.getLong(column - 1);
     } catch (RuntimeException | Error e) {
       throw Errors.of(e);
     }
+  }
+
+  private boolean hasFraction(int column) throws SQLException {
+    int code = type(column).code();
+    return code == Types.DOUBLE || code == Types.REAL || code == Types.DECIMAL;
+  }
+
+  private long wholePart(int column) throws SQLException {
+    Number number = (Number) get(column, Object.class);
+    if (Double.isFinite(number.doubleValue())) {
+      BigInteger whole =
+          (number instanceof BigDecimal exact ? exact : new BigDecimal(number.doubleValue()))
+              .toBigInteger();
+      if (whole.bitLength() < Long.SIZE) {
+        return whole.longValue();
+      }
+    }
+    return cursor.getLong(column - 1); // it words the error
   }
 
   // Where a value does not fit, the conversion to the wrapper's class words the error.
@@ -350,6 +371,7 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
   public Object getObject(int column) throws SQLException {
     return switch (type(column).code()) {
       case Types.DATE -> getDate(column);
+      case Types.TIME -> getTime(column);
       case Types.TIMESTAMP -> getTimestamp(column);
       case Types.ARRAY -> getArray(column);
       default -> get(column, Object.class);
@@ -435,7 +457,7 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
 
   @Override
   public ResultSetMetaData getMetaData() {
-    return new CoppiceResultSetMetaData(batches.columns);
+    return new CoppiceResultSetMetaData(batches.columns, standard);
   }
 
   @Override

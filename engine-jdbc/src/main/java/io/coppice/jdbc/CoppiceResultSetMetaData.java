@@ -12,8 +12,10 @@ final class CoppiceResultSetMetaData extends Unwrappable implements ResultSetMet
   private static final int UNBOUNDED_DISPLAY_CHARS = 40;
 
   private final List<ResultColumn> columns;
+  private final boolean standard;
 
-  CoppiceResultSetMetaData(List<ResultColumn> columns) {
+  CoppiceResultSetMetaData(List<ResultColumn> columns, boolean standard) {
+    this.standard = standard;
     this.columns = columns;
   }
 
@@ -22,7 +24,7 @@ final class CoppiceResultSetMetaData extends Unwrappable implements ResultSetMet
   }
 
   private SqlType type(int number) throws SQLException {
-    return SqlType.of(column(number).type());
+    return SqlType.of(column(number).type(), standard);
   }
 
   @Override

@@ -2,9 +2,12 @@ package io.coppice.jdbc;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.language.parse.Script;
 import io.coppice.language.text.Identifiers;
 import io.coppice.query.QueryResult;
 import io.coppice.query.ResultColumn;
+import io.coppice.query.Session;
+import java.io.IOException;
 import java.sql.BatchUpdateException;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -14,13 +17,18 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import org.apache.arrow.memory.BufferAllocator;
 
 /** Runs statements, one at a time. Any thread may cancel or close it. */
 class CoppiceStatement extends Unwrappable implements Statement {
+  /** Found in each text of several statements, and in some others. */
+  private static final Pattern SEVERAL = Pattern.compile(";\\s*+\\S");
+
   final CoppiceConnection connection;
   final Warnings warnings = new Warnings();
 
@@ -143,21 +151,48 @@ class CoppiceStatement extends Unwrappable implements Statement {
     if (sql == null) {
       throw Errors.usage("the SQL text is null");
     }
-    return () -> connection.session().execute(sql);
+    return () ->
+        connection.isStandard() && SEVERAL.matcher(sql).find()
+            ? runScript(sql)
+            : connection.session().execute(sql);
+  }
+
+  /** Runs statements in turn, up to the first that fails. The result is that of the last. */
+  private QueryResult runScript(String sql) throws IOException {
+    Session session = connection.session();
+    Script script = new Script(sql);
+    Optional<Script.Item> item = script.next(session.dialect());
+    QueryResult last = item.isPresent() ? session.execute(item.get()) : session.execute(sql);
+    try {
+      for (item = script.next(session.dialect());
+          item.isPresent();
+          item = script.next(session.dialect())) {
+        while (last.givesRows() && last.next()) {
+          Cancellation.current().check();
+        }
+        last.close();
+        last = session.execute(item.get());
+      }
+      return last;
+    } catch (IOException | RuntimeException | Error e) {
+      last.close();
+      throw e;
+    }
   }
 
   static int narrowed(long count) {
     return (int) Math.min(count, Integer.MAX_VALUE);
   }
 
-  static void requireNoKeys(int generatedKeys) throws SQLException {
-    if (generatedKeys != NO_GENERATED_KEYS) {
-      throw noKeys();
+  /** No table has an identity column, so there is no key to return. */
+  static void requireKeysOption(int generatedKeys) throws SQLException {
+    if (generatedKeys != NO_GENERATED_KEYS && generatedKeys != RETURN_GENERATED_KEYS) {
+      throw Errors.usage(generatedKeys + " is no option for generated keys");
     }
   }
 
   static SQLException noKeys() {
-    return Errors.unsupported("returning generated keys");
+    return Errors.unsupported("returning the values of inserted columns");
   }
 
   @Override
@@ -172,7 +207,7 @@ class CoppiceStatement extends Unwrappable implements Statement {
 
   @Override
   public final boolean execute(String sql, int generatedKeys) throws SQLException {
-    requireNoKeys(generatedKeys);
+    requireKeysOption(generatedKeys);
     return execute(sql);
   }
 
@@ -193,7 +228,7 @@ class CoppiceStatement extends Unwrappable implements Statement {
 
   @Override
   public final long executeLargeUpdate(String sql, int generatedKeys) throws SQLException {
-    requireNoKeys(generatedKeys);
+    requireKeysOption(generatedKeys);
     return executeLargeUpdate(sql);
   }
 
@@ -219,7 +254,8 @@ class CoppiceStatement extends Unwrappable implements Statement {
 
   @Override
   public final ResultSet getGeneratedKeys() throws SQLException {
-    throw noKeys();
+    requireOpen();
+    return connection.createStatement().unwrap(CoppiceStatement.class).show(List.of(), List.of());
   }
 
   // Batches
@@ -470,10 +506,20 @@ class CoppiceStatement extends Unwrappable implements Statement {
 
   @Override
   public final String enquoteIdentifier(String name, boolean always) {
+    if (connection.isStandard() && isQuoted(name)) {
+      return name;
+    }
     if (connection.isStandard() && (always || !Identifiers.backQuoteIfNeeded(name).equals(name))) {
       return '"' + name.replace("\"", "\"\"") + '"';
     }
     return always ? Identifiers.backQuote(name) : Identifiers.backQuoteIfNeeded(name);
+  }
+
+  private static boolean isQuoted(String name) {
+    return name.length() > 2
+        && name.startsWith("\"")
+        && name.endsWith("\"")
+        && !name.substring(1, name.length() - 1).replace("\"\"", "").contains("\"");
   }
 
   // The end

@@ -2,6 +2,7 @@ package io.coppice.jdbc;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.table.UniqueKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.sql.SQLDataException;
@@ -57,7 +58,10 @@ final class Errors {
 
   static SQLException of(ErrorCode code, String problem, Throwable cause) {
     String message = problem + " (" + code + ")";
-    String state = state(code);
+    String state =
+        code == ErrorCode.VIOLATED_CONSTRAINT && message.contains(UniqueKey.DUPLICATE)
+            ? "23505"
+            : state(code);
     int number = code.number();
     if (code == ErrorCode.TIMEOUT_EXCEEDED) {
       return new SQLTimeoutException(message, state, number, cause);

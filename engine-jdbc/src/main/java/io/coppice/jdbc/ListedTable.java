@@ -2,6 +2,7 @@ package io.coppice.jdbc;
 
 import io.coppice.engine.Engine;
 import io.coppice.engine.Storage;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Column;
 import io.coppice.parts.table.ColumnDefinition;
@@ -25,7 +26,8 @@ record ListedTable(
     Optional<String> comment,
     List<ColumnDefinition> columns,
     Map<String, String> columnComments,
-    List<Expression> key) {
+    List<Expression> key,
+    boolean unique) {
   static final String SYSTEM = "SYSTEM TABLE";
   static final String ORDINARY = "TABLE";
   static final String VIEW = "VIEW";
@@ -50,7 +52,8 @@ record ListedTable(
         table.create().comment(),
         table.columns(),
         comments,
-        table.definition().primaryKey());
+        table.definition().primaryKey(),
+        UniqueKey.holds(table.create()));
   }
 
   private static ListedTable of(SystemTables.SystemTable table) {
@@ -61,6 +64,13 @@ record ListedTable(
         Optional.empty(),
         table.columns().stream().map(c -> ColumnDefinition.of(c.name(), c.type())).toList(),
         Map.of(),
-        List.of());
+        List.of(),
+        false);
+  }
+
+  String keyName(int index) {
+    return key.get(index) instanceof Expression.Identifier column
+        ? column.name()
+        : key.get(index).text();
   }
 }

@@ -8,6 +8,7 @@ import java.sql.Array;
 import java.sql.Blob;
 import java.sql.Clob;
 import java.sql.Date;
+import java.sql.JDBCType;
 import java.sql.NClob;
 import java.sql.PreparedStatement;
 import java.sql.Ref;
@@ -17,7 +18,9 @@ import java.sql.SQLType;
 import java.sql.SQLXML;
 import java.sql.Time;
 import java.sql.Timestamp;
+import java.sql.Types;
 import java.util.Calendar;
+import java.util.OptionalInt;
 
 /** The setters of a prepared statement. A value's class decides its type; SQL types are ignored. */
 abstract class ParameterSetters extends CoppiceStatement implements PreparedStatement {
@@ -28,15 +31,24 @@ abstract class ParameterSetters extends CoppiceStatement implements PreparedStat
   /** Sets a parameter, counted from 1, to a value as the engine takes it. */
   abstract void set(int index, Object value) throws SQLException;
 
+  private void setAs(int index, Object value, int sqlType, OptionalInt scale) throws SQLException {
+    setObject(
+        index, connection.isStandard() ? TargetTypes.converted(value, sqlType, scale) : value);
+  }
+
+  private static int code(SQLType type) {
+    return type instanceof JDBCType known ? known.getVendorTypeNumber() : Types.OTHER;
+  }
+
   @Override
   public final void setObject(int index, Object value, SQLType type) throws SQLException {
-    setObject(index, value);
+    setObject(index, value, code(type));
   }
 
   @Override
   public final void setObject(int index, Object value, SQLType type, int scale)
       throws SQLException {
-    setObject(index, value);
+    setObject(index, value, code(type), scale);
   }
 
   @Override
@@ -127,7 +139,7 @@ abstract class ParameterSetters extends CoppiceStatement implements PreparedStat
 
   @Override
   public final void setObject(int index, Object value, int sqlType) throws SQLException {
-    set(index, JdbcValues.toEngine(value, null));
+    setAs(index, value, sqlType, OptionalInt.empty());
   }
 
   @Override
@@ -228,7 +240,7 @@ abstract class ParameterSetters extends CoppiceStatement implements PreparedStat
 
   @Override
   public final void setObject(int index, Object value, int sqlType, int scale) throws SQLException {
-    set(index, JdbcValues.toEngine(value, null));
+    setAs(index, value, sqlType, OptionalInt.of(scale));
   }
 
   @Override

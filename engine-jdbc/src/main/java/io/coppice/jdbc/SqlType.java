@@ -7,6 +7,7 @@ import java.math.BigInteger;
 import java.sql.Array;
 import java.sql.Date;
 import java.sql.JDBCType;
+import java.sql.Time;
 import java.sql.Timestamp;
 import java.sql.Types;
 import java.time.ZoneOffset;
@@ -20,11 +21,20 @@ import java.util.UUID;
  */
 record SqlType(DataType type, int code, int precision, int scale) {
   private static final int DATE_TIME_CHARS = 19;
+  private static final int TIME_CHARS = 8;
 
   static SqlType of(DataType type) {
     DataType bare = type.bare();
     int code = code(bare);
     return new SqlType(type, code, precision(bare), code == Types.OTHER ? 0 : bare.scale());
+  }
+
+  /** With standard_sql a Time is a time of day. Otherwise it is a duration, which JDBC lacks. */
+  static SqlType of(DataType type, boolean standard) {
+    int scale = type.bare().scale();
+    return standard && type.bare().isTimeOrTime64()
+        ? new SqlType(type, Types.TIME, TIME_CHARS + scale + Integer.signum(scale), scale)
+        : of(type);
   }
 
   private static int code(DataType type) {
@@ -100,6 +110,7 @@ record SqlType(DataType type, int code, int precision, int scale) {
   Class<?> javaClass() {
     return switch (code) {
       case Types.DATE -> Date.class;
+      case Types.TIME -> Time.class;
       case Types.TIMESTAMP -> Timestamp.class;
       case Types.ARRAY -> Array.class;
       default -> ColumnValues.of(type, ZoneOffset.UTC).javaClass();

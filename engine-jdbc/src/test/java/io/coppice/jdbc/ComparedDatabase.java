@@ -90,6 +90,8 @@ final class ComparedDatabase implements AutoCloseable {
       return elements.toString();
     } else if (value instanceof java.sql.Timestamp time) {
       return time.toLocalDateTime().toString();
+    } else if (value instanceof java.sql.Time time) {
+      return time.toLocalTime().toString();
     } else if (value instanceof Number number && Double.isFinite(number.doubleValue())) {
       BigDecimal exact = new BigDecimal(number.toString());
       return (value instanceof Float

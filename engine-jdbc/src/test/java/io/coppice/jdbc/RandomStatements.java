@@ -8,8 +8,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Random statements of standard SQL over two tables of the same columns. Their numbers are small,
- * because each product has its own choice of the operands that it computes, and so of overflows.
+ * Random statements of standard SQL over two tables of the same columns. No query overflows,
+ * because each product has its own choice of the operands that it computes. {@link EdgeStatements}
+ * has those that do.
  */
 final class RandomStatements {
   private static final List<String> TABLES = List.of("t", "u");
@@ -45,13 +46,9 @@ final class RandomStatements {
   static List<String> definitions() {
     return TABLES.stream()
         .map(
-            "CREATE TABLE %s (id INTEGER PRIMARY KEY, a INTEGER CHECK (a <> 4), b BIGINT DEFAULT 1 NOT NULL, d DECIMAL(6, 2), s VARCHAR, born DATE, ok BOOLEAN)"
+            "CREATE TABLE %s (id INTEGER PRIMARY KEY, a INTEGER CHECK (a <> 4), b BIGINT DEFAULT 1 NOT NULL, d DECIMAL(6, 2), s VARCHAR, born DATE, ok BOOLEAN, CHECK (ABS(a) < 10000), CHECK (ABS(b) < 10000))"
                 ::formatted)
         .toList();
-  }
-
-  static List<String> contents() {
-    return TABLES.stream().map("SELECT * FROM %s"::formatted).toList();
   }
 
   private String any(String... choices) {
@@ -265,7 +262,10 @@ final class RandomStatements {
       case 3 ->
           "EXTRACT(%s FROM %s)".formatted(any("YEAR", "MONTH", "DAY"), value(Kind.DAY, depth));
       case 4 -> "MOD(%s, %s)".formatted(value, any("2", "3", "(-5)"));
-      default -> "(%s %s %s)".formatted(value, any("+", "-", "*"), value(Kind.NUMBER, depth));
+      case 5 ->
+          "(%s * %s)"
+              .formatted(value, depth == 0 ? value(Kind.NUMBER, 0) : any("0", "(-2)", "2.50"));
+      default -> "(%s %s %s)".formatted(value, any("+", "-"), value(Kind.NUMBER, depth));
     };
   }
 

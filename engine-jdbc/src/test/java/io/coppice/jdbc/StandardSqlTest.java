@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.language.parse.Script;
 import io.coppice.query.Session;
@@ -26,6 +27,7 @@ import java.util.Calendar;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.TimeZone;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -187,6 +189,56 @@ class StandardSqlTest {
                       ", ",
                       "SELECT id, ",
                       " FROM n WINDOW w AS (ORDER BY id ROWS BETWEEN 2 PRECEDING AND 1 PRECEDING)")));
+    }
+    assertNoDifference();
+  }
+
+  @Test
+  void slidingFramesSkipNulls() {
+    compare("CREATE TABLE w (id INT, n INT, d DECIMAL(9, 2), f DOUBLE, big BIGINT)");
+    Random random = new Random(Seeds.seed());
+    compare(
+        IntStream.range(0, 90)
+            .mapToObj(
+                id ->
+                    "("
+                        + id
+                        + (", " + (random.nextInt(90) < id ? null : random.nextInt(99) - 50))
+                            .repeat(4)
+                        + ")")
+            .collect(Collectors.joining(", ", "INSERT INTO w VALUES ", "")));
+    for (String value :
+        List.of(
+            "id",
+            "n",
+            "n + 7",
+            "d",
+            "f - 1",
+            "big",
+            "big * 100000000000000000",
+            "CASE WHEN n > 0 THEN 1 END")) {
+      for (String frame :
+          List.of(
+              "",
+              "ROWS 2 PRECEDING",
+              "ROWS BETWEEN 20 PRECEDING AND 1 FOLLOWING",
+              "ROWS BETWEEN 2 FOLLOWING AND 4 FOLLOWING")) {
+        compare(
+            "SELECT id, count(V) OVER w, count(DISTINCT V) OVER w, sum(V) OVER w, round(avg(V) OVER w + 1e-7, 4), min(V) OVER w, max(V) OVER w FROM w WINDOW w AS (PARTITION BY id % 2 ORDER BY id FRAME)"
+                .replace("V)", value + ")")
+                .replace("FRAME", frame));
+      }
+    }
+    assertNoDifference();
+  }
+
+  @Test
+  void aLateNullIsAGroupOfItsOwn() {
+    for (String key :
+        List.of("toInt32(number) % 5000 * 10000000003", "intHash64(toInt32(number) % 5000)")) {
+      compare(
+          "SELECT count(*), count(k), sum(c) FROM (SELECT CASE WHEN number <> 70000 THEN CAST(KEY, 'Int64') END AS k, count(*) AS c FROM numbers(80000) GROUP BY k) => 5001, 5000, 80000"
+              .replace("KEY", key));
     }
     assertNoDifference();
   }

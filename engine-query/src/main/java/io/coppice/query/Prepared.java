@@ -1,16 +1,23 @@
 package io.coppice.query;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.parse.Dialect;
+import io.coppice.language.parse.Parser;
 import io.coppice.language.parse.Script;
 import io.coppice.language.parse.Template;
+import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.row.RowCursor;
 import io.coppice.query.standard.StandardValues;
 import io.coppice.query.statement.ParsedQueries;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,6 +71,27 @@ public final class Prepared {
     InsertBatch batch = batch(values);
     batch.add(values);
     return batch.execute();
+  }
+
+  /** The columns that a query would give for some values; empty for another statement. */
+  @Internal
+  public Optional<List<ResultColumn>> describe(Object... values) throws IOException {
+    requireCount(values);
+    if (insertsValues()
+        || !(template.bind(index -> expression(values, index)).statement()
+            instanceof Query query)) {
+      return Optional.empty();
+    }
+    List<ResultColumn> columns = new ArrayList<>();
+    Select.Source source = new Select.Source.Subquery(query.body(), Optional.empty());
+    try (QueryResult result =
+            session.execute(new DescribeTable(source, query.settings(), Optional.empty()));
+        RowCursor row = result.rows()) {
+      while (row.next()) {
+        columns.add(new ResultColumn(row.getString(0), Parser.type(row.getString(1))));
+      }
+    }
+    return Optional.of(columns);
   }
 
   /** Binds the statement so that a {@code ?} which is assigned to a column takes its type. */
@@ -163,10 +191,12 @@ public final class Prepared {
         throw new EngineException(
             ErrorCode.BAD_QUERY_PARAMETER, "an identifier must be a String that is not empty");
       }
-      return type.isPresent()
-          ? BoundValues.typed(value, type.get(), session.zone())
-          : BoundValues.untyped(
-              isStandard() ? StandardValues.compared(value) : value, template.use(index));
+      if (type.isPresent()) {
+        return BoundValues.typed(value, type.get(), session.zone());
+      }
+      Optional<Expression> standard =
+          isStandard() ? StandardValues.compared(value) : Optional.empty();
+      return standard.orElseGet(() -> BoundValues.untyped(value, template.use(index)));
     } catch (EngineException e) {
       throw e.within(described(index));
     }

@@ -465,6 +465,18 @@ public final class Session {
     state = state.withSettings(kept);
   }
 
+  /**
+   * Says that the statements are in ClickHouse's dialect, whatever the profile and its constraints
+   * say.
+   */
+  @Internal
+  public void leaveStandardSql() {
+    Map<String, Literal> kept = new LinkedHashMap<>(state.settings());
+    if (kept.remove(QueryKeys.STANDARD_SQL.name()) != null) {
+      state = state.withSettings(kept);
+    }
+  }
+
   /** Names the user of a DDL entry to {@code currentUser()}. The rights stay as they are. */
   void runOnBehalfOf(String user) {
     onBehalfOf = Optional.of(user);

@@ -3,6 +3,7 @@ package io.coppice.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.protocol.ClientInfo;
 import io.coppice.protocol.Endpoint;
 import io.coppice.protocol.NativeClient;
 import io.coppice.protocol.QueryPacket;
@@ -10,6 +11,7 @@ import io.coppice.protocol.Timeouts;
 import io.coppice.query.Session;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
@@ -62,6 +64,15 @@ class StandardSqlServerTest {
               NativeSql.text(
                   client.query(QueryPacket.of("SELECT length('ë\\'), 0.1 + 0.2 = 0.3")), allocator))
           .isEqualTo("2\ttrue\n");
+      cluster.admin("CREATE TABLE sent (s String)", "GRANT INSERT ON sent TO ann");
+      NativeSql.text(
+          client.query(
+              QueryPacket.of("INSERT INTO sent VALUES ('a\\tb')")
+                  .withClient(ClientInfo.secondary("ann", "", 1))),
+          allocator);
+      assertThat(cluster.client().sql("SELECT length(s) FROM sent"))
+          .as("what another server sends is in ClickHouse's dialect")
+          .isEqualTo("3\n");
     }
   }
 
@@ -89,5 +100,26 @@ class StandardSqlServerTest {
         .containsExactly("2");
     assertThatThrownBy(() -> OneHostCluster.run(session, "INSERT INTO spread (id) VALUES (1)"))
         .hasMessageContaining("two rows with the primary key");
+  }
+
+  @Test
+  void aReplicatedTableRefusesWhatWouldNotBeAtomic() {
+    Session session =
+        cluster.admin(
+            "SET standard_sql = 1",
+            "CREATE TABLE r (id INT, s VARCHAR(3)) ENGINE = ReplicatedMergeTree('/standard/r', 'a') ORDER BY id",
+            "INSERT INTO r VALUES (1, 'a')");
+    for (String change :
+        List.of(
+            "UPDATE r SET s = 'b'",
+            "DELETE FROM r",
+            "ALTER TABLE r ADD CONSTRAINT c CHECK (id > 0)",
+            "ALTER TABLE r ALTER COLUMN s SET DATA TYPE VARCHAR(2)")) {
+      assertThatThrownBy(() -> OneHostCluster.run(session, change), change)
+          .hasMessageContaining("with standard_sql");
+    }
+    OneHostCluster.run(session, "ALTER TABLE r ALTER COLUMN s SET DATA TYPE VARCHAR(4)");
+    OneHostCluster.run(session, "ALTER TABLE r UPDATE s = s || 'bcd' WHERE id = 1");
+    assertThat(OneHostCluster.values(session, "SELECT s FROM r")).containsExactly("abcd");
   }
 }

@@ -13,6 +13,7 @@ import io.coppice.expression.compile.FunctionRegistry;
 import io.coppice.expression.compile.LazyBranches;
 import io.coppice.expression.compile.PinnedSettings;
 import io.coppice.expression.compile.ShortCircuit;
+import io.coppice.expression.compile.ValueChecks;
 import io.coppice.expression.convert.VariantConversions;
 import io.coppice.expression.function.array.CumulativeArrays;
 import io.coppice.expression.function.array.LambdaFunctions;
@@ -407,7 +408,7 @@ public final class ExpressionCompiler {
             ? set.get().resolve(typed)
             : name.equals("toTypeName") && arguments.size() == 1
                 ? ConversionFunctions.nameOf(arguments.get(0).declaredType())
-                : typed.resolve(call.name(), types);
+                : ValueChecks.resolved(call, typed.resolve(call.name(), types));
     if (name.endsWith("CAST")
         && resolved.type().isVariantOrDynamic()
         && arguments.get(0).declaredType().isLowCardinality()) {

@@ -62,6 +62,9 @@ import org.apache.arrow.vector.types.pojo.Field;
  * and are bound to the same sets, dictionaries, settings and zone.
  */
 public abstract sealed class TypedExpression {
+  /** An error shows no more of an expression, because its reason comes last. */
+  private static final int MAX_SHOWN_CHARS = 200;
+
   /** The work of resolving one node, beside that of printing it. */
   private static final long COMPILE_STEPS = 64;
 
@@ -233,7 +236,9 @@ public abstract sealed class TypedExpression {
       return batch.scratch.lendingTo(() -> values(batch));
     } catch (EngineException e) {
       Heap.rethrowIfFull(e); // no row is at fault
-      throw e.within(text + firstFailing(batch));
+      String shown =
+          text.length() > MAX_SHOWN_CHARS ? text.substring(0, MAX_SHOWN_CHARS) + "…" : text;
+      throw e.within(shown + firstFailing(batch));
     }
   }
 

@@ -1,7 +1,5 @@
 package io.coppice.language.parse;
 
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -63,7 +61,7 @@ final class StandardDialect {
       case "DATE" -> "Date32";
       case "TIMESTAMP" -> "DateTime64(" + digits + ", 'UTC')";
       case "TIMESTAMPTZ" -> "DateTime64(" + digits + ")";
-      case "TIME" -> size.map(scale -> "Time64(" + scale + ")").orElse("Time");
+      case "TIME" -> "Time64(" + digits + ")";
       case "INT2" -> "Int16";
       case "INT4" -> "Int32";
       case "INT8" -> "Int64";
@@ -71,26 +69,20 @@ final class StandardDialect {
       case "FLOAT4" -> "Float32";
       case "FLOAT8" -> "Float64";
       case "FLOAT" -> Integer.parseInt(digits) > FLOAT32_BITS ? "Float64" : "Float32";
-      case "DECIMAL", "NUMERIC", "DEC" -> {
-        if (size.isEmpty()) {
-          throw EngineException.of(
-              ErrorCode.BAD_ARGUMENTS,
-              "%s needs a precision and a scale, as in DECIMAL(18, 2); databases differ on their"
-                  + " defaults",
-              written);
-        }
-        yield written;
-      }
+      case "DECIMAL", "NUMERIC", "DEC" -> size.isEmpty() ? "Decimal(18, 3)" : written;
       default -> written;
     };
   }
 
-  /** The most characters that a type holds, if its name says so. */
+  /** The most characters that a type holds, if its name says so. CHAR alone holds one. */
   static Optional<Literal> length(String written) {
     Matcher parts = parts(written);
-    return parts.matches() && parts.group(2) != null && CHARACTERS.matcher(parts.group(1)).matches()
-        ? Optional.of(Literal.IntegerLiteral.of(Long.parseLong(parts.group(2))))
-        : Optional.empty();
+    if (!parts.matches() || !CHARACTERS.matcher(parts.group(1)).matches()) {
+      return Optional.empty();
+    }
+    return Optional.ofNullable(parts.group(2))
+        .or(() -> Optional.of("1").filter(one -> !parts.group(1).contains("VAR")))
+        .map(most -> Literal.IntegerLiteral.of(Long.parseLong(most)));
   }
 
   private static Matcher parts(String type) {
@@ -104,8 +96,10 @@ final class StandardDialect {
     return new FunctionCall(StandardNodes.CAST, List.of(), arguments, false);
   }
 
-  static Expression cast(Expression value, String type) {
-    return cast(value, TypeParser.parse(typeName(type)), type);
+  /** A literal of DATE, TIME or TIMESTAMP. It keeps the digits beyond a microsecond. */
+  static Expression time(String text, String word) {
+    String type = text.matches(".*\\.\\d{6}0*[1-9].*") ? word + "(9)" : word;
+    return cast(new Literal.StringLiteral(text), TypeParser.parse(typeName(type)), type);
   }
 
   /** An INSERT with the query that its rows of VALUES are. */

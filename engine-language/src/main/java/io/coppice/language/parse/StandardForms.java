@@ -8,6 +8,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Lambda;
 import io.coppice.language.expression.Expression.Subquery;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.TimeFields;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.text.ByteText;
@@ -15,7 +16,6 @@ import io.coppice.language.text.LikePatterns;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -37,50 +37,13 @@ final class StandardForms {
   private static final Set<String> KEEPING_NULLS =
       Set.of("lag", "lead", "laginframe", "leadinframe", "nth_value");
 
-  /** The functions that EXTRACT calls with its operand alone. */
-  private static final Map<String, String> EXTRACTED =
-      Map.ofEntries(
-          Map.entry("epoch", "toUnixTimestamp"),
-          Map.entry("year", "toYear"),
-          Map.entry("isoyear", "toISOYear"),
-          Map.entry("quarter", "toQuarter"),
-          Map.entry("month", "toMonth"),
-          Map.entry("week", "toISOWeek"),
-          Map.entry("day", "toDayOfMonth"),
-          Map.entry("doy", "toDayOfYear"),
-          Map.entry("isodow", "toDayOfWeek"),
-          Map.entry("hour", "toHour"),
-          Map.entry("minute", "toMinute"),
-          Map.entry("second", "toSecond"),
-          Map.entry("millisecond", "toMillisecond"),
-          Map.entry("microsecond", "toMicrosecond"),
-          Map.entry("nanosecond", "toNanosecond"));
-
   private StandardForms() {}
 
   /** {@code EXTRACT(unit FROM time)}. */
   static Expression extracted(Token unit, Expression time) {
-    String word = TreeBuilder.named(unit).toLowerCase(Locale.ROOT);
-    Expression year = FunctionCall.of("toYear", time);
-    Expression offset = FunctionCall.of("timezoneOffset", time);
-    return switch (word) {
-      case "dow" -> with("toDayOfWeek", time, 2);
-      case "decade" -> with("intDiv", year, 10);
-      case "century" -> with("plus", with("intDiv", with("minus", year, 1), 100), 1);
-      case "millennium" -> with("plus", with("intDiv", with("minus", year, 1), 1000), 1);
-      case "timezone_hour" -> with("intDiv", offset, 3600);
-      case "timezone_minute" -> with("intDiv", with("modulo", offset, 3600), 60);
-      default -> {
-        if (!EXTRACTED.containsKey(word)) {
-          throw SyntaxErrors.error(unit, "a unit, such as YEAR, DAY, DOW, SECOND or EPOCH");
-        }
-        yield FunctionCall.of(EXTRACTED.get(word), time);
-      }
-    };
-  }
-
-  private static Expression with(String function, Expression first, long second) {
-    return FunctionCall.of(function, first, Literal.IntegerLiteral.of(second));
+    return TimeFields.of(TreeBuilder.named(unit), time)
+        .orElseThrow(
+            () -> SyntaxErrors.error(unit, "a unit, such as YEAR, DAY, DOW, SECOND or EPOCH"));
   }
 
   /** {@code TIME 'text'}, with as many digits of a second as it has. */
@@ -98,11 +61,14 @@ final class StandardForms {
    */
   static String timestamp(ParserRuleContext type, TerminalNode zone) {
     String written = type.getText().substring(0, type.getText().length() - zone.getText().length());
+    boolean local = zone.getText().toUpperCase(Locale.ROOT).startsWith("WITHOUT");
+    if (local && written.matches("(?i)TIME(\\(\\d\\))?")) {
+      return "Time64" + (written.endsWith(")") ? written.substring("TIME".length()) : "(6)");
+    }
     Matcher precision = TIMESTAMP.matcher(written);
     if (!precision.matches()) {
       throw UnservedWords.error(written + " " + zone.getText(), type.getStart());
     }
-    boolean local = zone.getText().toUpperCase(Locale.ROOT).startsWith("WITHOUT");
     return "DateTime64("
         + Objects.requireNonNullElse(precision.group(1), "6")
         + (local ? ", 'UTC')" : ")");

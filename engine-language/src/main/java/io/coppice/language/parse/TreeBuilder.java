@@ -557,9 +557,11 @@ final class TreeBuilder {
       return FunctionCall.of("CAST", logical(cast.expression(0)), target);
     }
     if (node instanceof ClickHouseParser.ExtractPrimaryContext extract) {
-      Expression field =
-          StandardForms.extracted(extract.identifier().getStart(), logical(extract.expression()));
-      return standard ? StandardDialect.cast(field, "BIGINT") : field;
+      Token unit = extract.identifier().getStart();
+      Expression time = logical(extract.expression());
+      return standard
+          ? FunctionCall.of(StandardNodes.EXTRACT, new StringLiteral(named(unit)), time)
+          : StandardForms.extracted(unit, time);
     }
     if (node instanceof ClickHouseParser.SubstringPrimaryContext substring) {
       return new FunctionCall(
@@ -580,7 +582,8 @@ final class TreeBuilder {
           : FunctionCall.of(function, logical(trim.expression(1)), logical(trim.expression(0)));
     }
     if (node instanceof ClickHouseParser.TimePrimaryContext time) {
-      return StandardForms.time(string(time.STRING().getSymbol()));
+      String written = string(time.STRING().getSymbol());
+      return standard ? StandardDialect.time(written, "TIME") : StandardForms.time(written);
     }
     if (node instanceof ClickHouseParser.IntervalPrimaryContext interval) {
       return FunctionCall.of("toInterval" + unit(interval.unit).text(), value(interval.value()));
@@ -589,9 +592,9 @@ final class TreeBuilder {
       return intervals(interval.STRING().getSymbol());
     }
     if (node instanceof ClickHouseParser.DatePrimaryContext date) {
-      Literal written = new StringLiteral(string(date.STRING().getSymbol()));
+      StringLiteral written = new StringLiteral(string(date.STRING().getSymbol()));
       return standard
-          ? StandardDialect.cast(written, date.getStart().getText())
+          ? StandardDialect.time(written.value(), date.getStart().getText())
           : FunctionCall.of(date.DATE() != null ? "toDate" : "toDateTime", written);
     }
     if (node instanceof ClickHouseParser.TuplePrimaryContext tuple) {

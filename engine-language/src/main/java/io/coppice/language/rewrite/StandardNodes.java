@@ -14,6 +14,9 @@ public final class StandardNodes {
   /** The operator {@code ||}. */
   public static final String CONCAT = "standard concat";
 
+  /** EXTRACT, with its unit as a string. */
+  public static final String EXTRACT = "standard extract";
+
   /** The operator AT TIME ZONE. */
   public static final String AT_ZONE = "standard at time zone";
 

@@ -27,6 +27,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PrettyType;
+import io.coppice.query.clause.RepeatedNames;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.FilterRows;
@@ -351,7 +352,8 @@ public final class Descriptions {
       try (Analysis analysis = new Analysis(false)) {
         Relation source = QueryPlanner.of(context).relation(describe.source(), analysis);
         for (OutputColumn column : source.visible()) {
-          rows.add(List.of(column.name(), typeText(column.type()), "", "", "", "", ""));
+          String name = RepeatedNames.shown(column.name());
+          rows.add(List.of(name, typeText(column.type()), "", "", "", "", ""));
           types.add(Optional.of(column.type()));
         }
       }

@@ -1,5 +1,6 @@
 package io.coppice.query.standard;
 
+import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.AddedFunctions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -88,6 +89,7 @@ final class Aggregates {
     List<Value> arguments =
         given.subList(0, given.size() - (filtered ? 1 : 0)).stream()
             .map(one -> one.isNull() ? conversions.to(one, PlainType.INT32) : one)
+            .map(one -> parts.group(2) != null ? conversions.grouped(one) : one)
             .toList();
     Call call =
         new Call(
@@ -112,6 +114,7 @@ final class Aggregates {
           case "sum/1" -> sum(call, value);
           case "avg/1" -> orNull(call, "avg", averaged(value));
           case "min/1", "max/1" -> orNull(call, base, value);
+          case "bit_and/1", "bit_or/1", "bit_xor/1" -> orNull(call, base, value);
           case "any_value/1" -> orNull(call, "any", value);
           case "every/1", "bool_and/1" ->
               orNull(call, "min", conversions.to(value, PlainType.BOOL));
@@ -226,6 +229,7 @@ final class Aggregates {
         function.equals("corr") ? Value.NULL : Value.of(0.0),
         calls.failingIf(
             any(imprecise),
+            ErrorCode.ARGUMENT_OUT_OF_BOUND,
             "the values are too large for their variance; subtract a number near their mean",
             result));
   }

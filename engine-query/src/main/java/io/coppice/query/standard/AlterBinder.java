@@ -3,6 +3,7 @@ package io.coppice.query.standard;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.table.AddedChecks;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -35,10 +36,15 @@ import java.util.stream.Stream;
 final class AlterBinder {
   private final Binding binding;
   private final Alter alter;
+  private final boolean local;
   private final TargetTable table;
   private final ColumnBinder columns;
 
-  AlterBinder(Binding binding, Alter alter) {
+  /**
+   * @param local whether the statement runs only on this server
+   */
+  AlterBinder(Binding binding, Alter alter, boolean local) {
+    this.local = local;
     this.binding = binding;
     this.alter = alter;
     this.table = TargetTable.of(binding.context(), alter.table());
@@ -79,7 +85,7 @@ final class AlterBinder {
       return new Alter.Delete(delete.partition(), rows.condition(table, delete.where()));
     } else if (command instanceof Alter.AddConstraint add) {
       return new Alter.AddConstraint(
-          validated(columns.constraint(add.constraint())), add.ifNotExists());
+          ofAllRows(columns.constraint(add.constraint())), add.ifNotExists());
     } else if (command instanceof Alter.ModifyQuery modify) {
       return new Alter.ModifyQuery(
           new QueryBinder(binding).bind(modify.query(), new Scope()).result(binding));
@@ -130,7 +136,7 @@ final class AlterBinder {
       throw Refusals.unsupported(
           "a new column whose default would differ at each read of the existing rows");
     }
-    ColumnBinder.length(written)
+    length(written)
         .ifPresent(
             check -> {
               value.ifPresent(
@@ -183,7 +189,7 @@ final class AlterBinder {
               + type.text()
               + ", which may not hold each value,");
     }
-    if (!type.bare().equals(old.bare())) {
+    if (!type.bare().equals(old.bare()) || type.nullable() != old.nullable()) {
       requireUnconverted(written.name());
       requireNoView(written.name());
     }
@@ -198,8 +204,12 @@ final class AlterBinder {
           .forEach(commands::add);
     }
     commands.add(modify.with(columns.column(written, Optional.of(type))));
-    ColumnBinder.length(written)
-        .ifPresent(check -> commands.add(new Alter.AddConstraint(validated(check), false)));
+    length(written)
+        .ifPresent(
+            check ->
+                commands.add(
+                    new Alter.AddConstraint(
+                        lengthens(written.name(), check) ? check : ofAllRows(check), false)));
     return commands;
   }
 
@@ -269,13 +279,44 @@ final class AlterBinder {
     return new Alter.DropElement(Alter.Element.CONSTRAINT, constraint.name(), false);
   }
 
+  /** A column that was renamed may have a constraint with the usual name. */
+  private Optional<CreateTable.Constraint> length(Column column) {
+    List<CreateTable.Constraint> others = new ArrayList<>(table.create().constraints());
+    checksOf(column.name()).filter(ColumnBinder::isLength).forEach(others::remove);
+    return ColumnBinder.length(column)
+        .map(
+            check ->
+                new CreateTable.Constraint(
+                    Stream.iterate(check.name(), name -> name + "_")
+                        .filter(
+                            name -> others.stream().noneMatch(other -> other.name().equals(name)))
+                        .findFirst()
+                        .orElseThrow(),
+                    false,
+                    check.expression()));
+  }
+
+  private boolean lengthens(String column, CreateTable.Constraint check) {
+    long most = ColumnBinder.maxLength(check).orElseThrow();
+    return checksOf(column)
+        .flatMap(old -> ColumnBinder.maxLength(old).stream())
+        .anyMatch(old -> old <= most);
+  }
+
+  /** Only a plain table can check its rows again while it keeps all writers out. */
+  private CreateTable.Constraint ofAllRows(CreateTable.Constraint constraint) {
+    if (!constraint.assume()
+        && !binding.context().isOfSession(alter.table())
+        && !(local && StandardStatements.isPlain(table.create()))) {
+      throw Refusals.unsupported(
+          "a new CHECK or a shorter VARCHAR, except in a plain MergeTree table of one server,");
+    }
+    return validated(constraint);
+  }
+
   private CreateTable.Constraint validated(CreateTable.Constraint constraint) {
-    if (!constraint.assume() && hasRow(RowChanges.violated(constraint.expression()))) {
-      throw EngineException.of(
-          ErrorCode.VIOLATED_CONSTRAINT,
-          "a row of table %s violates the new constraint %s",
-          table.name().text(),
-          constraint.name());
+    if (!constraint.assume() && hasRow(AddedChecks.violated(constraint.expression()))) {
+      throw AddedChecks.violation(table.name(), constraint);
     }
     return constraint;
   }

@@ -1,5 +1,6 @@
 package io.coppice.query.standard;
 
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.math.BigDecimal;
@@ -30,7 +31,10 @@ final class Arithmetic {
       return new Times(calls).shifted(function, a, b);
     }
     if (a.type().isTimeOrTime64() || b.type().isTimeOrTime64()) {
-      throw Refusals.unsupported("arithmetic with TIME");
+      return new TimesOfDay(calls).shifted(function, a, b);
+    }
+    if (function.equals("multiply") && (a.type().isInterval() || b.type().isInterval())) {
+      return a.type().isInterval() ? repeated(a, b) : repeated(b, a);
     }
     if (!a.type().isNumber() || !b.type().isNumber()) {
       return calls.call(function, a, b); // of arrays, tuples and intervals
@@ -40,12 +44,32 @@ final class Arithmetic {
       return approximate(function, a, b, type.isFloat() ? type : PlainType.FLOAT64);
     }
     if (function.equals("modulo")) {
-      Value rest = calls.call(function, in(a, type), in(b, type));
+      DataType both = Types.common(a.type(), b.type(), Types.WORKING_DIGITS).orElseThrow();
+      // ClickHouse fails for a divisor of 0 even beside NULL.
+      Value divisor =
+          a.nullable() && !isNonZero(b)
+              ? calls.call("if", calls.test("isNull", a), Value.NULL, in(b, both))
+              : in(b, both);
+      Value rest = calls.call(function, in(a, both), divisor);
       return rest.type().equals(type) ? rest : Calls.cast("CAST", rest, type);
     }
     return type.isDecimal()
         ? decimal(function, a, b)
         : integer(function, a, b, Types.signed(Types.signedBytes(type)));
+  }
+
+  private static boolean isNonZero(Value literal) {
+    return literal.number().filter(number -> number.signum() != 0).isPresent();
+  }
+
+  private Value repeated(Value interval, Value times) {
+    if (!times.type().isInteger()) {
+      throw Refusals.types("multiply", interval, times);
+    }
+    return new Times(calls)
+        .interval(
+            "to" + interval.type().text(),
+            binary("multiply", calls.call("toInt64", interval), times));
   }
 
   /** A literal or NULL takes the type of the other operand, if that holds it. */
@@ -107,20 +131,19 @@ final class Arithmetic {
     Value a = in(left, type);
     Value b = in(right, type);
     boolean divides = function.equals("divide") || function.equals("modulo");
-    if (divides && right.number().filter(number -> number.signum() != 0).isEmpty()) {
+    if (divides && !isNonZero(right)) {
       // intDiv raises the error for a division by zero, and gives 1 otherwise.
       Value allowed = calls.test("notEquals", b, Value.of(0));
       allowed = a.nullable() ? calls.test("or", allowed, calls.test("isNull", a)) : allowed;
       b = calls.call("multiply", b, calls.call("intDiv", Value.of(1), allowed));
     }
     Value result = calls.call(function, a, b);
-    return conversions.to(
-        divides || function.equals("multiply") ? withoutNegativeZero(result) : result, type);
+    return inFloat(result, type);
   }
 
-  /** GROUP BY and DISTINCT would tell -0 from 0. */
-  private Value withoutNegativeZero(Value value) {
-    return calls.call("plus", value, Value.of(0.0));
+  /** ClickHouse computes with doubles. A result that overflows is infinite, as in DuckDB. */
+  private static Value inFloat(Value value, DataType type) {
+    return value.type().equals(type) ? value : Calls.cast("CAST", value, type);
   }
 
   Value negated(Value value) {
@@ -168,11 +191,10 @@ final class Arithmetic {
             .intValue();
     DataType type = value.type();
     if (type.isFloat()) {
-      return conversions.to(
-          withoutNegativeZero(
-              function.equals("round")
-                  ? halfAway(in(value, PlainType.FLOAT64), digits)
-                  : calls.call(function, value, places)),
+      return inFloat(
+          function.equals("round")
+              ? halfAway(in(value, PlainType.FLOAT64), digits)
+              : calls.call(function, value, places),
           type);
     }
     if (digits >= type.scale()) {
@@ -216,7 +238,10 @@ final class Arithmetic {
                 calls.test("less", base, zero),
                 calls.test("notEquals", exponent, calls.call("floor", exponent))));
     return calls.failingIf(
-        undefined, "power is not defined for its arguments", calls.call("pow", base, exponent));
+        undefined,
+        ErrorCode.ARGUMENT_OUT_OF_BOUND,
+        "power is not defined for its arguments",
+        calls.call("pow", base, exponent));
   }
 
   /** A root or a logarithm, which is an error where {@code comparison} with 0 holds. */
@@ -226,6 +251,7 @@ final class Arithmetic {
         function,
         calls.failingIf(
             calls.test(comparison, value, Value.of(0)),
+            ErrorCode.ARGUMENT_OUT_OF_BOUND,
             function + " is not defined for its argument",
             value));
   }

@@ -1,5 +1,7 @@
 package io.coppice.query.standard;
 
+import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.ValueChecks;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -94,12 +96,17 @@ final class Calls {
     return known(type, function, value, Value.of(Types.nullable(type, value.nullable()).text()));
   }
 
-  /**
-   * The same value, but an error wherever a condition is true. The error is that of reading the
-   * message as a number. throwIf has a side effect, so it would keep indexes from being used.
-   */
-  Value failingIf(Value condition, String message, Value value) {
-    return after(call("toUInt8", call("if", condition, Value.of(message), Value.of("0"))), value);
+  /** The same value, but an error wherever a condition is true. */
+  Value failingIf(Value condition, ErrorCode code, String message, Value value) {
+    return after(check(condition, code, message), value);
+  }
+
+  /** It is 0, or an error where a condition is true. */
+  static Value check(Value condition, ErrorCode code, String message) {
+    Expression check = ValueChecks.failingIf(condition.sql(), code, message);
+    return condition.constant()
+        ? Value.constant(check, PlainType.UINT8)
+        : Value.of(check, PlainType.UINT8);
   }
 
   /** The same value, for which a check is computed first. */

@@ -17,10 +17,14 @@ import io.coppice.language.type.TypeKind;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Binds the columns and the CHECK constraints of a definition. */
 final class ColumnBinder {
   private static final String LENGTH_CHECK = "length_of_";
+  private static final Pattern LENGTH_TEXT =
+      Pattern.compile("ifNull\\(lengthUTF8\\(.+\\) <= (\\d{1,9}), 1\\)");
 
   private final Binding binding;
   private final Scope scope;
@@ -96,7 +100,15 @@ final class ColumnBinder {
   }
 
   static boolean isLength(CreateTable.Constraint constraint) {
-    return constraint.name().startsWith(LENGTH_CHECK);
+    return maxLength(constraint).isPresent();
+  }
+
+  /** The n of a constraint that stands for VARCHAR(n). */
+  static Optional<Long> maxLength(CreateTable.Constraint constraint) {
+    Matcher parts = LENGTH_TEXT.matcher(constraint.expression().text());
+    return constraint.name().startsWith(LENGTH_CHECK) && parts.matches()
+        ? Optional.of(Long.parseLong(parts.group(1)))
+        : Optional.empty();
   }
 
   /** A standard CHECK accepts NULL. */

@@ -98,6 +98,9 @@ final class Comparisons {
               ? other
               : new DataType.DateTime64Type(
                   Math.max(other.scale(), fraction ? 6 : 0), Types.zone(other)));
+    } else if (other.isTimeOrTime64()) {
+      return conversions.to(
+          value, text.contains(".") && other.scale() < Types.TIME.scale() ? Types.TIME : other);
     } else if (Types.isExact(other)) {
       Value wide =
           conversions.to(value, new DataType.DecimalType(Types.WORKING_DIGITS, Types.MAX_DIGITS));

@@ -2,10 +2,11 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.math.BigDecimal;
-import java.math.BigInteger;
 import java.math.RoundingMode;
 import java.util.List;
 import java.util.Optional;
@@ -62,19 +63,49 @@ final class Conversions {
   /** CAST, which also checks a decimal's precision. ClickHouse checks only its bytes. */
   Value cast(Value value, DataType type) {
     Value converted = to(value, type);
-    if (!type.isDecimal()
-        || converted.number().isPresent()
-        || value.isNull()
-        || fits(value.type(), type)) {
+    boolean safe =
+        !type.isDecimal() || value.isNull() || fits(value.type(), type) && !hasAllDigits(value);
+    return safe ? converted : withinPrecision(converted);
+  }
+
+  /** The bytes of such a decimal hold some numbers with a digit more. */
+  private static boolean hasAllDigits(Value value) {
+    return value.type() instanceof DataType.DecimalType decimal
+        && decimal.precision() == Types.MAX_DIGITS;
+  }
+
+  /** An item of SELECT. A check of each step of its arithmetic would repeat all earlier steps. */
+  Value selected(Value value) {
+    return hasAllDigits(value)
+            && ExpressionRewriter.any(
+                value.sql(),
+                part ->
+                    part instanceof FunctionCall call
+                        && call.name().matches("plus|minus|multiply|round|accurateCast"))
+        ? withinPrecision(value)
+        : value;
+  }
+
+  /** A value for GROUP BY, DISTINCT or a set operation, which would tell -0 from 0. */
+  Value grouped(Value value) {
+    return value.type().isFloat()
+        ? Calls.cast("CAST", calls.call("plus", value, Value.of(0.0)), value.type())
+        : value;
+  }
+
+  /** The same decimal, which is an error if it has more digits than its type. */
+  private Value withinPrecision(Value converted) {
+    DataType type = converted.type();
+    if (converted.number().isPresent()) {
       return converted;
     }
-    Value limit = Value.of(BigInteger.TEN.pow(Types.wholeDigits(type)));
-    DataType wide = Types.decimal(Types.wholeDigits(type) + 1, type.scale(), Types.WORKING_DIGITS);
-    if (Types.wholeDigits(wide) == Types.wholeDigits(type)) {
-      return converted;
-    }
+    BigDecimal greatest =
+        BigDecimal.TEN
+            .pow(Types.wholeDigits(type))
+            .subtract(BigDecimal.ONE.movePointLeft(type.scale()));
     return calls.failingIf(
-        calls.call("greaterOrEquals", calls.call("abs", converted), to(limit, wide)),
+        calls.call("greater", calls.call("abs", converted), Value.decimal(greatest, type)),
+        ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
         "a number is out of the range of " + type.text(),
         converted);
   }
@@ -108,6 +139,11 @@ final class Conversions {
       return from.isStringOrFixedString() && value.text().isEmpty()
           ? parsed(value, "2000-01-01", text -> times.to(text, type))
           : times.to(value, type);
+    } else if (type.isTimeOrTime64()) {
+      TimesOfDay timesOfDay = new TimesOfDay(calls);
+      return from.isStringOrFixedString()
+          ? parsed(value, "00:00:00", text -> timesOfDay.parsed(text, type))
+          : timesOfDay.of(value, type);
     } else if (from.isStringOrFixedString() && type.canBecomeNullable()) {
       return ofText(value, type);
     } else if (type.isNumber()) {
@@ -157,7 +193,14 @@ final class Conversions {
     } else if (type == PlainType.BOOL) {
       return calls.test("notEquals", value, Value.of(0));
     } else if (type.isFloat()) {
-      return Calls.cast("CAST", value, type);
+      Value result = Calls.cast("CAST", value, type);
+      return from != PlainType.FLOAT64
+          ? result
+          : calls.failingIf(
+              calls.test("and", calls.test("isInfinite", result), calls.test("isFinite", value)),
+              ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
+              "a number is out of the range of " + type.text(),
+              result);
     } else if (from.isFloat() && type.isDecimal()) {
       return ofText(calls.call("toString", value), type); // 19.99 is a little less in binary
     } else if (from.isFloat() || from.scale() > type.scale()) {
@@ -184,7 +227,8 @@ final class Conversions {
       Value value = Calls.cast("CAST", text, type);
       Value failed = calls.test("and", calls.test("isNull", value), calls.test("isNotNull", text));
       return text.nullable()
-          ? calls.failingIf(failed, "a text is no value of " + type.text(), value)
+          ? calls.failingIf(
+              failed, ErrorCode.CANNOT_PARSE_TEXT, "a text is no value of " + type.text(), value)
           : value;
     }
     return parsed(

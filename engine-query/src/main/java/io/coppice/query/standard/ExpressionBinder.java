@@ -50,8 +50,11 @@ final class ExpressionBinder {
   /** The columns that {@code *} has stood for, by the names that stand for them now. */
   private final Map<Expression, Field> pinned = new HashMap<>();
 
-  /** The keys that a subtotal makes NULL. There are none in the arguments of an aggregate. */
-  private Set<Expression> nullableKeys = Set.of();
+  /** The keys of GROUP BY, by the expressions of a row that they stand for. */
+  private final Map<Expression, Value> groupKeys = new HashMap<>();
+
+  /** Those of them that are floats, or NULL in a subtotal. An aggregate's arguments have none. */
+  private Map<Expression, Value> changedKeys = Map.of();
 
   private boolean grouped;
   private int aggregateCount;
@@ -75,12 +78,23 @@ final class ExpressionBinder {
   }
 
   /** Says that the next expressions are computed for groups. */
-  void afterGrouping(boolean eachHasRows, Set<Expression> keysOfSubtotals) {
+  void afterGrouping(boolean eachHasRows, boolean subtotals) {
     grouped = eachHasRows;
-    nullableKeys = keysOfSubtotals;
-    if (!keysOfSubtotals.isEmpty()) {
+    changedKeys = new HashMap<>();
+    groupKeys.forEach(
+        (ofRow, key) -> {
+          if (subtotals || key.type().isFloat()) {
+            changedKeys.put(ofRow, subtotals ? key.orNull() : key);
+          }
+        });
+    if (!changedKeys.isEmpty()) {
       expanded.clear();
     }
+  }
+
+  Value groupKey(Expression written) {
+    Value ofRow = key(bind(written));
+    return groupKeys.computeIfAbsent(ofRow.sql(), any -> binding.conversions.grouped(ofRow));
   }
 
   boolean hasAggregates() {
@@ -113,10 +127,10 @@ final class ExpressionBinder {
     }
     return binding.bounded(
         () -> {
-          if (!nullableKeys.isEmpty()) {
+          if (!changedKeys.isEmpty()) {
             Value ofRow = ofRows(() -> bind(written));
-            if (nullableKeys.contains(ofRow.sql())) {
-              return ofRow.orNull();
+            if (changedKeys.containsKey(ofRow.sql())) {
+              return changedKeys.get(ofRow.sql());
             }
           }
           return node(written.bare());
@@ -124,12 +138,12 @@ final class ExpressionBinder {
   }
 
   private <T> T ofRows(Supplier<T> step) {
-    Set<Expression> keys = nullableKeys;
-    nullableKeys = Set.of();
+    Map<Expression, Value> keys = changedKeys;
+    changedKeys = Map.of();
     try {
       return step.get();
     } finally {
-      nullableKeys = keys;
+      changedKeys = keys;
     }
   }
 
@@ -222,7 +236,7 @@ final class ExpressionBinder {
     Optional<Aliased> alias =
         Names.find(aliases, Aliased::alias, name.name()).or(() -> scope.value(name.name()));
     if (alias.isPresent() && expanding.add(alias.get().alias())) {
-      String key = nullableKeys.isEmpty() + alias.get().alias();
+      String key = changedKeys.isEmpty() + alias.get().alias();
       Value value = expanded.containsKey(key) ? expanded.get(key) : outsideLambdas(alias.get());
       expanded.put(key, value);
       expanding.remove(alias.get().alias());
@@ -322,8 +336,7 @@ final class ExpressionBinder {
     } else if (Aggregates.isAggregate(call.name())) {
       return aggregate(call, Optional.empty());
     } else if (call.name().equalsIgnoreCase("grouping")) {
-      Value[] keys =
-          ofRows(() -> written.stream().map(one -> key(bind(one))).toArray(Value[]::new));
+      Value[] keys = ofRows(() -> written.stream().map(this::groupKey).toArray(Value[]::new));
       return Calls.cast(
           "CAST",
           Value.of(Calls.known(PlainType.UINT64, "grouping", keys).sql(), PlainType.UINT64),

@@ -99,6 +99,7 @@ final class Names {
               new Literal.FloatLiteral(
                   Double.parseDouble(((Literal.StringLiteral) arguments.get(0)).value()));
           case StandardNodes.CAST -> FunctionCall.of("CAST", arguments.get(0), arguments.get(1));
+          case StandardNodes.EXTRACT -> new FunctionCall("date_part", List.of(), arguments, false);
           case StandardNodes.CONCAT -> new FunctionCall("concat", List.of(), arguments, false);
           case StandardNodes.AT_ZONE -> new FunctionCall("toTimeZone", List.of(), arguments, false);
           default -> call;

@@ -62,7 +62,9 @@ final class QueryBinder {
                 binding,
                 (i, value) ->
                     conversions.nullable(
-                        value.isNull() ? conversions.to(value, PlainType.INT32) : value));
+                        value.isNull()
+                            ? conversions.to(value, PlainType.INT32)
+                            : combined(value, union.operators())));
     Scope.NamedQuery named = new Scope.NamedQuery(query.name(), name, first.fields());
     Scope inside = scope.inner();
     inside.queries.add(named);
@@ -76,7 +78,9 @@ final class QueryBinder {
       Refusals.requireCount(
           "a step of " + query.name(), step.fields().size(), first.fields().size());
       operands.add(
-          step.converted(binding, (i, value) -> ofStep(value, first.values().get(i)))
+          step.converted(
+                  binding,
+                  (i, value) -> combined(ofStep(value, first.values().get(i)), union.operators()))
               .body(binding));
     }
     scope.queries.add(named);
@@ -95,6 +99,12 @@ final class QueryBinder {
       throw Refusals.types("a recursive query whose first operand would round", first, value);
     }
     return binding.conversions.nullable(binding.conversions.cast(value, type));
+  }
+
+  private Value combined(Value value, List<Query.Operator> operators) {
+    return operators.stream().allMatch(Query.Operator.UNION_ALL::equals)
+        ? value
+        : binding.conversions.grouped(value);
   }
 
   private static Query.Operator explicit(Query.Operator operator) {
@@ -131,7 +141,9 @@ final class QueryBinder {
                     one.converted(
                             binding,
                             (i, value) ->
-                                binding.conversions.to(value, fields.get(i).value().type()))
+                                combined(
+                                    binding.conversions.to(value, fields.get(i).value().type()),
+                                    operators))
                         .body(binding))
             .toList();
     return BoundQuery.of(

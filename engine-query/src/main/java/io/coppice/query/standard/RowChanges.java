@@ -2,6 +2,7 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.table.AddedChecks;
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.expression.compile.Effects;
@@ -230,14 +231,20 @@ final class RowChanges {
     if (Effects.variesByEvaluation(holds)) {
       throw Refusals.unsupported("a random value for a column with a CHECK");
     }
-    Value message = Value.of("constraint " + constraint + " is violated");
-    return binding.calls.after(
-        binding.calls.call("throwIf", Value.of(violated(holds), PlainType.UINT8), message), value);
+    Value passed =
+        Calls.check(
+            late(Value.of(AddedChecks.violated(holds), PlainType.UINT8)),
+            ErrorCode.VIOLATED_CONSTRAINT,
+            "constraint " + constraint + " is violated");
+
+    return binding.calls.after(passed, value);
   }
 
-  /**
-   * A constant NULL must fail only if a row gets it. throwIf keeps it from being computed early.
-   */
+  /** A constant must fail only if a row gets it. throwIf keeps it from being computed early. */
+  private Value late(Value value) {
+    return binding.calls.after(binding.calls.call("throwIf", Value.of(0)), value);
+  }
+
   private Value updated(ExpressionBinder expressions, Expression written, ColumnDefinition column) {
     if (isDefault(written) || !column.type().canBecomeNullable()) {
       return binding.conversions.exact(assigned(binding, expressions, written, column));
@@ -245,20 +252,12 @@ final class RowChanges {
     Value value =
         binding.conversions.exact(
             binding.conversions.cast(expressions.bind(written), column.type().bare()));
-    Value late =
-        value.nullable()
-            ? binding.calls.after(binding.calls.call("throwIf", Value.of(0)), value)
-            : value;
-    return binding.conversions.stored(late, column.name(), column.type());
+    return binding.conversions.stored(
+        value.nullable() ? late(value) : value, column.name(), column.type());
   }
 
   private static boolean isDefault(Expression written) {
     return written instanceof Identifier word && word.name().equalsIgnoreCase("DEFAULT");
-  }
-
-  static Expression violated(Expression check) {
-    return FunctionCall.operator(
-        "not", FunctionCall.of("ifNull", check, Literal.IntegerLiteral.of(0)));
   }
 
   PartitionId partition(PartitionId partition) {

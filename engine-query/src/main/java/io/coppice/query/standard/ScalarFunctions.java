@@ -1,5 +1,6 @@
 package io.coppice.query.standard;
 
+import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.AddedFunctions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -31,8 +32,10 @@ final class ScalarFunctions {
 
   /** The translation; empty for a function that has ClickHouse's meaning. */
   Optional<Value> call(String name, List<Value> arguments) {
-    if (AddedFunctions.has(name) || arguments.isEmpty()) {
+    if (AddedFunctions.has(name)) {
       return Optional.empty();
+    } else if (arguments.isEmpty()) {
+      return word(name);
     }
     Value first = arguments.get(0);
     Value last = arguments.get(arguments.size() - 1);
@@ -81,6 +84,7 @@ final class ScalarFunctions {
               ? calls.call("substringUTF8", value, Value.of(1), most)
               : calls.failingIf(
                   calls.test("greater", calls.call("lengthUTF8", value), most),
+                  ErrorCode.TOO_LARGE_STRING_SIZE,
                   "a value is too long for its VARCHAR",
                   value);
     }
@@ -127,6 +131,9 @@ final class ScalarFunctions {
       case "log", "log10" -> arithmetic.partial("log10", "lessOrEquals", value);
       case "exp", "sin", "cos", "tan", "asin", "acos", "atan", "sinh", "cosh", "tanh" ->
           calls.call(lower, arithmetic.real(lower, value));
+      case "last_day" -> new TimeParts(calls).lastDayOfMonth(value);
+      case "current_timestamp", "localtimestamp", "current_time", "localtime" ->
+          value.number().flatMap(any -> now(name, value)).orElse(null);
       case "cardinality" -> Calls.cast("CAST", calls.call("length", value), PlainType.INT64);
       default -> null;
     };
@@ -145,7 +152,8 @@ final class ScalarFunctions {
       case "log" -> arithmetic.binary("divide", unary(lower, right), unary(lower, left));
       case "arraystringconcat" -> left.type().isArray() ? texts.elements(left, right) : null;
       case "nullif" -> comparisons.nullIf(left, right);
-      case "date_trunc" -> new Times(calls).truncated(left, right);
+      case "date_trunc" -> new TimeParts(calls).truncated(left, right);
+      case "date_part", StandardNodes.EXTRACT -> new TimeParts(calls).extracted(left, right);
       case StandardNodes.AT_ZONE -> atZone(left, right);
       case "arrayelement" ->
           left.type().isArray() ? calls.call("arrayElementOrNull", left, right) : null;
@@ -170,12 +178,22 @@ final class ScalarFunctions {
 
   /** The value of a word such as CURRENT_TIMESTAMP that has a fraction or no zone. */
   Optional<Value> word(String name) {
-    return switch (name.toUpperCase(Locale.ROOT)) {
-      case "CURRENT_TIMESTAMP" -> Optional.of(calls.call("now64", Value.of(6)));
-      case "LOCALTIMESTAMP" ->
-          Optional.of(conversions.to(calls.call("now64", Value.of(6)), Types.TIMESTAMP));
-      default -> Optional.empty();
-    };
+    return now(name, Value.of(Types.TIMESTAMP.scale()));
+  }
+
+  private Optional<Value> now(String name, Value digits) {
+    String word = name.toUpperCase(Locale.ROOT);
+    if (!word.matches("(CURRENT_|LOCAL)TIME(STAMP)?")) {
+      return Optional.empty();
+    }
+    Value now = calls.call("now64", digits);
+    int scale = now.type().scale();
+    return Optional.of(
+        word.equals("CURRENT_TIMESTAMP")
+            ? now
+            : conversions.to(
+                now,
+                word.endsWith("STAMP") ? Types.timestamp(scale) : new DataType.Time64Type(scale)));
   }
 
   /** An argument as ClickHouse's own functions know it. A decimal literal is a Float64 there. */

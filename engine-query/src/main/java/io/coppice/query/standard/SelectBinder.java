@@ -12,7 +12,6 @@ import java.math.BigInteger;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -55,20 +54,17 @@ final class SelectBinder {
 
     GroupBinder groups =
         new GroupBinder(
-            select,
-            key ->
-                expressions.key(expressions.bind(position(key).map(items::get).orElse(key))).sql());
+            select, key -> expressions.groupKey(position(key).map(items::get).orElse(key)).sql());
     boolean subtotals = groups.subtotals().isPresent();
     expressions.afterGrouping(
-        !groups.keys().isEmpty() && !subtotals && !select.withTotals(),
-        subtotals ? Set.copyOf(groups.keys()) : Set.of());
+        !groups.keys().isEmpty() && !subtotals && !select.withTotals(), subtotals);
     fields =
         items.stream()
             .map(
                 item ->
                     new Field(
                         item instanceof Aliased aliased ? aliased.alias() : expressions.label(item),
-                        expressions.bind(item)))
+                        item(item)))
             .toList();
     Optional<Expression> having = condition(select.having());
     List<Select.NamedWindow> windows =
@@ -130,6 +126,11 @@ final class SelectBinder {
             && select.offset().isEmpty()
             && order.stream().allMatch(one -> one.fill().isEmpty());
     return new BoundQuery(bound, fields, plain);
+  }
+
+  private Value item(Expression written) {
+    Value value = binding.conversions.selected(expressions.bind(written));
+    return select.distinct() || select.groupByAll() ? binding.conversions.grouped(value) : value;
   }
 
   private Optional<Expression> condition(Optional<Expression> written) {

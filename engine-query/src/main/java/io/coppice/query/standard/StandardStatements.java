@@ -1,5 +1,7 @@
 package io.coppice.query.standard;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.StatementRewriter;
@@ -125,14 +127,12 @@ public final class StandardStatements {
     }
     // The types of files are found twice, and must be the same.
     all.putIfAbsent(FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name(), OFF);
-    Optional<TableName> changed =
-        named instanceof UpdateRows update
-            ? Optional.of(update.table())
-            : named instanceof DeleteRows delete ? Optional.of(delete.table()) : Optional.empty();
+
     if (!logged
-        && changed
+        && changed(named)
             .filter(name -> !context.isOfSession(name))
             .flatMap(context::find)
+            .map(TableVersion::create)
             .filter(StandardStatements::isPlain)
             .isPresent()) {
       all.put(ChangeKeys.IMPLICIT_TRANSACTION.name(), ON);
@@ -140,9 +140,27 @@ public final class StandardStatements {
     return context.under(all);
   }
 
-  private static boolean isPlain(TableVersion table) {
-    String engine = table.create().engineName();
+  static boolean isPlain(CreateTable table) {
+    String engine = table.engineName();
     return engine.endsWith("MergeTree") && !engine.startsWith("Replicated");
+  }
+
+  /** The table of an UPDATE or a DELETE. */
+  public static Optional<TableName> changed(Statement statement) {
+    return statement instanceof UpdateRows update
+        ? Optional.of(update.table())
+        : statement instanceof DeleteRows delete ? Optional.of(delete.table()) : Optional.empty();
+  }
+
+  /** A mutation commits part by part, so a value that fails would leave some rows changed. */
+  private static void requireAtomic(Context context, TableName name) {
+    if (context.snapshot().transaction().isEmpty()
+        && TargetTable.of(context, name).create().engineName().endsWith("MergeTree")) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "with standard_sql an UPDATE or DELETE is atomic, which table %s does not support; ALTER TABLE … UPDATE or DELETE changes it part by part",
+          name.text());
+    }
   }
 
   /** Refuses a SETTINGS clause that would undo a part of the translation. */
@@ -156,7 +174,12 @@ public final class StandardStatements {
   }
 
   /** The statement in ClickHouse's dialect. */
-  public static Statement bound(Context context, Statement statement) {
+  public static Statement bound(Context context, Statement statement, boolean logged) {
+    changed(statement).ifPresent(table -> requireAtomic(context, table));
+    return translated(context, statement, !logged);
+  }
+
+  private static Statement translated(Context context, Statement statement, boolean local) {
     Binding binding = new Binding(context);
     RowChanges rows = new RowChanges(binding);
     if (statement instanceof Query query) {
@@ -182,12 +205,14 @@ public final class StandardStatements {
     } else if (statement instanceof CreateTemporaryTable create) {
       return new CreateTemporaryTable(new CreateBinder(binding, create.table(), true).bind());
     } else if (statement instanceof Alter alter) {
-      return new AlterBinder(binding, alter).bind();
+      return new AlterBinder(binding, alter, local).bind();
     } else if (statement instanceof OnCluster on) {
-      return new OnCluster(on.cluster(), bound(context, on.statement()));
+      return new OnCluster(on.cluster(), translated(context, on.statement(), false));
     } else if (statement instanceof Explain explain) {
       return new Explain(
-          explain.kind(), explain.settings(), bound(context, named(context, explain.statement())));
+          explain.kind(),
+          explain.settings(),
+          translated(context, named(context, explain.statement()), local));
     } else if (statement instanceof DescribeTable describe) {
       return new DescribeTable(
           described(binding, describe.source()), describe.settings(), describe.format());

@@ -3,6 +3,9 @@ package io.coppice.query.standard;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Storage;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
@@ -13,8 +16,11 @@ import io.coppice.parts.table.ColumnDefinition;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.math.RoundingMode;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.time.LocalDateTime;
+import java.time.LocalTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
@@ -71,7 +77,12 @@ public final class StandardValues {
     DataType type = column.type().bare();
     if (type.isDateTime64()) {
       return time(value, type, zone);
+    } else if (type.isTimeOrTime64()) {
+      return timeOfDay(value, type);
     } else if (value instanceof Number number && type == PlainType.FLOAT32) {
+      if (Float.isInfinite(number.floatValue()) && Double.isFinite(number.doubleValue())) {
+        throw Refusals.outOfRange(number, type);
+      }
       return number.floatValue();
     } else if (!Types.isExact(type)) {
       return value;
@@ -86,6 +97,18 @@ public final class StandardValues {
             .setScale(
                 type.scale(), type.isDecimal() ? RoundingMode.HALF_UP : RoundingMode.HALF_EVEN)
         : value;
+  }
+
+  private static Object timeOfDay(Object value, DataType type) {
+    if (value instanceof String text) {
+      return timeOfDay(LocalTime.parse(TimesOfDay.literal(text)), type);
+    } else if (value instanceof LocalTime time) {
+      return time.minusNanos(time.toNanoOfDay() % BigInteger.TEN.pow(9 - type.scale()).longValue());
+    } else if (value == null
+        || value instanceof Duration length && !length.isNegative() && length.toDays() == 0) {
+      return value;
+    }
+    throw Refusals.outOfRange(value, type);
   }
 
   /** An instant in a column without a zone is the time that it is in the session's zone. */
@@ -105,10 +128,22 @@ public final class StandardValues {
   }
 
   /**
-   * The value of a parameter elsewhere. A time with its offset fits a column with or without a
-   * zone.
+   * The constant for a parameter elsewhere, if it is not that of ClickHouse's dialect. A time with
+   * its offset fits a column with or without a zone. A day of any year can be compared.
    */
-  public static Object compared(Object value) {
-    return value instanceof ZonedDateTime time ? WITH_OFFSET.format(time) : value;
+  public static Optional<Expression> compared(Object value) {
+    if (value instanceof Duration) {
+      timeOfDay(value, Types.TIME); // it becomes a Time
+    }
+    if (value instanceof ZonedDateTime time) {
+      return Optional.of(new Literal.StringLiteral(WITH_OFFSET.format(time)));
+    }
+    return value instanceof LocalDate day && !Times.isDate32(day)
+        ? Optional.of(
+            FunctionCall.of(
+                StandardNodes.CAST,
+                new Literal.StringLiteral(day.toString()),
+                new Literal.StringLiteral(PlainType.DATE32.text())))
+        : Optional.empty();
   }
 }

@@ -1,5 +1,6 @@
 package io.coppice.query.standard;
 
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.PlainType;
 import java.util.List;
@@ -35,10 +36,20 @@ final class Texts {
           case "ascii/1" ->
               calls.failingIf(
                   calls.call("match", text, Value.of("^[^\\x00-\\x7F]")),
+                  ErrorCode.ARGUMENT_OUT_OF_BOUND,
                   "ascii of another character is not supported",
                   calls.call("ascii", text));
           case "upper/1", "ucase/1" -> calls.call("upperUTF8", text);
           case "lower/1", "lcase/1" -> calls.call("lowerUTF8", text);
+          case "bit_length/1" ->
+              count(calls.call("multiply", calls.call("length", text), Value.of(Byte.SIZE)));
+          case "initcap/1" ->
+              calls.failingIf(
+                  calls.test("not", calls.call("match", text, Value.of(ASCII))),
+                  ErrorCode.ARGUMENT_OUT_OF_BOUND,
+                  "initcap of other characters than ASCII is not supported",
+                  calls.call("initcap", text));
+          case "starts_with/2" -> calls.test("startsWith", text, string(rest.get(0)));
           case "reverse/1" -> calls.call("reverseUTF8", text);
           case "position/2", "strpos/2", "instr/2" ->
               Calls.cast(
@@ -124,6 +135,7 @@ final class Texts {
       length =
           calls.failingIf(
               calls.test("less", length, Value.of(0)),
+              ErrorCode.ARGUMENT_OUT_OF_BOUND,
               "the length of a substring is negative",
               length);
     }

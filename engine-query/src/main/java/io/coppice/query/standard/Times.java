@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.time.DateTimeException;
+import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -12,7 +13,6 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -47,6 +47,10 @@ final class Times {
     boolean covers(Years other) {
       return first <= other.first && other.last <= last;
     }
+  }
+
+  static boolean isDate32(LocalDate day) {
+    return Years.of(PlainType.DATE32).covers(new Years(day.getYear(), day.getYear()));
   }
 
   /** Whether a text has a time of day. */
@@ -93,12 +97,14 @@ final class Times {
     Value checked =
         calls.failingIf(
             calls.test("not", calls.test("match", text, Value.of(TEXT))),
+            ErrorCode.CANNOT_PARSE_DATETIME,
             "a text is no date or time like 2024-01-02 03:04:05",
             text);
     return Calls.cast("CAST", checked, Types.timestamp(type.scale()));
   }
 
-  private Value within(Value time, DataType type) {
+  /** The same time, which is an error outside the years of a type. */
+  Value within(Value time, DataType type) {
     Years years = Years.of(type);
     Value year = calls.call("toYear", time);
     return calls.failingIf(
@@ -106,6 +112,7 @@ final class Times {
             "or",
             calls.test("less", year, Value.of(years.first())),
             calls.test("greater", year, Value.of(years.last()))),
+        ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
         "a date is out of the range of %s, the years %d to %d"
             .formatted(type.text(), years.first(), years.last()),
         time);
@@ -190,7 +197,13 @@ final class Times {
       return calls.call(function, amount);
     }
     Value tooLong = calls.test("greater", calls.call("abs", amount), Value.of(most));
-    return calls.call(function, calls.failingIf(tooLong, "an interval is too long", amount));
+    return calls.call(
+        function,
+        calls.failingIf(
+            tooLong,
+            ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
+            "an interval is too long",
+            amount));
   }
 
   /** A sum or a difference with a date or a time. */
@@ -228,7 +241,7 @@ final class Times {
             PlainType.DATE32,
             "toDate32",
             between(result, "1900-01-01 00:00:00", "2299-12-31 23:59:59"))
-        : between(result, "0001-01-01 00:00:00", "9999-12-31 23:59:58");
+        : between(result, "0001-01-01 00:00:00", "9999-12-31 23:59:59");
   }
 
   /** The same time, which is an error outside its bounds. toYear would wrap at 65536. */
@@ -240,21 +253,9 @@ final class Times {
             "or",
             calls.test("less", seconds, Value.constant(Value.cast(first, type), type)),
             calls.test("greater", seconds, Value.constant(Value.cast(last, type), type))),
+        ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
         "a date is out of the years %s to %s"
             .formatted(first.substring(0, 4), last.substring(0, 4)),
         time);
-  }
-
-  /** ClickHouse's date_trunc gives a Date or a DateTime, so the time must fit those. */
-  Value truncated(Value unit, Value time) {
-    Value instant = time.type().isDateTime64() ? time : to(time, Types.TIMESTAMP);
-    Value start =
-        calls.any(
-            "date_trunc",
-            List.of(),
-            List.of(unit, within(instant, new DataType.DateTimeType(Optional.empty()))));
-    return start.type().isDateOrDate32()
-        ? to(start, instant.type())
-        : Calls.cast("CAST", start, instant.type());
   }
 }

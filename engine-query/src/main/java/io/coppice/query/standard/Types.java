@@ -17,6 +17,7 @@ final class Types {
   static final int WORKING_DIGITS = 76;
 
   static final DataType TIMESTAMP = timestamp(6);
+  static final DataType TIME = new DataType.Time64Type(6);
 
   private static final List<PlainType> SIGNED =
       List.of(
@@ -122,6 +123,8 @@ final class Types {
       return Optional.of(PlainType.STRING);
     } else if (a.isDateOrDate32() && b.isDateOrDate32()) {
       return Optional.of(PlainType.DATE32);
+    } else if (a.isTimeOrTime64() && b.isTimeOrTime64()) {
+      return Optional.of(new DataType.Time64Type(Math.max(a.scale(), b.scale())));
     } else if (a.isDateOrInstant() && b.isDateOrInstant()) {
       Optional<String> zone =
           zone(

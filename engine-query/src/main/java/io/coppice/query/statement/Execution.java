@@ -43,6 +43,8 @@ public record Execution(
     InsertData data,
     Optional<StagedSelect.Request> stage,
     boolean countsChanges) {
+  private static final int MAX_ATTEMPTS = 100;
+
   /**
    * Resolves a statement and checks the user's access. Then submits it to the log of its Replicated
    * database, or runs it here.
@@ -71,14 +73,32 @@ public record Execution(
       return resolveAndRun(named, true); // SET would keep the implied settings
     }
     StandardStatements.refuseOtherSettings(StatementDeclarations.querySettings(named));
-    Context under =
-        StandardStatements.context(context, named, new DatabaseStatements(context).logs(named));
+    // Rows of one part conflict, so even statements that change different rows may have to repeat.
+    boolean repeats =
+        StandardStatements.changed(named).isPresent() && transaction.commitsEachStatement();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return bindAndRun(named);
+      } catch (EngineException e) {
+        if (!repeats || e.code() != ErrorCode.SERIALIZATION_ERROR || attempt == MAX_ATTEMPTS) {
+          throw e;
+        }
+        context.snapshot().release();
+        context.snapshot().in(Optional.empty());
+        context.read().cancellation().check();
+      }
+    }
+  }
+
+  private StatementResult bindAndRun(Statement named) throws IOException {
+    boolean logged = new DatabaseStatements(context).logs(named);
+    Context under = StandardStatements.context(context, named, logged);
     Execution execution = new Execution(under, session, transaction, data, stage, countsChanges);
     return transaction.run(
         under,
         named,
         () -> {
-          Statement bound = StandardStatements.bound(under, named);
+          Statement bound = StandardStatements.bound(under, named, logged);
           under
               .snapshot()
               .release(); // the translation's own does not expect the statement's tables

@@ -53,6 +53,10 @@ public final class SessionTransaction {
     autoCommit = on;
   }
 
+  boolean commitsEachStatement() {
+    return autoCommit && open().isEmpty();
+  }
+
   StatementResult control(Context context, TransactionControl statement) {
     boolean begins = statement.kind() == TransactionControl.Kind.BEGIN;
     Optional<Transaction> open = open();

@@ -1,8 +1,10 @@
 package io.coppice.query.statement;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.language.parse.Script;
@@ -10,10 +12,16 @@ import io.coppice.query.Session;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -85,6 +93,10 @@ class StandardWritesTest {
     assertFails("ALTER TABLE t ALTER COLUMN a SET DATA TYPE DECIMAL(12, 6)", "a CHECK");
     assertFails("ALTER TABLE t ALTER COLUMN b SET DATA TYPE DECIMAL(12, 6)", "a view");
     run("DROP VIEW v", "ALTER TABLE t ALTER COLUMN b SET DATA TYPE DECIMAL(12, 6)");
+    run(
+        "CREATE TABLE u (n INT NOT NULL)",
+        "CREATE VIEW w AS SELECT 1 NOT IN (SELECT n FROM u) AS x");
+    assertFails("ALTER TABLE u MODIFY COLUMN n INT NULL", "a view");
   }
 
   @Test
@@ -154,5 +166,87 @@ class StandardWritesTest {
     }
     assertThat(session.query(String.class, "SELECT s FROM t"))
         .containsExactlyInAnyOrder("';", "C:\\", "D:\\", "'");
+  }
+
+  @Test
+  void aNewConstraintHoldsForAnInsertThatHasBegun() throws IOException {
+    run("CREATE TABLE t (a INT)");
+    for (int value : new int[] {1, -1}) {
+      InputStream late =
+          new InputStream() {
+            private boolean altered;
+
+            @Override
+            public int read() throws IOException {
+              if (!altered) {
+                altered = true;
+                run(
+                    "ALTER TABLE t ADD CONSTRAINT c%d CHECK (a <> %d)"
+                        .formatted(value + 1, value > 0 ? 7 : value));
+              }
+              return -1;
+            }
+
+            @Override
+            public int read(byte[] into, int offset, int length) throws IOException {
+              return read();
+            }
+          };
+      ThrowingCallable insert =
+          () ->
+              new Session(engine)
+                  .execute(
+                      "INSERT INTO t SETTINGS async_insert = 0 FORMAT TSV",
+                      new SequenceInputStream(stream(value + "\n"), late))
+                  .close();
+      if (value > 0) {
+        assertThatCode(insert).doesNotThrowAnyException();
+      } else {
+        assertThatThrownBy(insert).hasMessageContaining("the new constraint c0");
+      }
+    }
+    assertThat(numbers("SELECT a FROM t")).containsExactly(1);
+  }
+
+  @Test
+  void aTransactionCannotCommitRowsThatMissedAConstraint() throws IOException {
+    run("CREATE TABLE t (a INT)");
+    Session other = new Session(engine);
+    other.update("BEGIN");
+    other.update("INSERT INTO t VALUES (-1)");
+    run("ALTER TABLE t ADD CONSTRAINT c CHECK (a > 0)");
+    assertThatThrownBy(() -> other.update("COMMIT")).isInstanceOf(EngineException.class);
+    assertThat(numbers("SELECT a FROM t")).isEmpty();
+  }
+
+  @Test
+  void theTableChecksANewConstraintItself() throws IOException {
+    run("CREATE TABLE t (a INT)", "INSERT INTO t VALUES (1), (-1)");
+    run("SET additional_table_filters = {'t': 'a > 0'}");
+    assertFails("ALTER TABLE t ADD CONSTRAINT c CHECK (a > 0)", "the new constraint c");
+  }
+
+  @Test
+  void updatesOfOnePartRepeatAfterAConflict() throws Exception {
+    run("CREATE TABLE t (id INT PRIMARY KEY, n INT)", "INSERT INTO t VALUES (1, 0)");
+    Callable<Long> counting =
+        () -> {
+          Session own = new Session(engine);
+          own.update("SET standard_sql = 1");
+          long changed = 0;
+          for (int i = 0; i < 10; i++) {
+            changed += own.update("UPDATE t SET n = n + 1 WHERE id = 1");
+          }
+          return changed;
+        };
+    ExecutorService threads = Executors.newFixedThreadPool(3);
+    try {
+      for (Future<Long> one : threads.invokeAll(List.of(counting, counting, counting))) {
+        assertThat(one.get()).isEqualTo(10);
+      }
+    } finally {
+      threads.shutdown();
+    }
+    assertThat(numbers("SELECT n FROM t")).containsExactly(30);
   }
 }

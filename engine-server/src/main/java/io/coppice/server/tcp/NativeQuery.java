@@ -7,7 +7,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.InsertResult;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Literal;
-import io.coppice.language.parse.Dialect;
 import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.setting.SettingKey;
@@ -201,6 +200,9 @@ final class NativeQuery implements AutoCloseable {
     var sent = ClientSettings.accepted(packet, custom.keySet());
     Admission.configure(own, sent);
     connection.timeouts(timeouts(own));
+    if (secondary()) {
+      own.leaveStandardSql(); // the other server has translated the statement
+    }
     externalTables.addTo(own);
     ClientStatement text =
         ClientStatement.read(
@@ -208,7 +210,7 @@ final class NativeQuery implements AutoCloseable {
             new ByteArrayInputStream(ByteText.bytes(packet.text())),
             own.parameters(packet.parameters()),
             own.maxQueryBytes(),
-            secondary() ? Dialect.CLICKHOUSE : own.dialect());
+            own.dialect());
     Statement statement = withoutClientFiles(text.item().statement());
     if (secondary() && statement instanceof Query) {
       own.runFor(sent.keySet());

@@ -7,6 +7,7 @@ import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.DeduplicationLog;
+import io.coppice.engine.table.AddedChecks;
 import io.coppice.engine.table.PartCopier;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.UniqueKey;
@@ -35,6 +36,7 @@ public final class LocalInserts {
   public static final long VIEW_WINDOW = 10_000;
 
   private final TableState table;
+  private final AddedChecks addedChecks;
   private final PartSet parts;
   private final JointCommits jointCommits;
   private final JointPublications publications;
@@ -60,9 +62,14 @@ public final class LocalInserts {
     this.publications = publications;
     this.jointCommits = jointCommits;
     this.table = table;
+    this.addedChecks = new AddedChecks(table);
     this.parts = table.partSet();
     this.afterCommit = afterCommit;
     this.deduplication = new DeduplicationLog(table.disks().home(), remembered());
+  }
+
+  public AddedChecks addedChecks() {
+    return addedChecks;
   }
 
   private long remembered() {
@@ -77,17 +84,17 @@ public final class LocalInserts {
   /**
    * The commit of parts that were written, not yet begun.
    *
-   * @param known the last mutation when the rows' definition was taken: what has changed the
-   *     definition since changes them too
+   * @param begun the table when the rows' definition was taken: what has changed the definition
+   *     since changes them too
    */
-  public PlainCommit plan(String temporary, List<WrittenPart> written, long known) {
-    return plan(temporary, written, known, this::numbered, publications.current());
+  public PlainCommit plan(String temporary, List<WrittenPart> written, TableState.Present begun) {
+    return plan(temporary, written, begun, this::numbered, publications.current());
   }
 
   private PlainCommit plan(
       String temporary,
       List<WrittenPart> written,
-      long known,
+      TableState.Present begun,
       UnaryOperator<PartName> naming,
       Optional<JointPublications.Publication> publication) {
     String prefix = PlainCommit.prefix(temporary);
@@ -99,7 +106,8 @@ public final class LocalInserts {
     IoAction following =
         () -> {
           for (NewPart part : added) {
-            follow(part, known, temporary + "_following");
+            follow(part, begun.lastMutation(), temporary + "_following");
+            addedChecks.checkInserted(begun, part.directory(), part.written());
           }
         };
     Lock lock =
@@ -165,7 +173,7 @@ public final class LocalInserts {
 
   /** As {@link #commitNew}, for parts that have one id each. */
   public TableInsert.Committed commit(
-      String temporary, List<WrittenPart> written, List<String> blocks, long known)
+      String temporary, List<WrittenPart> written, List<String> blocks, TableState.Present begun)
       throws IOException {
     return commitNew(
         temporary,
@@ -174,7 +182,7 @@ public final class LocalInserts {
             .map(id -> PartIds.of(new PartIds.Id(id, Optional.empty(), List.of())))
             .toList(),
         List.of(),
-        known);
+        begun);
   }
 
   /** Puts the parts whose ids are new into the table, all at once. */
@@ -183,7 +191,7 @@ public final class LocalInserts {
       List<WrittenPart> written,
       List<PartIds> ids,
       List<SplitClaim> claims,
-      long known)
+      TableState.Present begun)
       throws IOException {
     idsLock.lock();
     try {
@@ -197,7 +205,7 @@ public final class LocalInserts {
       if (fresh.stream().anyMatch(part -> part.group().isPresent())) {
         jointCommits.records().requireNoneAbandoned();
       }
-      PlainCommit commit = plan(temporary, sifted.ofFresh(written), known);
+      PlainCommit commit = plan(temporary, sifted.ofFresh(written), begun);
       commit.with(
           new CommitIds(
               deduplication,
@@ -245,14 +253,15 @@ public final class LocalInserts {
 
   /** Puts the part of a group of inserts into the table, with a block number for each of them. */
   public TableInsert.Committed commitGroup(
-      String temporary, List<WrittenPart> written, int inserts, long known) throws IOException {
+      String temporary, List<WrittenPart> written, int inserts, TableState.Present begun)
+      throws IOException {
     Check.invariant(written.size() == 1, "a group of inserts has %d parts", written.size());
     UnaryOperator<PartName> merged =
         name -> {
           long first = table.nextBlocks(inserts);
           return new PartName(name.partition(), first, first + inserts - 1, 1);
         };
-    return commit(plan(temporary, written, known, merged, Optional.empty()));
+    return commit(plan(temporary, written, begun, merged, Optional.empty()));
   }
 
   private <T> T committing(CatalogLock.Step<T> commit) throws IOException {

@@ -40,6 +40,7 @@ import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.StorageContext;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
@@ -158,11 +159,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
             blocks.ids().isEmpty()
                 ? localInserts.commit(staged(written).orElseThrow())
                 : localInserts.commitNew(
-                    temporary,
-                    written,
-                    blocks.of(written),
-                    blocks.allClaims(),
-                    begun.lastMutation()),
+                    temporary, written, blocks.of(written), blocks.allClaims(), begun),
             blocks,
             begun);
       }
@@ -198,7 +195,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       @Override
       public Optional<PlainCommit> staged(List<WrittenPart> written) {
         if (planned.isEmpty()) {
-          planned = Optional.of(localInserts.plan(temporary, written, begun.lastMutation()));
+          planned = Optional.of(localInserts.plan(temporary, written, begun));
         }
         return planned;
       }
@@ -213,8 +210,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
             temporary ->
                 (written, blocks) ->
                     offered(
-                        localInserts.commitGroup(
-                            temporary, written, group.insertCount(), begun.lastMutation()),
+                        localInserts.commitGroup(temporary, written, group.insertCount(), begun),
                         blocks,
                         begun));
   }
@@ -374,6 +370,9 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     Alteration alteration = Alteration.of(create(), commands, table.profile(), settings);
     mutating.refuseAffected(commands);
     preflight.checkAlter(alteration, settings); // inserts went on during the first check
+    if (QueryKeys.STANDARD_SQL.in(settings)) {
+      localInserts.addedChecks().checkAlter(commands);
+    }
 
     List<List<Alter.Command>> mutations = new ArrayList<>();
     Map<String, String> missed = Map.of();

@@ -49,6 +49,9 @@ public final class UniqueKey {
   public static final CreateTable.Constraint MARK =
       new CreateTable.Constraint("coppice_unique_primary_key", true, Literal.IntegerLiteral.of(1));
 
+  /** The words that tell its error from that of a CHECK, which has the same code. */
+  public static final String DUPLICATE = "would have two rows with the primary key";
+
   /** The keys that one scan looks for. */
   private static final int KEYS_AT_ONCE = 8192;
 
@@ -351,7 +354,7 @@ public final class UniqueKey {
   private static EngineException duplicate(TableState table, List<String> columns, RowCursor row) {
     return EngineException.of(
         ErrorCode.VIOLATED_CONSTRAINT,
-        "table %s would have two rows with the primary key %s",
+        "table %s " + DUPLICATE + " %s",
         table.name().text(),
         IntStream.range(0, columns.size())
             .mapToObj(i -> columns.get(i) + " = " + row.getString(i))
