@@ -8,8 +8,11 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
+import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Response;
+import org.eclipse.jetty.util.Blocker;
 
 /**
  * The body of an answer, whose beginning is held back: until it is sent, an error can still have
@@ -74,6 +77,22 @@ final class HeldBody extends OutputStream {
     if (held.size() > 0) {
       send(held.toByteBuffer());
       held.clear();
+    }
+  }
+
+  /**
+   * Ends the last chunk of an answer that is about to be cut. Jetty would do so only with the next
+   * one. Python's urllib3 drops a chunk without an end, and clickhouse-connect then takes the rows
+   * before the lost error for the whole result.
+   */
+  void endChunk() throws IOException {
+    ConnectionMetaData peer = response.getRequest().getConnectionMetaData();
+    if (peer.getHttpVersion() == HttpVersion.HTTP_1_1
+        && peer.isPersistent()) { // else it has no chunks
+      try (Blocker.Callback sent = Blocker.callback()) {
+        peer.getConnection().getEndPoint().write(sent, ByteBuffer.wrap(new byte[] {'\r', '\n'}));
+        sent.block();
+      }
     }
   }
 

@@ -179,6 +179,7 @@ final class RowStream {
     try {
       if (sends) {
         body.sendHeld();
+        body.endChunk();
       }
     } catch (IOException e) {
       error.addSuppressed(e);
