@@ -74,6 +74,7 @@ final class FunctionLayouts {
     boolean container =
         function.startsWith("arg") && (values.get(0).isArray() || values.get(0).isMap());
     says &= !conditional || !container && !(function.startsWith("arg") && values.get(0).isTuple());
+    says &= !conditional || !function.equals("simpleLinearRegression");
     boolean always =
         alwaysSeen(function)
             || function.startsWith("quantiles")
@@ -93,6 +94,7 @@ final class FunctionLayouts {
   /** Whether that byte is always 1, as there is a result also of no rows. */
   static boolean alwaysSeen(String function) {
     return function.startsWith("count")
+        || function.startsWith("deltaSum")
         || function.startsWith("uniq") && !function.startsWith("uniqCombined");
   }
 
@@ -192,6 +194,13 @@ final class FunctionLayouts {
           case "avgWeighted" -> several ? weighted(first, arguments.get(1)) : null;
           case "histogram" -> histogram();
           case "sumKahan" -> fixed(16);
+          case "simpleLinearRegression" -> fixed(40);
+          case "deltaSumTimestamp" ->
+              several
+                      && first.isNumber()
+                      && (arguments.get(1).isNumber() || arguments.get(1).isDateOrInstant())
+                  ? fixed(3 * first.widthBytes() + 2 * arguments.get(1).widthBytes() + 1)
+                  : null;
           case "skewPop", "skewSamp" -> first == PlainType.FLOAT32 ? null : fixed(32);
           case "kurtPop", "kurtSamp" -> first == PlainType.FLOAT32 ? null : fixed(40);
           case "groupArrayMovingSum", "groupArrayMovingAvg" -> counted(fixed(8));

@@ -37,6 +37,9 @@ public final class TimeConversions {
   private TimeConversions() {}
 
   static Values convert(Values values, DataType from, DataType to, Call call) {
+    if (to.isTimeOrTime64() && !from.isDateOrDate32()) {
+      return onClock(values, from, to, call);
+    }
     if (!to.isDateOrInstant()) {
       return toNumber(values, from, to, call);
     }
@@ -48,6 +51,20 @@ public final class TimeConversions {
             ? toTicks(values, from, to, call)
             : Loops.longs(values, to, toWhole(from, to, call));
     return converted.withNulls(values.nulls());
+  }
+
+  /** The time of day that a clock shows in the zone of an instant. */
+  private static Values onClock(Values values, DataType from, DataType to, Call call) {
+    WallClock clock = new WallClock(from, calendar(from, call));
+    long given = Divisor.ofScale(from.scale()).value;
+    long wanted = Divisor.ofScale(to.scale()).value;
+    return Loops.longs(
+            values,
+            to,
+            t ->
+                Math.floorMod(clock.calendar.local(clock.second(t)), 86400L) * wanted
+                    + Math.floorMod(t, given) * wanted / given)
+        .withNulls(values.nulls());
   }
 
   /** A date or time as days or as seconds, which then wrap round in their type. */

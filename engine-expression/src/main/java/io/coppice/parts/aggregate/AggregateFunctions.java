@@ -405,7 +405,8 @@ public final class AggregateFunctions {
         of.name().startsWith("count") && (nullable || saysSo)
             || StateLayout.ofNothing(of.name()) && saysSo && !nullable;
     FirstByte firstByte = one ? FirstByte.ONE : FirstByte.NOTHING;
-    boolean silent = nullable && rest.startsWith("arg") && !of.type().nullable();
+    boolean silent =
+        nullable && rest.matches("arg.*|simpleLinearRegression") && !of.type().nullable();
     return new Resolved(
         of.name() + "If",
         of.type(),

@@ -10,6 +10,7 @@ import io.coppice.base.sort.RadixSort;
 import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.aggregate.event.EventMeasure;
 import io.coppice.parts.aggregate.values.ConditionSets;
 import io.coppice.parts.aggregate.values.LongArena;
 import io.coppice.parts.aggregate.values.NumberVectors;
@@ -34,7 +35,7 @@ final class Events extends BlockAggregator {
   private final DataType timeType;
   private final int conditionCount;
   private final Kind kind;
-  private final Supplier<Measure> measures;
+  private final Supplier<EventMeasure> measures;
   private final boolean wide;
   private final ConditionSets conditions;
   private LongArena rows = new LongArena();
@@ -58,15 +59,10 @@ final class Events extends BlockAggregator {
     SET
   }
 
-  /** Gives the result for sorted events. Confined to one thread. */
-  interface Measure {
-    long of(long[] times, long[] kinds, int count);
-  }
-
   /**
    * @param arguments the time, then the conditions
    */
-  Events(DataType result, List<DataType> arguments, Kind kind, Supplier<Measure> measures) {
+  Events(DataType result, List<DataType> arguments, Kind kind, Supplier<EventMeasure> measures) {
     super(result);
     this.timeType = arguments.get(0);
     this.conditionCount = arguments.size() - 1;
@@ -238,7 +234,7 @@ final class Events extends BlockAggregator {
             groups,
             (first, end) -> {
               Sorter sorter = new Sorter();
-              Measure measure = measures.get();
+              EventMeasure measure = measures.get();
               for (int group = first; group < end; group++) {
                 int count = sorter.sortEvents(group);
                 results[group] = measure.of(sorter.times, sorter.kinds, count);

@@ -11,6 +11,7 @@ import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /** Functions whose state is a few floats. Those that have stored states write them as they are. */
 final class FloatFolds extends BlockAggregator {
@@ -34,12 +35,23 @@ final class FloatFolds extends BlockAggregator {
     SKEW_SAMP(4),
     /** The count, and the sums up to the fourth power. */
     KURT_POP(5),
-    KURT_SAMP(5);
+    KURT_SAMP(5),
+    /** The count, which is stored as an integer, and the sums of x, y, x² and xy. */
+    LINE(5);
 
     private final int size;
 
     Fold(int size) {
       this.size = size;
+    }
+
+    DataType type() {
+      return this == LINE
+          ? new DataType.TupleType(
+              List.of(
+                  new DataType.Element(Optional.of("k"), PlainType.FLOAT64),
+                  new DataType.Element(Optional.of("b"), PlainType.FLOAT64)))
+          : PlainType.FLOAT64;
     }
 
     private int storedSize() {
@@ -48,10 +60,10 @@ final class FloatFolds extends BlockAggregator {
   }
 
   FloatFolds(Fold fold, List<DataType> arguments) {
-    super(PlainType.FLOAT64);
+    super(fold.type());
     this.fold = fold;
     this.arguments = arguments;
-    this.weights = new double[fold == Fold.WEIGHTED ? NumberVectors.BLOCK : 0];
+    this.weights = new double[arguments.size() > 1 ? NumberVectors.BLOCK : 0];
   }
 
   @Override
@@ -77,6 +89,7 @@ final class FloatFolds extends BlockAggregator {
     switch (fold) {
       case KAHAN -> addCompensated(at, from, to);
       case WEIGHTED -> addProducts(at, from, to);
+      case LINE -> addPoints(at, from, to);
       case SKEW_POP, SKEW_SAMP, KURT_POP, KURT_SAMP -> addPowers(at, from, to);
     }
   }
@@ -104,6 +117,16 @@ final class FloatFolds extends BlockAggregator {
     }
     sums[at] = products;
     sums[at + 1] = total;
+  }
+
+  private void addPoints(int at, int from, int to) {
+    sums[at] += to - from;
+    for (int i = from; i < to; i++) {
+      sums[at + 1] += values[i];
+      sums[at + 2] += weights[i];
+      sums[at + 3] += values[i] * values[i];
+      sums[at + 4] += values[i] * weights[i];
+    }
   }
 
   private void addPowers(int at, int from, int to) {
@@ -142,6 +165,8 @@ final class FloatFolds extends BlockAggregator {
       } else if (fold == Fold.WEIGHTED) {
         all[at] += value * weights[i];
         all[at + 1] += weights[i];
+      } else if (fold == Fold.LINE) {
+        addPoints(at, i, i + 1);
       } else {
         all[at]++;
         all[at + 1] += value;
@@ -186,15 +211,30 @@ final class FloatFolds extends BlockAggregator {
   Values results(int groups) {
     double[] results = Heap.doubles(groups);
     Arrays.setAll(results, group -> result(group * fold.size));
-    return Results.of(results, groups, type());
+    Values first = Results.of(results, groups, PlainType.FLOAT64);
+    if (fold != Fold.LINE) {
+      return first;
+    }
+    for (int group = 0, at = 0; group < groups; group++, at += fold.size) {
+      results[group] = (sums[at + 2] - results[group] * sums[at + 1]) / sums[at];
+    }
+    return Results.tuples(first, Results.of(results, groups, PlainType.FLOAT64));
   }
 
   private double result(int at) {
     return switch (fold) {
       case KAHAN -> sums[at];
+      case LINE -> slope(at);
       case WEIGHTED -> sums[at] / sums[at + 1];
       case SKEW_POP, SKEW_SAMP, KURT_POP, KURT_SAMP -> shape(at);
     };
+  }
+
+  private double slope(int at) {
+    double spread = sums[at + 3] * sums[at] - sums[at + 1] * sums[at + 1];
+    return spread == 0
+        ? Double.NaN
+        : (sums[at + 4] * sums[at] - sums[at + 1] * sums[at + 2]) / spread;
   }
 
   /** The third or fourth central moment over that power of the standard deviation. */
@@ -216,7 +256,11 @@ final class FloatFolds extends BlockAggregator {
   @Override
   void save(int group, ByteWriter to) {
     for (int i = 0; i < fold.storedSize(); i++) {
-      NumberVectors.write(sums[group * fold.size + i], Double.BYTES, to);
+      if (fold == Fold.LINE && i == 0) {
+        to.u64((long) sums[group * fold.size]);
+      } else {
+        NumberVectors.write(sums[group * fold.size + i], Double.BYTES, to);
+      }
     }
   }
 
@@ -225,6 +269,9 @@ final class FloatFolds extends BlockAggregator {
     double[] read = new double[fold.size];
     Arrays.setAll(
         read, i -> i < fold.storedSize() ? NumberVectors.readFloat(from, Double.BYTES) : 1);
+    if (fold == Fold.LINE) {
+      read[0] = (double) Double.doubleToRawLongBits(read[0]);
+    }
     int at = group * fold.size;
     if (fold == Fold.KAHAN && sums[at + 2] == 0) {
       System.arraycopy(read, 0, sums, at, read.length);

@@ -11,6 +11,8 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions.Resolved;
 import io.coppice.parts.aggregate.BaseFunctions.Call;
+import io.coppice.parts.aggregate.event.EventPattern;
+import io.coppice.parts.aggregate.event.Funnel;
 import io.coppice.parts.aggregate.values.OrderedValues;
 import io.coppice.parts.aggregate.values.StateUse;
 import io.coppice.parts.aggregate.values.TypePredicates;
@@ -70,6 +72,11 @@ final class SeriesFunctions {
         "arraySort(groupArrayLast(2)(number)) => [3,4]",
         call -> kept(call, ValueLists.Keep.LAST, limit(call)));
     add(
+        "groupArraySample(3)(Int32) | (3, 7)(String)",
+        "So many pseudo-randomly chosen values. The second parameter is the seed (0). ClickHouse chooses others.",
+        "length(groupArraySample(2)(number)) => 2",
+        SeriesFunctions::sample);
+    add(
         "groupArraySorted(3)(Int32) | (3)(String)",
         "The smallest values, in order.",
         "groupArraySorted(2)(4 - number) => [0,1]",
@@ -100,6 +107,17 @@ final class SeriesFunctions {
             + " drop the values' fractions and have the weights' sign; float weights avoid that.",
         "avgWeighted(number, number) => 3",
         call -> folded(call, FloatFolds.Fold.WEIGHTED));
+    add(
+        "simpleLinearRegression(Float64, Float64)",
+        "`(k, b)` of the line `y = k * x + b` with the least squared errors.",
+        "simpleLinearRegression(number, 2 * number + 1) => (2,1)",
+        call -> folded(call, FloatFolds.Fold.LINE));
+    add(
+        "deltaSumTimestamp(Float64, DateTime)",
+        "The sum of a counter's rises, in the order of time; ClickHouse takes rows as they come."
+            + " A state keeps only its ends, so a reset is missed where the times of two states overlap.",
+        "deltaSumTimestamp(number % 3, number) => 3",
+        SeriesFunctions::rises);
     add(
         "histogram(5)(Float64)",
         "At most so many bins (up to 250) that adapt to the values: lower bound, upper bound,"
@@ -219,6 +237,32 @@ final class SeriesFunctions {
         call.name(), ValueLists.type(keep, type), allocator -> new ValueLists(keep, type, most));
   }
 
+  private static Resolved sample(Call call) {
+    DataType type = call.one();
+    Object given = call.given().size() == 2 ? call.given().get(1) : 0;
+    if (call.given().isEmpty() || call.given().size() > 2 || !(given instanceof Number seed)) {
+      throw badParameters(call, "the number of values, and a seed");
+    }
+    long maxCount = count(call, 0, 0);
+    return new Resolved(
+        call.name(),
+        new DataType.ArrayType(type),
+        allocator -> new RandomSamples(type, maxCount, seed.longValue()));
+  }
+
+  private static Resolved rises(Call call) {
+    if (call.types().size() != 2) {
+      throw wrongCount(call.name(), call.types(), "two");
+    }
+    DataType value = call.types().get(0) == PlainType.BOOL ? PlainType.UINT8 : call.types().get(0);
+    DataType time = call.types().get(1);
+    requireNumber(call.name(), value, false);
+    if (time != PlainType.DATE && !time.isDateTime()) {
+      requireNumber(call.name(), time, false);
+    }
+    return new Resolved(call.name(), value, allocator -> new CounterRises(value, time));
+  }
+
   private static Resolved entropy(Call call) {
     if (call.types().isEmpty()) {
       throw wrongCount(call.name(), call.types(), "one or more");
@@ -277,16 +321,19 @@ final class SeriesFunctions {
   }
 
   private static Resolved folded(Call call, FloatFolds.Fold fold) {
-    boolean two = fold == FloatFolds.Fold.WEIGHTED;
+    boolean two = fold == FloatFolds.Fold.WEIGHTED || fold == FloatFolds.Fold.LINE;
     if (call.types().size() != (two ? 2 : 1)) {
       throw wrongCount(call.name(), call.types(), two ? "two" : "one");
     }
     call.types().forEach(type -> requireNumber(call.name(), type, false));
     List<DataType> types = call.types();
-    boolean whole = two && call.states() != StateUse.NONE && !types.get(1).isFloat();
+    boolean whole =
+        fold == FloatFolds.Fold.WEIGHTED
+            && call.states() != StateUse.NONE
+            && !types.get(1).isFloat();
     return new Resolved(
         call.name(),
-        PlainType.FLOAT64,
+        fold.type(),
         allocator ->
             whole ? new IntegerWeights(types.get(0), types.get(1)) : new FloatFolds(fold, types));
   }

@@ -96,6 +96,15 @@ public final class Exponentials {
     return rounded == high + (lower + doubt) ? rounded * Twofold.power2(exponent) : Double.NaN;
   }
 
+  /** As {@link #exp}, of an argument with more digits. */
+  static double precise(Twofold x) {
+    if (Math.abs(x.high()) > 745) { // the result overflows or vanishes
+      return exp(x.high());
+    }
+    Scaled power = natural(x.high());
+    return power.value().plus(power.value().times(x.low())).rounded(power.exponent());
+  }
+
   private static Scaled natural(double x) {
     double steps = Math.rint(x * STEPS_PER_UNIT);
     double first = Math.fma(-steps, STEP, x);

@@ -153,6 +153,11 @@ public final class Logarithms {
     return rounded == sum.high() + (sum.low() + lower + doubt) ? rounded : Double.NaN;
   }
 
+  /** The natural logarithm of a positive, finite number. */
+  static Twofold precise(Twofold x) {
+    return natural(x).sum();
+  }
+
   private static Natural natural(Twofold x) {
     int exponent = Math.getExponent(x.high());
     Twofold mantissa;

@@ -42,7 +42,7 @@ class FunctionDeclarationsPeerTest {
           // ClickHouse refuses NULL; here it gives an empty array.
           "(range|JSONExtract(ArrayRaw\\w*|Keys\\w*)?)\\(.*NULL.*",
           // ClickHouse gives a Nullable(Tuple), which is not supported.
-          "(IPv[46]CIDRToRange|mortonDecode)\\(.*NULL.*",
+          "(IPv[46]CIDRToRange|mortonDecode|simpleLinearRegression)\\(.*NULL.*",
           // FunctionEdgesPeerTest has the causes of these.
           "(atanh|erfc?|netloc|greatCircle\\w+)\\(.*",
           // ClickHouse refuses a Nullable without a default.
@@ -59,6 +59,9 @@ class FunctionDeclarationsPeerTest {
           // The order of equal counts, and ClickHouse's rotation; AggregatesPeerTest sorts them.
           "topK\\(c_small0\\)",
           "groupArrayLast\\(3\\)\\(if.*",
+          // The last digit, other random numbers, and rows out of the order of time.
+          // functionsThatDifferAgreeWithoutTheCause compares the rest.
+          "([tl]gamma|groupArraySample|deltaSumTimestamp)\\(.*",
           // The last digits; AggregatesPeerTest rounds them.
           "(entropy|skew(Pop|Samp)|kurt(Pop|Samp))\\(.*",
           // ClickHouse drops the fractions of values whose weights are integers.
@@ -69,6 +72,7 @@ class FunctionDeclarationsPeerTest {
           // As with plain arguments.
           "(sinh|cosh)\\(.*",
           "(atanh|erfc?|netloc|greatCircle\\w+)\\(.*",
+          "([tl]gamma|groupArraySample)\\(.*",
           "bitmapAnd\\(.*Dynamic.*",
           // A state cannot be NULL, so here these are refused.
           "bitmap(Build|And|Or|Xor|Andnot)\\(.*Variant.*",
@@ -143,6 +147,19 @@ class FunctionDeclarationsPeerTest {
       }
     }
     assertThat(String.join("\n", faults)).isEmpty();
+  }
+
+  @Test
+  void functionsThatDifferAgreeWithoutTheCause() {
+    for (String items :
+        List.of(
+            "toFloat32(tgamma(number / 7 - 33 AS x)), toFloat32(lgamma(x))",
+            "toTypeName(tgamma(CAST(number, 'Dynamic') AS x)), toTypeName(lgamma(x))",
+            "groupArraySample(999)(toString(nullIf(number, 3)))",
+            "deltaSumTimestamp(toInt64(intHash32(number)) - 9999999 AS x, number), hex(deltaSumTimestampIfState(toNullable(x / 4), toDateTime(number), number > 2))")) {
+      String query = "SELECT " + items + " FROM numbers(460)";
+      assertThat(calls.answer(query)).doesNotStartWith("error").isEqualTo(theirs(query, "TSV"));
+    }
   }
 
   @Test

@@ -22,8 +22,8 @@ import io.coppice.expression.call.Function.Resolved;
 import io.coppice.expression.convert.Casts;
 import io.coppice.expression.convert.Conversions;
 import io.coppice.expression.convert.PrintedValues;
+import io.coppice.expression.function.PerZoneCalls;
 import io.coppice.expression.scalar.ByteScans;
-import io.coppice.expression.scalar.Calendar;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.RawBytes;
@@ -76,7 +76,7 @@ public final class ConversionFunctions {
         "toString(Int32) | (Float64) | (DateTime) | (UUID)",
         "The value as text. A time takes a zone as the second argument.",
         "toString(42) => '42'",
-        to(PlainType.STRING),
+        PerZoneCalls.of(1, to(PlainType.STRING)),
         ZONE,
         SAFE_FOR_NUMBERS);
     passing.add(
@@ -131,10 +131,11 @@ public final class ConversionFunctions {
         call -> toTime(call, PlainType.TIME),
         ZONE);
     passing.add(
-        "toTime64(Text(Time), const 3)",
+        "toTime64(Text(Time), const 3) | (DateTime, const 3)",
         "Converts to Time64 of a precision.",
         "toTime64('10:20:30', 1) => '10:20:30.0'",
-        ConversionFunctions::toTime64);
+        ConversionFunctions::toTime64,
+        ZONE);
     for (int precision : List.of(9, 18, 38, 76)) {
       String type = "Decimal" + 8 * new DecimalType(precision, 0).widthBytes();
       passing.add(
@@ -330,19 +331,7 @@ public final class ConversionFunctions {
       call.requireCount(1, 1);
     }
     DataType from = call.type(0).withoutNullable();
-    if (from.isDateTime() && target == PlainType.TIME) {
-      Calendar calendar = Calendar.of(from.zone().orElse(call.defaultZone()));
-      return new Resolved(
-          call.type(0).nullable() ? new NullableType(target) : target,
-          (args, rows) -> {
-            long[] out = ((Values.Longs) args[0]).values().clone();
-            for (int i = 0; i < out.length; i++) {
-              out[i] = Math.floorMod(calendar.local(out[i]), 86400L);
-            }
-            return new Values.Longs(out, args[0].constant(), args[0].nulls());
-          });
-    }
-    if (from.isDateOrInstant()) {
+    if (from.isDateOrDate32()) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED, "%s of %s is not supported yet", call.name(), from.text());
     }

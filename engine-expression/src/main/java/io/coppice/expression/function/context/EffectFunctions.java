@@ -64,7 +64,7 @@ public final class EffectFunctions {
       throw call.illegalType(0);
     }
     String message =
-        call.count() == 2 ? call.constantText(1) : "the argument of throwIf is not zero";
+        call.count() == 2 ? call.constantText(1) : "Value passed to 'throwIf' function is non-zero";
     return new Resolved(
         PlainType.UINT8,
         (args, rows) -> {

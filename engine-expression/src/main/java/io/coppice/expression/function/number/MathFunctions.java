@@ -17,6 +17,7 @@ import io.coppice.parts.floating.Arcs;
 import io.coppice.parts.floating.Circle;
 import io.coppice.parts.floating.ErrorIntegral;
 import io.coppice.parts.floating.Exponentials;
+import io.coppice.parts.floating.Gamma;
 import io.coppice.parts.floating.Logarithms;
 import io.coppice.parts.floating.Powers;
 import io.coppice.parts.floating.Roots;
@@ -88,6 +89,12 @@ public final class MathFunctions {
         "`1 - erf(x)`, precise for a large x.",
         "erfc(0) => 1",
         ofOne(ErrorIntegral::erfc));
+    eager.add("tgamma(fraction)", "The gamma function.", "tgamma(5) => 24", ofOne(Gamma::tgamma));
+    eager.add(
+        "lgamma(fraction)",
+        "The logarithm of the gamma function's absolute value.",
+        "lgamma(2) => 0",
+        ofOne(Gamma::lgamma));
     eager.add(
         "min2(Float64, Float64)",
         "The smaller of two numbers, as a Float64.",

@@ -11,6 +11,7 @@ import io.coppice.expression.call.Family;
 import io.coppice.expression.call.Function.Argument;
 import io.coppice.expression.call.Function.Resolved;
 import io.coppice.expression.convert.Conversions;
+import io.coppice.expression.function.PerZoneCalls;
 import io.coppice.expression.scalar.Calendar;
 import io.coppice.expression.scalar.NumberLimits;
 import io.coppice.expression.vector.Kernel;
@@ -44,13 +45,13 @@ public final class CalendarText {
         "formatDateTime(DateTime, const '%Y-%m-%d %H:%i')",
         "Formats a date or time with MySQL's specifiers.",
         "formatDateTime(toDate('2024-05-17'), '%d.%m.%Y') => '17.05.2024'",
-        CalendarText::format,
+        PerZoneCalls.of(2, CalendarText::format),
         ZONE_FOR_DATES);
     zoned.add(
         "fromUnixTimestamp(UInt32) | (UInt32, const '%F %H')",
         "The DateTime of seconds since 1970, or its text in a format.",
         "fromUnixTimestamp(86400, '%F') => '1970-01-02'",
-        CalendarText::fromSeconds,
+        PerZoneCalls.of(2, CalendarText::fromSeconds),
         ZONE_FOR_DATES,
         ZONE_FOR_NUMBERS);
   }

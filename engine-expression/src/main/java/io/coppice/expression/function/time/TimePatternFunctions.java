@@ -11,6 +11,7 @@ import io.coppice.expression.call.Call;
 import io.coppice.expression.call.Family;
 import io.coppice.expression.call.Function.Resolved;
 import io.coppice.expression.function.Formulas;
+import io.coppice.expression.function.PerZoneCalls;
 import io.coppice.expression.scalar.Calendar;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.scalar.WallClock;
@@ -70,7 +71,7 @@ public final class TimePatternFunctions {
         "formatDateTimeInJodaSyntax(DateTime, const 'yyyy-MM-dd HH:mm')",
         "Formats a date or time with Joda's letters.",
         "formatDateTimeInJodaSyntax(toDate('2024-05-17'), 'd MMM yy') => '17 May 24'",
-        TimePatternFunctions::print,
+        PerZoneCalls.of(2, TimePatternFunctions::print),
         ZONE_FOR_DATES);
     zoned.add(
         "fromUnixTimestampInJodaSyntax(UInt32, const 'yyyy-MM-dd HH')",

@@ -1,4 +1,4 @@
-package io.coppice.parts.aggregate;
+package io.coppice.parts.aggregate.event;
 
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * condition, a dot is any event, {@code .*} is any number of them, and {@code (?t<=N)} and its like
  * leave out events up to one at such a distance. Immutable.
  */
-final class EventPattern {
+public final class EventPattern {
   private static final int TRIES_PER_REPORT = 1 << 10;
 
   private static final Pattern ELEMENT =
@@ -39,7 +39,7 @@ final class EventPattern {
   /**
    * @throws EngineException SYNTAX_ERROR, BAD_ARGUMENTS
    */
-  EventPattern(String text, int conditions) {
+  public EventPattern(String text, int conditions) {
     int end = 0;
     for (Matcher found = ELEMENT.matcher(text); found.find(); end = found.end()) {
       if (found.group(1) != null) {
@@ -75,12 +75,12 @@ final class EventPattern {
   }
 
   /** A measure of how many matches there are that do not overlap, up to a limit. */
-  Events.Measure counting(long most) {
+  public EventMeasure counting(long most) {
     return new Search(elements.toArray(Element[]::new), most);
   }
 
   /** A search that backtracks. Confined to one thread. */
-  private static final class Search implements Events.Measure {
+  private static final class Search implements EventMeasure {
     private final Element[] elements;
     private final long most;
 

@@ -1,7 +1,7 @@
-package io.coppice.parts.aggregate;
+package io.coppice.parts.aggregate.event;
 
 /** How many steps of a chain {@code windowFunnel} finds in their order within a time. */
-final class Funnel implements Events.Measure {
+public final class Funnel implements EventMeasure {
   private final long window;
   private final int steps;
   private final boolean noRepeats;
@@ -21,7 +21,7 @@ final class Funnel implements Events.Measure {
    * @param noOthers whether any event out of turn ends it
    * @param increasing whether each step must be later than the one before
    */
-  Funnel(long window, int steps, boolean noRepeats, boolean noOthers, boolean increasing) {
+  public Funnel(long window, int steps, boolean noRepeats, boolean noOthers, boolean increasing) {
     this.window = window;
     this.steps = steps;
     this.noRepeats = noRepeats;
