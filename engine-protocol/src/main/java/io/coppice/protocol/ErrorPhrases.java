@@ -1,12 +1,16 @@
 package io.coppice.protocol;
 
 import io.coppice.base.error.ErrorCode;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * ClickHouse's opening words for errors. Its clients and their users search for them. Stateless.
  */
 public final class ErrorPhrases {
   private static final String SYNTAX = "syntax error at ";
+  private static final Pattern MISSING_COLUMN =
+      Pattern.compile("(table \\S+) has no column (\\S+)");
 
   private ErrorPhrases() {}
 
@@ -23,6 +27,10 @@ public final class ErrorPhrases {
         && message.startsWith("database ")) {
       return "D" + message.substring(1);
     }
+    Matcher column = MISSING_COLUMN.matcher(message);
+    if (code == ErrorCode.NO_SUCH_COLUMN_IN_TABLE && column.matches()) {
+      return "No such column " + column.group(2) + " in " + column.group(1);
+    }
     String phrase = phrase(code);
     return message.contains(phrase) ? message : phrase + ": " + message;
   }
@@ -36,7 +44,8 @@ public final class ErrorPhrases {
       case UNKNOWN_IDENTIFIER -> "Unknown expression identifier";
       case UNKNOWN_SETTING -> "Unknown setting";
       case UNKNOWN_FORMAT -> "Unknown format";
-      case CANNOT_PARSE_INPUT_ASSERTION_FAILED -> "Cannot parse input";
+      case CANNOT_PARSE_INPUT_ASSERTION_FAILED, CANNOT_PARSE_NUMBER, CANNOT_PARSE_QUOTED_STRING ->
+          "Cannot parse input";
       case TIMEOUT_EXCEEDED -> "Timeout exceeded";
       case MEMORY_LIMIT_EXCEEDED -> "Memory limit exceeded";
       case TOO_MANY_PARTS -> "Too many parts";

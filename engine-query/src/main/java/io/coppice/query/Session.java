@@ -419,6 +419,12 @@ public final class Session {
     return memory.map(BufferAllocator::getPeakMemoryAllocation).orElse(0L);
   }
 
+  /** As {@link #peakMemoryBytes}, at this moment. */
+  @Internal
+  public long memoryBytes() {
+    return memory.map(BufferAllocator::getAllocatedMemory).orElse(0L);
+  }
+
   /**
    * Tells a listener in sentences what reading an input detected, skipped or filled with defaults.
    * It is called on the thread that reads.

@@ -9,6 +9,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
+import java.net.Socket;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -98,6 +99,36 @@ class StreamedAnswersTest {
     assertThat(parts[0].endsWith(format.equals("JSON") ? "\t\t}" : "\n"))
         .as("the last row is whole, and ends no document")
         .isTrue();
+  }
+
+  /** Without its end, Python dropped the chunk of the error, and took the rows for complete. */
+  @ParameterizedTest
+  @CsvSource({"keep-alive, 0", "keep-alive, 1", "close, 0", "close, 1"})
+  void theChunkOfAnErrorIsWhole(String connection, int progress) throws IOException {
+    try (Socket socket = new Socket(client.address().getHost(), client.address().getPort())) {
+      String request =
+          "GET /?query=SELECT+number,throwIf(number>290000)+FROM+numbers(300000)"
+              + "&http_headers_progress_interval_ms=0&send_progress_in_http_headers=%d"
+              + " HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: %s\r\n\r\n";
+      socket
+          .getOutputStream()
+          .write(request.formatted(progress, connection).getBytes(StandardCharsets.UTF_8));
+      String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      assertThat(answer.substring(answer.length() - 50))
+          .endsWith("__exception__\r\n" + (answer.contains("chunked") ? "\r\n" : ""));
+    }
+  }
+
+  @Test
+  void aRunningStatementShowsItsClient() throws IOException {
+    HttpURLConnection answer =
+        ask(
+            "SELECT interface, http_method, http_user_agent, http_referer FROM system.processes WHERE query_id = 'own'",
+            "query_id=own",
+            "none");
+    answer.setRequestProperty("User-Agent", "tester");
+    answer.setRequestProperty("Referer", "/play?password=secret");
+    assertThat(answer.getInputStream()).hasContent("2\t1\ttester\t/play\n");
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.ddl.FunctionRewrites;
 import io.coppice.engine.ddl.TableRegistry;
+import io.coppice.engine.ddl.Workloads;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.view.PlannedLookup;
@@ -91,6 +92,10 @@ public final class EngineObjects {
   /** The rows of the dictionaries. */
   public Lookups lookups() {
     return lookups;
+  }
+
+  public Workloads workloads() {
+    return new Workloads(tables, resources);
   }
 
   public FunctionRewrites rewrites() {

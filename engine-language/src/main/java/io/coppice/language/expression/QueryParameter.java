@@ -33,7 +33,7 @@ public record QueryParameter(String name, String type) {
   public EngineException unset() {
     return EngineException.of(
         ErrorCode.UNKNOWN_QUERY_PARAMETER,
-        "parameter %s has no value; give it one, as with SET param_%s",
+        "parameter `%s` is not set; give it a value, as with SET param_%s",
         name,
         name);
   }

@@ -451,7 +451,8 @@ final class QueryBuilder {
     Expression.FunctionCall call =
         Expression.FunctionCall.of(
             "viewExplain",
-            new Literal.StringLiteral(node.kind == null ? "EXPLAIN" : "EXPLAIN " + explain.kind()),
+            new Literal.StringLiteral(
+                node.kind == null ? "EXPLAIN" : "EXPLAIN " + explain.kind().text()),
             new Literal.StringLiteral(options),
             new Expression.Subquery(query.body(), false));
     return all(new Select.Source.Function(call, Optional.empty()));

@@ -3,6 +3,7 @@ package io.coppice.language.parse;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.statement.Explain;
 import java.util.Locale;
 import java.util.Set;
 import org.antlr.v4.runtime.CharStream;
@@ -161,6 +162,13 @@ final class QueryWords implements TokenSource {
       ahead = lexer.nextToken();
       if (BEHIND_NATURAL.contains(ahead.getType())) {
         ((WritableToken) token).setType(ClickHouseParser.NATURAL);
+      }
+    } else if (previous == ClickHouseLexer.EXPLAIN && token.getText().equalsIgnoreCase("QUERY")) {
+      ahead = lexer.nextToken();
+      if (ahead.getText().equalsIgnoreCase("TREE")) { // the two words become one kind of EXPLAIN
+        ((WritableToken) token).setType(ClickHouseLexer.PLAN);
+        ((WritableToken) token).setText(Explain.Kind.QUERY_TREE.name());
+        ahead = null;
       }
     } else if (type == ClickHouseLexer.INTERVAL) {
       ahead = lexer.nextToken();

@@ -96,7 +96,10 @@ public final class Script {
     if (first.getType() == Token.EOF) {
       return Optional.empty();
     }
-    Optional<Statement> byHand = AccessParser.read(tokens).or(() -> TransactionParser.read(tokens));
+    Optional<Statement> byHand =
+        AccessParser.read(tokens)
+            .or(() -> TransactionParser.read(tokens))
+            .or(() -> UpkeepParser.read(tokens));
     if (byHand.isPresent()) {
       Token end = tokens.LT(1);
       String written = between(first.getStartIndex(), tokens.LT(-1).getStopIndex());

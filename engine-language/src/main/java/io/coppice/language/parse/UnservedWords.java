@@ -16,7 +16,7 @@ import org.antlr.v4.runtime.Token;
  * Stateless.
  */
 final class UnservedWords {
-  private static final Set<String> OBJECTS = Set.of("POLICY", "WORKLOAD", "RESOURCE", "COLLECTION");
+  private static final Set<String> OBJECTS = Set.of("POLICY", "RESOURCE", "COLLECTION");
 
   private final List<Token> tokens;
 

@@ -20,7 +20,14 @@ public record Explain(Kind kind, Map<String, Literal> settings, Statement statem
     /** Parts, rows and marks to read. */
     ESTIMATE,
     /** The operators, with what each did in a run of the query. */
-    ANALYZE
+    ANALYZE,
+    /** The resolved query, with its types. */
+    QUERY_TREE;
+
+    /** As it is written. */
+    public String text() {
+      return name().replace('_', ' ');
+    }
   }
 
   public Explain {
@@ -35,7 +42,7 @@ public record Explain(Kind kind, Map<String, Literal> settings, Statement statem
   @Override
   public String text() {
     return "EXPLAIN"
-        + (kind == Kind.PLAN ? "" : " " + kind)
+        + (kind == Kind.PLAN ? "" : " " + kind.text())
         + StatementText.settings(" ", settings)
         + "\n"
         + statement.text();

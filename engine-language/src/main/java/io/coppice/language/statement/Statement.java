@@ -21,6 +21,8 @@ public sealed interface Statement
         CreateDatabase,
         CreateFunction,
         DropFunction,
+        CreateWorkload,
+        DropWorkload,
         UndropTable,
         CreateTable,
         CreateTemporaryTable,
@@ -49,6 +51,7 @@ public sealed interface Statement
         SystemCommand,
         TransactionControl,
         TruncateTable,
+        TruncateTables,
         UpdateRows,
         UseDatabase {
 

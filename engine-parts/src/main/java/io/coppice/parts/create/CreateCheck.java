@@ -125,7 +125,8 @@ public final class CreateCheck {
           e.getMessage().startsWith("table ")
               ? e.getMessage()
               : "table " + table.name() + ": " + e.getMessage();
-      throw new EngineException(e.code(), said + hint, e);
+      throw new EngineException(
+          e.code(), e.code() == ErrorCode.NOT_IMPLEMENTED ? said : said + hint, e);
     }
   }
 

@@ -90,6 +90,12 @@ public final class Part {
     return name;
   }
 
+  /** How many readers hold the part. It is read without the lock, so it is only for display. */
+  @Internal
+  public int leaseCount() {
+    return origin.leases;
+  }
+
   public PartState state() {
     return origin.state;
   }

@@ -397,6 +397,25 @@ public enum DataFormat {
     };
   }
 
+  /** The media type of an HTTP answer. */
+  @Internal
+  public String contentType() {
+    String name = text();
+    if (name.matches("(Native|RowBinary|Arrow|Parquet).*")) {
+      return "application/octet-stream";
+    }
+    String type =
+        name.startsWith("JSON")
+            ? name.contains("EachRow") && this != JSON_OBJECT_EACH_ROW
+                ? "application/x-ndjson"
+                : "application/json"
+            : name.startsWith("CSV")
+                ? "text/csv"
+                : name.matches("(TSV|TabSeparated).*") ? "text/tab-separated-values" : "text/plain";
+    String header = names() ? "; header=present" : "; header=absent";
+    return type + "; charset=UTF-8" + (name.startsWith("CSV") ? header : "");
+  }
+
   @Override
   public String toString() {
     return text;

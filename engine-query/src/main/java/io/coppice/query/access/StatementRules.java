@@ -12,6 +12,7 @@ import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CopyProducers;
 import io.coppice.language.statement.CreateFunction;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.CreateWorkload;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Detach;
@@ -237,6 +238,13 @@ public final class StatementRules {
     require("OPTIMIZE", optimize.table());
     if (optimize.deduplicate()) {
       access.requireNotPart(path(optimize.table()), "DEDUPLICATE");
+    }
+  }
+
+  public void createWorkload(CreateWorkload create) {
+    require("CREATE WORKLOAD", List.of());
+    if (create.orReplace()) {
+      require("DROP WORKLOAD", List.of());
     }
   }
 

@@ -188,6 +188,11 @@ public final class Descriptions {
 
   private String statement(Show show) {
     TableName name = show.name().orElseThrow();
+    if (show.kind() == Show.Kind.CREATE_TABLE
+        && context.scope().temporary().find(name).isEmpty()
+        && BuiltInTables.has(context.engine(), name.in(context.database()))) {
+      return BuiltInTables.definition(name.in(context.database()));
+    }
     Storage table =
         show.kind() == Show.Kind.CREATE_TEMPORARY_TABLE
             ? context.scope().temporary().require(name)

@@ -11,13 +11,14 @@ import io.coppice.query.context.BoundedRows;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.explain.ExplainOptions;
+import io.coppice.query.physical.OperatorSteps;
 import io.coppice.query.physical.ProfileRows;
 import io.coppice.query.physical.SelectExplanation;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.system.Secrets;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Runs EXPLAIN of a query, with ClickHouse's texts. It lists the steps from the last to the first,
@@ -28,7 +29,6 @@ public final class Explanations {
   /** The table function that EXPLAIN in FROM stands for. */
   static final String FUNCTION = "viewExplain";
 
-  private static final String INDEXES = "indexes";
   private static final List<String> ESTIMATE =
       List.of("database", "table", "parts", "rows", "marks");
 
@@ -72,19 +72,15 @@ public final class Explanations {
     if (!(explain.statement() instanceof Query query)) {
       throw refused("EXPLAIN of another statement than a query");
     }
+    ExplainOptions options = ExplainOptions.of(explain);
     return switch (explain.kind()) {
-      case SYNTAX -> {
-        onlySettings(explain.settings(), List.of());
-        yield lines(query.text().lines().toList());
-      }
+      case SYNTAX -> lines(query.text().lines().toList());
       case PLAN -> {
-        boolean indexes = indexes(explain, false);
         try (Analysis analysis = new Analysis(true)) {
-          yield lines(explanation(query, planner, analysis).lines(indexes));
+          yield lines(explanation(query, planner, analysis).lines(options));
         }
       }
       case ESTIMATE -> {
-        onlySettings(explain.settings(), List.of());
         try (Analysis analysis = new Analysis(true)) {
           List<List<String>> tables = explanation(query, planner, analysis).estimate();
           yield FixedRows.counts(ESTIMATE, 2, tables, context.allocator());
@@ -94,36 +90,20 @@ public final class Explanations {
           ProfileRows.open(
               context,
               measured -> runner.open(measured, query.body()),
-              indexes(explain, true),
+              options.indexes(),
               this::lines);
       case AST -> throw refused("EXPLAIN AST (use EXPLAIN SYNTAX)");
-      case PIPELINE -> throw refused("EXPLAIN PIPELINE (use EXPLAIN)");
+      case PIPELINE, QUERY_TREE -> {
+        try (Analysis analysis = new Analysis(true)) {
+          PlanNode plan = planner.optimized(query.body(), analysis);
+          yield lines(new OperatorSteps(context, analysis::setName).lines(plan, options));
+        }
+      }
     };
-  }
-
-  /** The value of {@code indexes}, which must be the only option. */
-  private static boolean indexes(Explain explain, boolean byDefault) {
-    onlySettings(explain.settings(), List.of(INDEXES));
-    Literal given = explain.settings().get(INDEXES);
-    return given == null
-        ? byDefault
-        : given instanceof Literal.IntegerLiteral number && number.value().signum() != 0;
   }
 
   private static EngineException refused(String what) {
     return EngineException.of(ErrorCode.NOT_IMPLEMENTED, "%s: this is not supported", what);
-  }
-
-  private static void onlySettings(Map<String, Literal> settings, List<String> supported) {
-    for (String name : settings.keySet()) {
-      if (!supported.contains(name)) {
-        throw EngineException.of(
-            ErrorCode.UNKNOWN_SETTING,
-            "EXPLAIN: option %s is not supported here; there is %s",
-            name,
-            supported.isEmpty() ? "none" : String.join(", ", supported));
-      }
-    }
   }
 
   private Rows lines(List<String> lines) {

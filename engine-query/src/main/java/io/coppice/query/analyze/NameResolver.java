@@ -353,7 +353,7 @@ public final class NameResolver {
       collect(lambda.body(), inner);
       return;
     }
-    if (expression instanceof Aliased aliased) {
+    if (expression instanceof Aliased aliased && TupleExpansion.of(aliased).isEmpty()) {
       if (isLocal(aliased, parameters)) {
         localAliases.add(aliased.alias());
       } else {
@@ -388,7 +388,7 @@ public final class NameResolver {
       return expand(new Columns(Optional.empty(), Optional.empty(), List.of(), List.of()));
     }
     if (!(item instanceof Columns columns)) {
-      return List.of(item);
+      return TupleExpansion.of(item).map(this::elements).orElseGet(() -> List.of(item));
     }
     columns
         .qualifier()
@@ -423,6 +423,18 @@ public final class NameResolver {
       found.add(applied(columns.applied(), value));
     }
     return found;
+  }
+
+  private List<Expression> elements(TupleExpansion expansion) {
+    if (!bound.isEmpty()) {
+      throw EngineException.of(ErrorCode.NOT_IMPLEMENTED, "untuple in a lambda is not supported");
+    }
+    Expression tuple = Trees.withEmptySets(resolve(expansion.tuple()));
+    ExpressionCompiler compiler = subqueries.compiler(source.types());
+    List<Aliased> elements =
+        expansion.elements(ResultTypes.of(tuple, compiler).orElseGet(() -> compiler.typeOf(tuple)));
+    elements.forEach(element -> alias(element.alias(), element.inner()));
+    return List.copyOf(elements);
   }
 
   /** A column with the functions of APPLY around it. It keeps its alias, which hides nothing. */
@@ -829,7 +841,9 @@ public final class NameResolver {
       if (argument instanceof Asterisk && counts) {
         continue;
       }
-      if (argument instanceof Asterisk || argument instanceof Columns) {
+      if (argument instanceof Asterisk
+          || argument instanceof Columns
+          || TupleExpansion.of(argument).isPresent()) {
         boolean inScope = usesParameter(argument);
         expand(argument)
             .forEach(column -> resolved.add(inScope ? resolveItem(column) : unbound(column)));

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.MemoryTable;
 import io.coppice.engine.MergeTable;
+import io.coppice.engine.TemporaryTable;
 import io.coppice.engine.ViewQueries;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.view.ManagedStorage;
@@ -18,6 +19,7 @@ import io.coppice.query.source.DeclaredColumns;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The relations for a view, a temporary table, and the engines Null, Memory and Merge. */
 final class PartlessRelations {
@@ -45,8 +47,25 @@ final class PartlessRelations {
     return context
         .scope()
         .temporary()
-        .find(named.name())
-        .map(table -> inMemory(context, ((ManagedStorage) table).version(), named.alias()));
+        .named(named.name())
+        .map(table -> temporary(context, table, named.alias(), analysis));
+  }
+
+  private static Relation temporary(
+      Context context, TemporaryTable table, Optional<String> alias, Analysis analysis) {
+    TableVersion version = ((ManagedStorage) table.table()).version();
+    if (table.merge().isEmpty()) {
+      return inMemory(context, version, alias);
+    }
+    Optional<VectorSchemaRoot> rows =
+        table.merge().get().of(context.snapshot().get().batches(version), context.allocator());
+    rows.ifPresent(analysis::hold);
+    return new BatchSource(
+            context,
+            new DeclaredColumns(version.name(), alias, version.columns()),
+            version.columns(),
+            rows.stream().toList())
+        .alreadyMerged();
   }
 
   private static Context inside(Context context, TableName table) {

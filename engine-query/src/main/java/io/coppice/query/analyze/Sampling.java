@@ -9,10 +9,15 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.query.plan.Expressions;
+import io.coppice.query.plan.Relation;
+import io.coppice.query.source.TableSource;
+import java.io.IOException;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 
 /**
  * SAMPLE: rows whose sampling key lies in a part of all the values that its type has.
@@ -23,25 +28,65 @@ record Sampling(Select.Ratio ratio, Optional<Select.Ratio> offset, Expression ke
   /** The virtual column that has the {@link #factor}. */
   static final String FACTOR = "_sample_factor";
 
+  private static final Select.Ratio WHOLE = new Select.Ratio(BigInteger.ONE, BigInteger.ONE);
+
   /**
    * A sample of a source.
    *
-   * @throws EngineException SAMPLING_NOT_SUPPORTED without a sampling key, NOT_IMPLEMENTED for a
-   *     number of rows
+   * @param rowCount is asked if the sample is a number of rows, not a fraction
+   * @throws EngineException SAMPLING_NOT_SUPPORTED without a sampling key
    */
-  static Sampling of(Select.Sample sample, Optional<Expression> key) {
+  static Sampling of(Select.Sample sample, Optional<Expression> key, LongSupplier rowCount) {
     if (key.isEmpty()) {
       throw EngineException.of(
           ErrorCode.SAMPLING_NOT_SUPPORTED,
           "SAMPLE: what is read has no sampling key; a table has one by SAMPLE BY");
     }
-    if (sample.ratio().numerator().compareTo(sample.ratio().denominator()) > 0) {
+    long rows =
+        countsRows(sample.ratio()) || sample.offset().filter(Sampling::countsRows).isPresent()
+            ? rowCount.getAsLong()
+            : 0;
+    return new Sampling(
+        sample.ratio().numerator().signum() == 0 ? WHOLE : fraction(sample.ratio(), rows),
+        sample.offset().map(offset -> fraction(offset, rows)),
+        key.get());
+  }
+
+  private static boolean countsRows(Select.Ratio ratio) {
+    return ratio.numerator().compareTo(ratio.denominator()) > 0;
+  }
+
+  private static Select.Ratio fraction(Select.Ratio ratio, long rows) {
+    return countsRows(ratio)
+        ? new Select.Ratio(
+            ratio.numerator(),
+            ratio.denominator().multiply(BigInteger.valueOf(rows)).max(ratio.numerator()))
+        : ratio;
+  }
+
+  /**
+   * How many rows of a table its keys and indexes leave for the conditions, which are as written.
+   */
+  static long rowCount(Relation source, List<Expression> conditions, Subqueries subqueries) {
+    if (!(source instanceof TableSource table)) {
+      // The factor of the sample would tell how many rows a policy hides.
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "SAMPLE %s: a number of rows is not supported yet; give a fraction, such as 0.1",
-          sample.ratio().text());
+          "SAMPLE with a number of rows needs the right to read the whole table; give a fraction, such as 0.1");
     }
-    return new Sampling(sample.ratio(), sample.offset(), key.get());
+    subqueries.dependOnStatement();
+    List<Expression> own =
+        conditions.stream()
+            .flatMap(condition -> Expressions.operands("and", condition.bare()).stream())
+            .filter(one -> !Expressions.any(one, Expression.Subquery.class::isInstance))
+            .map(new NameResolver(table, subqueries).leavingUnknown()::resolve)
+            .filter(one -> subqueries.typeOf(one, table.types()).isPresent())
+            .toList();
+    try {
+      return table.explain(List.of(), Expressions.chain("and", own), false).rowsChosen();
+    } catch (IOException e) {
+      throw Subqueries.failed(e);
+    }
   }
 
   /** How many rows of all each row of the sample stands for. */

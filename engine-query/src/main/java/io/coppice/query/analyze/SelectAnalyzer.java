@@ -519,7 +519,13 @@ final class SelectAnalyzer {
     if (sample.isEmpty() || source instanceof DistributedSource) {
       return Optional.empty();
     }
-    Sampling sampling = Sampling.of(sample.get(), source.samplingKey());
+    List<Expression> conditions =
+        Stream.concat(select.prewhere().stream(), select.where().stream()).toList();
+    Sampling sampling =
+        Sampling.of(
+            sample.get(),
+            source.samplingKey(),
+            () -> Sampling.rowCount(source, conditions, subqueries));
     own.constant(Sampling.FACTOR, sampling.factor());
     return sampling.condition(own, context.compiler(source.types()));
   }

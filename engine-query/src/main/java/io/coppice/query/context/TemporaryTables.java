@@ -14,7 +14,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 public final class TemporaryTables {
   private final Map<String, TemporaryTable> tables = new ConcurrentSkipListMap<>();
 
-  private Optional<TemporaryTable> named(TableName name) {
+  public Optional<TemporaryTable> named(TableName name) {
     return Optional.ofNullable(name.database().isEmpty() ? tables.get(name.table()) : null);
   }
 

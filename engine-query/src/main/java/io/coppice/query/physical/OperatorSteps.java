@@ -4,6 +4,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.SortKey;
+import io.coppice.query.explain.ExplainOptions;
 import io.coppice.query.explain.PlanStep;
 import io.coppice.query.explain.PlanTexts;
 import io.coppice.query.plan.JoinCondition;
@@ -13,6 +14,7 @@ import io.coppice.query.plan.Source;
 import io.coppice.query.source.FinalSource;
 import io.coppice.query.source.ProjectionSource;
 import io.coppice.query.source.TableSource;
+import io.coppice.query.system.Secrets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,17 +24,17 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Describes a plan for EXPLAIN ANALYZE. Unlike {@link SelectExplanation} it gives exactly one step
- * for each node that has an operator, and consults no index.
+ * Describes a plan for EXPLAIN ANALYZE and PIPELINE. Unlike {@link SelectExplanation} it gives
+ * exactly one step for each node that has an operator, and consults no index.
  */
-final class OperatorSteps {
+public final class OperatorSteps {
   private final Context context;
   private final Function<Expression, Optional<String>> setNames;
 
   /**
    * @param setNames names the sets that subqueries gave
    */
-  OperatorSteps(Context context, Function<Expression, Optional<String>> setNames) {
+  public OperatorSteps(Context context, Function<Expression, Optional<String>> setNames) {
     this.context = context;
     this.setNames = setNames;
   }
@@ -40,6 +42,20 @@ final class OperatorSteps {
   /** The node whose operator gives the rows of a node. A subquery in FROM has none of its own. */
   static PlanNode operator(PlanNode node) {
     return node instanceof PlanNode.Subquery subquery ? operator(subquery.input()) : node;
+  }
+
+  /** The text of a plan that is not run. */
+  public List<String> lines(PlanNode plan, ExplainOptions options) {
+    return options.lines(shown(plan, of(plan), options), Secrets::maskDefinition);
+  }
+
+  private static PlanStep shown(PlanNode given, PlanStep step, ExplainOptions options) {
+    PlanNode node = operator(given);
+    List<PlanStep> inputs = new ArrayList<>();
+    for (PlanStep child : step.children()) {
+      inputs.add(shown(node.inputs().get(inputs.size()), child, options));
+    }
+    return options.shown(new PlanStep(step.title(), step.details(), inputs), node.columns());
   }
 
   /** The step of a node, with a child for each input. */

@@ -10,6 +10,7 @@ import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.KeyOrder;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.explain.ExplainOptions;
 import io.coppice.query.explain.PlanStep;
 import io.coppice.query.explain.PlanTexts;
 import io.coppice.query.explain.PrewhereOrder;
@@ -17,6 +18,7 @@ import io.coppice.query.plan.JoinCondition;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.shard.Trees;
+import io.coppice.query.system.Secrets;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -177,16 +179,20 @@ public final class SelectExplanation {
   }
 
   /** The text. */
-  public List<String> lines(boolean indexes) {
-    List<String> lines = new ArrayList<>(List.of("Output: " + items(), ""));
-    lines.addAll(step(indexes).lines());
+  public List<String> lines(ExplainOptions options) {
+    List<String> lines =
+        new ArrayList<>(options.json() ? List.of() : List.of("Output: " + items(), ""));
+    lines.addAll(options.lines(step(options), Secrets::maskDefinition));
     return lines;
   }
 
-  private PlanStep step(boolean indexes) {
-    PlanStep step = input(indexes);
+  private PlanStep step(ExplainOptions options) {
+    PlanNode first = nodes.get(nodes.size() - 1);
+    PlanStep step =
+        inputs.size() == 1 ? input(options) : options.shown(input(options), first.columns());
     for (int i = nodes.size() - 2; i >= 0; i--) {
-      step = step(nodes.get(i), step);
+      PlanStep next = step(nodes.get(i), step);
+      step = next.equals(step) ? step : options.shown(next, nodes.get(i).columns());
     }
     boolean sets =
         read.flatMap(ReadExplanation::where)
@@ -197,12 +203,12 @@ public final class SelectExplanation {
         : step;
   }
 
-  private PlanStep input(boolean indexes) {
+  private PlanStep input(ExplainOptions options) {
     PlanNode input = nodes.get(nodes.size() - 1);
     if (input instanceof PlanNode.Read from) {
       PlanStep step =
           read.orElseThrow()
-              .step(indexes, byPartition(), piped() ? from.names().size() : itemCount);
+              .step(options.indexes(), byPartition(), piped() ? from.names().size() : itemCount);
       return from.order()
           .filter(order -> find(PlanNode.Aggregate.class).isEmpty())
           .map(order -> sorting(order, order.keyOrder().map(KeyOrder::elements).orElse(0), step))
@@ -211,7 +217,7 @@ public final class SelectExplanation {
     if (input instanceof PlanNode.Exchange exchange) {
       return PlanStep.leaf("ReadFromRemote", remote(exchange));
     }
-    List<PlanStep> steps = inputs.stream().map(one -> one.step(indexes)).toList();
+    List<PlanStep> steps = inputs.stream().map(one -> one.step(options)).toList();
     if (input instanceof PlanNode.Join join) {
       return JoinExplanation.join(
           join, JoinCondition.of(join, context::compiler), this::text, steps);

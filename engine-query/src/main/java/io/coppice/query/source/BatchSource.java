@@ -12,6 +12,7 @@ import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.NamedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.Source;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ public final class BatchSource extends DeclaredSource {
   private final List<OutputColumn> stored;
   private final Optional<TableDefinition> table;
   private final List<VectorSchemaRoot> batches;
+  private boolean isMerged;
 
   /**
    * @param held the columns of the table whose stored ones the batches have
@@ -53,6 +55,17 @@ public final class BatchSource extends DeclaredSource {
             .filter(ColumnDefinition::stored)
             .map(column -> new OutputColumn(column.name(), column.type()))
             .toList();
+  }
+
+  /** Says that FINAL would change nothing. */
+  public BatchSource alreadyMerged() {
+    isMerged = true;
+    return this;
+  }
+
+  @Override
+  public Source merged(Optional<Expression> before) {
+    return isMerged && before.isEmpty() ? this : super.merged(before);
   }
 
   @Override

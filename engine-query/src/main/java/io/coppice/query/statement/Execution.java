@@ -1,5 +1,6 @@
 package io.coppice.query.statement;
 
+import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.transaction.TransactionErrors;
@@ -8,6 +9,8 @@ import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TruncateTable;
+import io.coppice.language.statement.TruncateTables;
 import io.coppice.protocol.Revision;
 import io.coppice.query.access.StatementRules;
 import io.coppice.query.analyze.Descriptions;
@@ -25,6 +28,7 @@ import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.StagedSelect;
 import io.coppice.query.standard.StandardStatements;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -170,6 +174,19 @@ public record Execution(
         stage.filter(request -> request.revision() == Revision.OLDEST).isPresent()
             ? descriptions.describeForClassic(describe)
             : descriptions.describe(describe));
+  }
+
+  /** Truncates one table after another, once all have passed the checks. */
+  StatementResult truncate(TruncateTables all) throws IOException {
+    List<TruncateTable> each = new TableStatements(context).each(all);
+    if (context.login().isPresent()) {
+      each.forEach(new StatementRules(context)::truncate);
+    }
+    each.forEach(new Safeguards(context)::check);
+    for (TruncateTable one : each) {
+      Closing.all(resolveAndRun(one, true).rows().stream().toList());
+    }
+    return StatementResult.DONE;
   }
 
   StatementResult insert(Insert insert) throws IOException {

@@ -19,6 +19,7 @@ import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TransactionControl;
 import io.coppice.language.statement.TruncateTable;
+import io.coppice.language.statement.TruncateTables;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.query.context.Context;
 import java.io.IOException;
@@ -180,7 +181,7 @@ public final class SessionTransaction {
               ? alter.commands().stream().allMatch(WriteSet::serves)
               : statement instanceof Insert insert
                   ? insert.function().isEmpty()
-                  : !(statement instanceof OnCluster);
+                  : !(statement instanceof OnCluster || statement instanceof TruncateTables);
       return served ? Role.WRITE : Role.REFUSED;
     }
     return switch (StatementDeclarations.of(
@@ -198,6 +199,7 @@ public final class SessionTransaction {
         || statement instanceof DeleteRows
         || statement instanceof UpdateRows
         || statement instanceof TruncateTable
+        || statement instanceof TruncateTables
         || (statement instanceof OnCluster on && changesRows(on.statement()))
         || (statement instanceof Alter alter
             && alter.commands().stream()

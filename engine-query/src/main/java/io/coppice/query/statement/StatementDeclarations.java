@@ -23,6 +23,7 @@ import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateFunction;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.CreateTemporaryTable;
+import io.coppice.language.statement.CreateWorkload;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Detach;
@@ -31,6 +32,7 @@ import io.coppice.language.statement.DropDatabaseReplica;
 import io.coppice.language.statement.DropFunction;
 import io.coppice.language.statement.DropProducer;
 import io.coppice.language.statement.DropReplica;
+import io.coppice.language.statement.DropWorkload;
 import io.coppice.language.statement.ExchangeTables;
 import io.coppice.language.statement.Exists;
 import io.coppice.language.statement.Explain;
@@ -50,6 +52,7 @@ import io.coppice.language.statement.SyncReplica;
 import io.coppice.language.statement.SystemCommand;
 import io.coppice.language.statement.TransactionControl;
 import io.coppice.language.statement.TruncateTable;
+import io.coppice.language.statement.TruncateTables;
 import io.coppice.language.statement.UndropTable;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.language.statement.UseDatabase;
@@ -167,6 +170,9 @@ public final class StatementDeclarations {
         declare(TruncateTable.class, DDL, CLUSTER_OR_DATABASE)
             .needs(StatementRules::truncate)
             .does((context, truncate) -> new TableStatements(context).truncate(truncate)),
+        declare(TruncateTables.class, DDL, NONE)
+            .needs((rules, all) -> rules.require("TRUNCATE", List.of(all.database())))
+            .runs(Execution::truncate),
         declare(OptimizeTable.class, DDL, CLUSTER)
             .needs(StatementRules::optimize)
             .does((context, optimize) -> new TableStatements(context).optimize(optimize)),
@@ -210,6 +216,13 @@ public final class StatementDeclarations {
         declare(ExchangeTables.class, DDL, CLUSTER_OR_DATABASE)
             .needs(StatementRules::exchange)
             .does((context, exchange) -> new CatalogStatements(context).exchange(exchange)),
+        declare(CreateWorkload.class, DDL, CLUSTER)
+            .needs(StatementRules::createWorkload)
+            .querySettings(create -> Map.of())
+            .does((context, create) -> context.engine().objects().workloads().create(create)),
+        declare(DropWorkload.class, DDL, CLUSTER)
+            .needs((rules, drop) -> rules.require("DROP WORKLOAD", List.of()))
+            .does((context, drop) -> context.engine().objects().workloads().drop(drop)),
         declare(CreateFunction.class, DDL, CLUSTER)
             .needs(StatementRules::createFunction)
             .does((context, create) -> context.engine().objects().create(create)),

@@ -1,8 +1,14 @@
 package io.coppice.query.statement;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
+import io.coppice.engine.MemoryTable;
+import io.coppice.engine.Storage;
 import io.coppice.engine.Transaction;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.StandardNames;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.DeleteRows;
@@ -10,8 +16,10 @@ import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
+import io.coppice.language.statement.TruncateTables;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.query.context.Context;
+import io.coppice.query.context.QueryConstants;
 import io.coppice.query.resolve.MutationResolver;
 import java.io.IOException;
 import java.util.List;
@@ -116,6 +124,32 @@ final class TableStatements {
         new TruncateTable(full(truncate.table()), truncate.ifExists(), false, context.settings()),
         false,
         one -> engine.truncateTable(one.table(), one.ifExists(), one.settings()));
+  }
+
+  /** A statement for each of the tables that has rows of its own. */
+  List<TruncateTable> each(TruncateTables all) {
+    if (!all.ifExists() && !engine.databases().contains(all.database())) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_DATABASE, "Database %s does not exist", all.database());
+    }
+    return engine.storages().stream()
+        .filter(
+            one ->
+                one.table().isPresent()
+                    || one instanceof MemoryTable
+                    || one instanceof DistributedTable)
+        .map(Storage::name)
+        .filter(name -> name.database().equals(Optional.of(all.database())))
+        .filter(name -> all.like().map(like -> matches(name.table(), like)).orElse(true))
+        .map(name -> new TruncateTable(name, true, false, all.settings()))
+        .toList();
+  }
+
+  private boolean matches(String name, TruncateTables.Like like) {
+    Expression test =
+        Expression.FunctionCall.of(
+            like.anyCase() ? "ilike" : "like", new Literal.StringLiteral(name), like.pattern());
+    return (QueryConstants.count(context, "LIKE", test) == 0) == like.negated();
   }
 
   void optimize(OptimizeTable optimize) {

@@ -4,6 +4,7 @@ import io.coppice.engine.Engine;
 import io.coppice.language.statement.TableName;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The databases and tables that every engine has, although its catalog lacks them. Stateless. */
@@ -39,6 +40,29 @@ public final class BuiltInTables {
         .flatMap(
             database -> names(engine, database).stream().map(name -> TableName.of(database, name)))
         .toList();
+  }
+
+  static String engineName(TableName name) {
+    return InformationSchema.holds(name)
+        ? "View"
+        : "System" + SchemaTables.camel(name.table().replaceFirst("_mt$", ""));
+  }
+
+  /** The text of SHOW CREATE TABLE. */
+  public static String definition(TableName name) {
+    return columns(name).stream()
+        .map(
+            column ->
+                "    `"
+                    + column.name()
+                    + "` "
+                    + column.type().text()
+                    + column.alias().map(of -> " ALIAS " + of).orElse(""))
+        .collect(
+            Collectors.joining(
+                ",\n",
+                "CREATE TABLE " + name.text() + "\n(\n",
+                "\n)\nENGINE = " + engineName(name)));
   }
 
   /** The columns of one of them. */

@@ -3,13 +3,14 @@ package io.coppice.query.system;
 import io.coppice.engine.Lookups;
 import io.coppice.engine.Storage;
 import io.coppice.engine.ViewRefresh;
+import io.coppice.language.statement.CreateWorkload;
 import io.coppice.language.statement.DictionaryClauses;
 import io.coppice.parts.expression.LookupShape;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The tables dictionaries and view_refreshes. Stateless. */
+/** The tables dictionaries, workloads and view_refreshes. Stateless. */
 final class ObjectTables {
   private ObjectTables() {}
 
@@ -20,6 +21,12 @@ final class ObjectTables {
             asked.engine().storages().stream()
                 .filter(table -> table.create().dictionary().isPresent())
                 .map(table -> dictionary(asked.engine().objects().lookups(), table))
+                .toList());
+    sources.put(
+        "workloads",
+        asked ->
+            asked.engine().objects().workloads().all().stream()
+                .map(ObjectTables::workload)
                 .toList());
     sources.put(
         "view_refreshes",
@@ -33,6 +40,13 @@ final class ObjectTables {
                             .map(refresh -> refresh(table, refresh.status()))
                             .stream())
                 .toList());
+  }
+
+  private static SystemRow workload(CreateWorkload create) {
+    return new SystemRow()
+        .set("name", create.name())
+        .set("parent", create.parent())
+        .set("create_query", create.text());
   }
 
   private static SystemRow dictionary(Lookups lookups, Storage table) {

@@ -111,6 +111,9 @@ final class PartTables {
     SystemRow row = common(at, part, sizes);
     row.set("files", part.checksums().map(c -> c.files().size()).orElse(part.files().size()));
     row.set("primary_key_size", sizes.primaryIndex());
+    long granuleBytes = Long.BYTES * (part.granuleCount() + 1L); // the first row of each
+    row.set("index_granularity_bytes_in_memory", granuleBytes);
+    row.set("index_granularity_bytes_in_memory_allocated", granuleBytes);
     IndexSizes indexes =
         IndexSizes.of(part, indexNames(at.table())).values().stream()
             .reduce(IndexSizes.NONE, IndexSizes::plus);
@@ -138,6 +141,7 @@ final class PartTables {
       SystemRow row = common(at, part, parent);
       row.set("name", name);
       row.set("parent_name", part.name());
+      row.set("parent_uuid", Optional.of(row.text("uuid")).filter(uuid -> !uuid.isEmpty()));
       row.set("parent_part_type", part.compact() ? "Compact" : "Wide");
       sizes("parent_", part, parent, row);
       row.set("path", part.disk().describe(LoadedPart.projectionDirectory(name)) + "/");
@@ -217,7 +221,7 @@ final class PartTables {
     row.set("part_type", part.compact() ? "Compact" : "Wide");
     row.set("active", at.active());
     sizes("", part, sizes, row);
-    row.set("refcount", 1);
+    row.set("refcount", 1 + at.part().leaseCount());
     row.set("partition_id", name.partition());
     row.set("min_block_number", name.minBlock());
     row.set("max_block_number", name.maxBlock());

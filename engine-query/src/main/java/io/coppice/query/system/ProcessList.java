@@ -55,6 +55,37 @@ public final class ProcessList {
     }
   }
 
+  /**
+   * How a statement has come.
+   *
+   * @param httpMethod empty over the native protocol
+   * @param agent the User-Agent, or the name of a native client
+   */
+  public record Client(
+      String httpMethod,
+      String agent,
+      String referer,
+      String forwardedFor,
+      int revision,
+      int distributedDepth) {
+    public Client {
+      agent = cut(agent);
+      referer = cut(referer.split("[?#]", 2)[0]); // parameters may hold a password
+      forwardedFor = cut(forwardedFor);
+    }
+
+    private void addTo(SystemRow row) {
+      boolean http = !httpMethod.isEmpty();
+      row.set("interface", http ? 2 : 1)
+          .set("http_method", List.of("GET", "POST").indexOf(httpMethod) + 1)
+          .set(http ? "http_user_agent" : "client_name", agent)
+          .set("http_referer", referer)
+          .set("forwarded_for", forwardedFor)
+          .set("client_revision", revision)
+          .set("distributed_depth", distributedDepth);
+    }
+  }
+
   /** What a statement has done so far. */
   public record Counts(
       long readRows,
@@ -92,6 +123,9 @@ public final class ProcessList {
     private volatile Counts counts = new Counts(0, 0, 0, 0, 0);
     private volatile End end;
     private volatile String kind = "";
+    private volatile Optional<Client> client = Optional.empty();
+    private volatile long totalRows;
+    private volatile long memoryBytes;
 
     private volatile String comment = "";
 
@@ -109,6 +143,19 @@ public final class ProcessList {
     /** Gives it the {@code log_comment}, if there is one. */
     public Running commented(Optional<String> text) {
       comment = cut(text.orElse(""));
+      return this;
+    }
+
+    /** Tells who has sent it. */
+    public Running from(Client sender) {
+      client = Optional.of(sender);
+      return this;
+    }
+
+    /** Tells about how many rows it will read in all, and what memory it holds now. */
+    public Running sized(long rowCount, long heldBytes) {
+      memoryBytes = heldBytes;
+      totalRows = rowCount;
       return this;
     }
 
@@ -158,6 +205,7 @@ public final class ProcessList {
 
     private void end(Counts last, int code, String message, boolean logged) {
       counts = last;
+      client = Optional.empty(); // the log does not show it
       synchronized (ProcessList.this) {
         end = new End(elapsedMillis(), code, cut(message));
         running.remove(origin.id());
@@ -196,6 +244,19 @@ public final class ProcessList {
           .set(
               "normalized_query_hash",
               Long.toUnsignedString(Functions.normalizedQueryHash(origin.query())));
+    }
+
+    private SystemRow runningRow() {
+      SystemRow row =
+          row()
+              .set("elapsed", elapsedMillis() / 1e3)
+              .set("is_cancelled", cancellation.cancelled())
+              .set("total_rows_approx", totalRows)
+              .set("memory_usage", memoryBytes);
+      client.ifPresent(sender -> sender.addTo(row));
+      return origin.initialId().equals(origin.id())
+          ? row.set("initial_address", origin.address())
+          : row;
     }
 
     private SystemRow logRow() {
@@ -263,13 +324,7 @@ public final class ProcessList {
   }
 
   List<SystemRow> runningRows() {
-    return running().values().stream()
-        .map(
-            one ->
-                one.row()
-                    .set("elapsed", one.elapsedMillis() / 1e3)
-                    .set("is_cancelled", one.cancellation.cancelled()))
-        .toList();
+    return running().values().stream().map(Running::runningRow).toList();
   }
 
   List<SystemRow> logRows() {

@@ -2,6 +2,7 @@ package io.coppice.query.system;
 
 import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
 import io.coppice.engine.MemoryTable;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
@@ -10,6 +11,8 @@ import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.Unserved;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.QueryParameter;
+import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
@@ -28,6 +31,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +47,7 @@ final class SchemaTables {
 
   static void addTo(Map<String, SystemTables.Source> sources) {
     sources.put("databases", asked -> databases(asked.engine()));
-    sources.put("tables", asked -> tables(asked.engine(), asked.temporary(), showsUuid(asked)));
+    sources.put("tables", asked -> tables(asked, showsUuid(asked)));
     sources.put(
         "columns",
         asked -> columns(asked.engine(), asked.temporary(), asked.only().apply("table")));
@@ -73,8 +77,9 @@ final class SchemaTables {
     return QueryKeys.SHOW_TABLE_UUID_IN_TABLE_CREATE_QUERY_IF_NOT_NIL.inTexts(asked.settings());
   }
 
-  private static List<SystemRow> tables(Engine engine, List<Storage> temporary, boolean withUuid)
+  private static List<SystemRow> tables(SystemTables.Asked asked, boolean withUuid)
       throws IOException {
+    Engine engine = asked.engine();
     Map<TableName, List<TableName>> views = new HashMap<>();
     Map<TableName, Unserved> closed = new LinkedHashMap<>(engine.unservedTables());
     List<Storage> open = engine.storages();
@@ -84,8 +89,19 @@ final class SchemaTables {
         views.computeIfAbsent(view.source().get(), any -> new ArrayList<>()).add(view.name());
       }
     }
+    Map<String, UUID> databases = new HashMap<>();
+    engine.databaseEntries().forEach(database -> databases.put(database.name(), database.uuid()));
     List<SystemRow> rows =
-        ServedTables.rows(open, (table, to) -> to.add(table(engine, table, views, withUuid)));
+        ServedTables.rows(
+            open,
+            (table, to) -> {
+              SystemRow row = table(engine, table, views, withUuid);
+              UUID database = databases.get(table.name().database().orElseThrow());
+              if (database != null) {
+                addFile(asked, Layout.tableFile(database, table.name().table()), row);
+              }
+              to.add(row);
+            });
     closed.forEach(
         (name, table) ->
             rows.add(
@@ -94,10 +110,10 @@ final class SchemaTables {
                     .map(entry -> defined(name, entry.uuid(), entry.create(), withUuid))
                     .orElseGet(() -> named(name))));
     for (TableName name : BuiltInTables.all(engine)) {
-      String kind = "System" + camel(name.table().replaceFirst("_mt$", ""));
-      rows.add(named(name).set("engine", InformationSchema.holds(name) ? "View" : kind));
+
+      rows.add(named(name).set("engine", BuiltInTables.engineName(name)));
     }
-    for (Storage table : temporary) {
+    for (Storage table : asked.temporary()) {
       String text = oneLine(new CreateTemporaryTable(table.create()).text());
       rows.add(
           table(engine, table, Map.of(), false)
@@ -105,6 +121,35 @@ final class SchemaTables {
               .set("create_table_query", Secrets.maskDefinition(text)));
     }
     return rows;
+  }
+
+  private static void addFile(SystemTables.Asked asked, String file, SystemRow row)
+      throws IOException {
+    row.set("metadata_path", file);
+    EngineConfig config = asked.engine().config();
+    if (config.path().isPresent() && asked.wanted().test("metadata_modification_time")) {
+      try {
+        config
+            .disk()
+            .modifiedMillis(file)
+            .ifPresent(millis -> row.time("metadata_modification_time", millis));
+      } catch (NoSuchFileException e) {
+        // The table was renamed or dropped meanwhile.
+      }
+    }
+  }
+
+  /** The names and types of a view's parameters, as an array of tuples. */
+  private static List<List<String>> parameters(CreateTable view) {
+    Set<List<String>> found = new LinkedHashSet<>();
+    Parser.replacingCalls(
+        view,
+        call -> {
+          QueryParameter.parse(call.name())
+              .ifPresent(one -> found.add(List.of(one.name(), one.type())));
+          return call;
+        });
+    return List.copyOf(found);
   }
 
   static String camel(String name) {
@@ -153,6 +198,9 @@ final class SchemaTables {
         "dependencies_database", fed.stream().map(name -> name.database().orElseThrow()).toList());
     row.set("dependencies_table", fed.stream().map(TableName::table).toList());
     if (table instanceof ViewTable view) {
+      if (view.create().columns().isEmpty()) {
+        row.tuples("parameterized_view_parameters", parameters(view.create()));
+      }
       row.set("as_select", Secrets.maskDefinition(oneLine(view.query().text(0))));
       engine
           .findTable(view.name())
@@ -184,6 +232,14 @@ final class SchemaTables {
     row.set("sorting_key", texts(definition.sortingKey()));
     row.set("primary_key", texts(definition.primaryKey()));
     row.set("sampling_key", create.sampleBy().map(Expression::text).orElse(""));
+    row.set(
+        "metadata_version",
+        table
+            .storage()
+            .version()
+            .present()
+            .flatMap(now -> now.history())
+            .map(history -> history.version()));
     long rowsTotal = 0;
     long bytes = 0;
     long uncompressed = 0;
@@ -296,6 +352,9 @@ final class SchemaTables {
       Column as = written.get(name);
       if (as != null) {
         row.set("comment", as.comment().orElse(""));
+        row.set(
+            "statistics",
+            as.statistics().stream().map(Definition::text).collect(Collectors.joining(",")));
       }
       column.codec().ifPresent(codec -> row.set("compression_codec", codec));
       row.set("is_in_partition_key", partition.contains(name));

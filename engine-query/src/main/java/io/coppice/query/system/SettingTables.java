@@ -1,14 +1,18 @@
 package io.coppice.query.system;
 
 import io.coppice.engine.Table;
+import io.coppice.engine.access.UserAccess;
 import io.coppice.engine.catalog.Unserved;
 import io.coppice.engine.disks.Disks;
+import io.coppice.language.access.ProfileElement;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.SettingKey;
+import io.coppice.language.setting.SettingType;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.query.settings.TableDefaults;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,11 +26,15 @@ final class SettingTables {
     sources.put(
         "settings",
         asked ->
-            settings(SettingsRegistry.ofQueries(), SettingsRegistry::queryKey, asked.settings()));
+            constrained(
+                asked,
+                settings(
+                    SettingsRegistry.ofQueries(), SettingsRegistry::queryKey, asked.settings())));
     // As in ClickHouse, what a session sets is no matter of tables.
     sources.put(
         "merge_tree_settings",
-        asked -> settings(SettingsRegistry.ofTables(), SettingsRegistry::tableKey, Map.of()));
+        asked ->
+            settings(SettingsRegistry.ofTables(), SettingsRegistry::tableKey, configured(asked)));
     sources.put("warnings", SettingTables::warnings);
   }
 
@@ -63,6 +71,34 @@ final class SettingTables {
               .set("tier", setting.obsolete() ? "Obsolete" : "Production")
               .set("status", setting.status().text())
               .set("status_reason", setting.reason()));
+    }
+    return rows;
+  }
+
+  private static Map<String, String> configured(SystemTables.Asked asked) {
+    Map<String, String> texts = new HashMap<>();
+    asked
+        .engine()
+        .config()
+        .tableDefaults()
+        .forEach((name, value) -> texts.put(name, SettingType.text(value)));
+    return texts;
+  }
+
+  /** Adds the MIN, MAX and CONST of the user's profiles. */
+  private static List<SystemRow> constrained(SystemTables.Asked asked, List<SystemRow> rows) {
+    for (ProfileElement.Setting limit :
+        asked.access().user().map(UserAccess::constraints).orElse(List.of())) {
+      for (SystemRow row : rows) {
+        if (row.text("name").equals(limit.name())) {
+          row.set("min", limit.min().map(SettingType::text))
+              .set("max", limit.max().map(SettingType::text));
+          limit
+              .writability()
+              .filter(ProfileElement.Writability.CONST::equals)
+              .ifPresent(any -> row.set("readonly", true));
+        }
+      }
     }
     return rows;
   }

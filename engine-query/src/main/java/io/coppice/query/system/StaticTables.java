@@ -81,6 +81,7 @@ final class StaticTables {
               .set("name", format.text())
               .set("is_input", format.input())
               .set("is_output", format.output())
+              .set("content_type", format.contentType())
               .set("is_tty_friendly", format.readable()));
     }
     return rows;
@@ -142,6 +143,7 @@ final class StaticTables {
                 .set("supports_deduplication", replicated)
                 .set("supports_settings", true)
                 .set("supports_skipping_indices", true)
+                .set("supports_projections", true)
                 .set("supports_sort_order", true)
                 .set("supports_ttl", true));
       }
@@ -166,6 +168,8 @@ final class StaticTables {
     for (String name :
         List.of(
             "brokenRows",
+            "cluster",
+            "clusterAllReplicas",
             "dictionary",
             "file",
             "format",
@@ -177,16 +181,21 @@ final class StaticTables {
             "null",
             "numbers",
             "numbers_mt",
+            "remote",
+            "remoteSecure",
             "s3",
             "sharedLocation",
             "sharedTable",
             "url",
             "values",
             "view",
+            "viewExplain",
             "zeros",
             "zeros_mt")) {
       rows.add(
-          new SystemRow().set("name", name).set("allow_readonly", !name.matches("file|s3|url")));
+          new SystemRow()
+              .set("name", name)
+              .set("allow_readonly", !name.matches("file|s3|url|remote.*")));
     }
     return rows;
   }

@@ -10,9 +10,12 @@ import io.coppice.engine.PartEvent;
 import io.coppice.engine.Table;
 import io.coppice.engine.WaitingInserts;
 import io.coppice.merge.select.MergePool;
+import io.coppice.parts.inspect.PartSizes;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.PartState;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -20,6 +23,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** The tables that tell what happened and what is: errors, events, metrics, part_log. Stateless. */
 final class StatisticsTables {
@@ -157,7 +161,34 @@ final class StatisticsTables {
   private static List<SystemRow> merges(Engine engine) throws IOException {
     return ServedTables.rows(
         engine.tables(),
-        (table, rows) -> table.merges().forEach(merge -> rows.add(merge(table, merge))));
+        (table, rows) -> {
+          for (MergeInfo merge : table.merges()) {
+            rows.add(withSources(engine, table, merge, merge(table, merge)));
+          }
+        });
+  }
+
+  private static SystemRow withSources(Engine engine, Table table, MergeInfo merge, SystemRow row)
+      throws IOException {
+    Set<PartName> names = Set.copyOf(merge.sources());
+    List<LoadedPart> sources =
+        table.allParts().stream()
+            .filter(part -> names.contains(part.name()))
+            .flatMap(part -> part.loaded().stream())
+            .toList();
+    row.set("total_size_marks", sources.stream().mapToLong(PartTables::marks).sum());
+    row.set(
+        "total_size_bytes_uncompressed",
+        sources.stream().mapToLong(part -> PartSizes.of(part).uncompressed()).sum());
+    try {
+      return sources.isEmpty()
+          ? row
+          : row.set(
+              "partition",
+              PartTables.partition(engine, table.definition(), sources.get(0), ZoneOffset.UTC));
+    } catch (NoSuchFileException e) {
+      return row; // the merge has ended, and its sources are deleted
+    }
   }
 
   private static SystemRow merge(Table table, MergeInfo merge) {

@@ -64,7 +64,7 @@ public final class SystemAccess {
     rule(
         Rule.GRANTED,
         "clusters disks storage_policies macros events metrics metric_log asynchronous_metrics"
-            + " asynchronous_metric_log user_directories zookeeper_connection");
+            + " asynchronous_metric_log user_directories zookeeper_connection workloads");
     rule(
         Rule.OF_TABLES,
         "parts parts_columns projection_parts detached_parts part_log merges moves mutations"

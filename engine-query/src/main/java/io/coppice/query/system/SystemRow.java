@@ -8,6 +8,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -57,6 +58,20 @@ public final class SystemRow {
         texts.stream()
             .map(Secrets::maskDefinition)
             .map(Identifiers::quoteString)
+            .collect(Collectors.joining(",", "[", "]")));
+    return this;
+  }
+
+  /** Sets an array of tuples of texts. */
+  SystemRow tuples(String column, List<List<String>> tuples) {
+    fields.put(
+        column,
+        tuples.stream()
+            .map(
+                tuple ->
+                    tuple.stream()
+                        .map(Identifiers::quoteString)
+                        .collect(Collectors.joining(",", "(", ")")))
             .collect(Collectors.joining(",", "[", "]")));
     return this;
   }

@@ -379,6 +379,7 @@ final class FaultTrial {
                   + " WHERE NOT startsWith(name, 'tmp_') AND NOT startsWith(name, 'deleting_')"));
       lines.add(sql("SELECT groupArray((producer, next_sequence)) FROM system.coppice_producers"));
       lines.add(sql("SHOW ACCESS"));
+      lines.add(sql("SELECT create_query FROM system.workloads"));
       lines.add(sql("SELECT count() FROM system.mutations WHERE command LIKE '%throwIf%'"));
       int frozen = 0;
       for (String root : List.of("data", "slow", "far")) {

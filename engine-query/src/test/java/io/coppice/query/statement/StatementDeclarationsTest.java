@@ -54,6 +54,9 @@ class StatementDeclarationsTest {
       EXCHANGE TABLES w AND x @
       CREATE FUNCTION f @ AS x -> x
       DROP FUNCTION f @
+      CREATE WORKLOAD w @ IN p SETTINGS weight = 2
+      DROP WORKLOAD w @
+      TRUNCATE ALL TABLES FROM d
       CREATE ROLE r @
       DROP ROLE r @
       GRANT @ SELECT ON t TO r

@@ -31,7 +31,7 @@ class UnservedTest {
         "SELECT sparkbar(2)(number, number) FROM numbers(3)",
         "aggregate function sparkbar is not supported"
       },
-      {"SELECT untuple((1, 2))", "untuple"},
+      {"SELECT arrayMap(t -> plus(untuple(t)), [(1, 2)])", "untuple"},
     };
     try (Engine engine = Engine.open(directory)) {
       Session session = new Session(engine);

@@ -58,7 +58,7 @@ class SystemTablesTest {
                       .matches(
                           "backups|moves|remote_data_paths|orphaned_objects|distribution_queue|distributed_ddl_queue|asynchronous_inserts|merges|mutations|errors|detached_parts|data_skipping_indices|projections|projection_parts"
                               + "|transactions|coppice_producers|coppice_shared_parts|database_replicas|users|roles|grants|role_grants|row_policies|settings_profile.*|quota.*|current_roles|enabled_roles"
-                              + "|dictionaries|view_refreshes|clusters|processes|query_log|.*metric_log|asynchronous_metrics|macros|replica.*|zookeeper_.*|warnings")
+                              + "|dictionaries|workloads|view_refreshes|clusters|processes|query_log|.*metric_log|asynchronous_metrics|macros|replica.*|zookeeper_.*|warnings")
                   ? "0"
                   : "1");
       text("SELECT * FROM system." + table.name());

@@ -104,7 +104,9 @@ final class QueryCall {
   }
 
   private void progressed() {
-    listed.ifPresent(running -> running.progress(counts()));
+    listed.ifPresent(
+        running ->
+            running.sized(session.read().totalRows(), session.memoryBytes()).progress(counts()));
     streaming.ifPresent(RowStream::sendIfDue);
     if (hangUp.isPresent() && hangUp.get().seen(elapsedNanos())) {
       cancellation.cancel("the client of query " + caller.queryId() + " has hung up");
@@ -169,7 +171,8 @@ final class QueryCall {
                           text.item().text().strip()),
                       cancellation)
                   .of(statement)
-                  .commented(session.setting(ServerKeys.LOG_COMMENT, statement)));
+                  .commented(session.setting(ServerKeys.LOG_COMMENT, statement))
+                  .from(asked.client()));
       if (Session.runsQuery(statement)) {
         hangUp = asked.hangUp();
       }
@@ -213,7 +216,10 @@ final class QueryCall {
             .or(() -> asked.either("default_format", "X-ClickHouse-Format"))
             .orElse("TabSeparated");
     DataFormat format = DataFormat.named(name);
-    response.getHeaders().put("X-ClickHouse-Format", name).put("Content-Type", contentType(format));
+    response
+        .getHeaders()
+        .put("X-ClickHouse-Format", name)
+        .put("Content-Type", format.contentType());
     BatchWriter.Options options = new BatchWriter.Options(result.zone(), result.formats(), false);
     RowStream rows = new RowStream(response, body, encoding, this::elapsedNanos);
     try {
@@ -245,23 +251,6 @@ final class QueryCall {
       rows.fail(failure);
       throw failure;
     }
-  }
-
-  private static String contentType(DataFormat format) {
-    String name = format.text();
-    if (name.matches("(Native|RowBinary|Arrow|Parquet).*")) {
-      return "application/octet-stream";
-    }
-    String type =
-        name.startsWith("JSON")
-            ? name.contains("EachRow") && format != DataFormat.JSON_OBJECT_EACH_ROW
-                ? "application/x-ndjson"
-                : "application/json"
-            : name.startsWith("CSV")
-                ? "text/csv"
-                : name.matches("(TSV|TabSeparated).*") ? "text/tab-separated-values" : "text/plain";
-    String header = format.names() ? "; header=present" : "; header=absent";
-    return type + "; charset=UTF-8" + (name.startsWith("CSV") ? header : "");
   }
 
   private long elapsedNanos() {

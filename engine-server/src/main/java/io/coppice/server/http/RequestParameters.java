@@ -16,6 +16,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.text.DataFormat;
 import io.coppice.query.InputTable;
 import io.coppice.query.Session;
+import io.coppice.query.system.ProcessList;
 import io.coppice.server.admission.Account;
 import io.coppice.server.admission.Admission;
 import java.io.ByteArrayInputStream;
@@ -181,6 +182,16 @@ final class RequestParameters {
 
   Account user() {
     return user;
+  }
+
+  ProcessList.Client client() {
+    return new ProcessList.Client(
+        request.getMethod(),
+        header("User-Agent").orElse(""),
+        header("Referer").orElse(""),
+        header("X-Forwarded-For").orElse(""),
+        0,
+        0);
   }
 
   /** Where the request comes from, as an IPv6. */

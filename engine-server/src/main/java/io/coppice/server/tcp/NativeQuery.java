@@ -285,7 +285,10 @@ final class NativeQuery implements AutoCloseable {
             database,
             text,
             Admission.queryId(Optional.of(initialId.isEmpty() ? caller.queryId() : initialId)));
-    listed = Optional.of(caller.server().processes().begin(origin, cancellation));
+    ProcessList.Client sender =
+        new ProcessList.Client(
+            "", client.hello().name(), "", "", client.revision(), caller.distributedDepth());
+    listed = Optional.of(caller.server().processes().begin(origin, cancellation).from(sender));
   }
 
   /** INTO OUTFILE and FROM INFILE name files of the client, which reads and writes them itself. */
@@ -511,7 +514,12 @@ final class NativeQuery implements AutoCloseable {
 
   /** Looks for a Cancel packet or the end of the connection, and sends progress. Never waits. */
   void watch() {
-    listed.ifPresent(running -> running.progress(counts()));
+    long totalRows = session.map(own -> own.read().totalRows()).orElse(0L);
+    listed.ifPresent(
+        running ->
+            running
+                .sized(totalRows, session.map(Session::memoryBytes).orElse(0L))
+                .progress(counts()));
     if (!wire.tryLock()) {
       return;
     }

@@ -142,7 +142,12 @@ class LastCopyTest {
   @Test
   void theListHasEveryKindOfStatementThatRemovesTablesOrReplicas() {
     Set<String> keepRowsOfOthers =
-        Set.of("DropFunction", "DropProducer", "RestoreDatabaseReplica", "UndropTable");
+        Set.of(
+            "DropFunction",
+            "DropProducer",
+            "DropWorkload",
+            "RestoreDatabaseReplica",
+            "UndropTable");
     assertThat(
             Stream.of(Removal.values())
                 .flatMap(removal -> Stream.of(removal.statements()))

@@ -70,7 +70,10 @@ final class OtherCommands {
       }
       draft.ttl = List.of();
     } else if (command instanceof Alter.ModifySetting modify) {
-      AlterRules.refuseReadOnly(modify.settings().keySet());
+      AlterRules.refuseReadOnly(
+          modify.settings().keySet().stream()
+              .filter(name -> !modify.settings().get(name).equals(draft.settings.get(name)))
+              .toList());
       TableSettings.of(modify.settings(), profile);
       modify.settings().forEach(this::set);
     } else if (command instanceof Alter.ResetSetting reset) {

@@ -136,7 +136,8 @@ public final class RowRules {
     String name = materialize.name();
     switch (materialize.element()) {
       case INDEX -> {
-        if (table.indexes().stream().noneMatch(index -> index.name().equals(name))) {
+        if (!materialize.ifExists()
+            && table.indexes().stream().noneMatch(index -> index.name().equals(name))) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS, "table %s has no index %s", table.name(), name);
         }

@@ -160,6 +160,7 @@ public final class Catalog {
     if (!readOnly) {
       catalog.finishDrops();
       catalog.definitionNames.noted(catalog.list(Layout.FUNCTIONS));
+      catalog.definitionNames.noted(catalog.list(Layout.WORKLOADS));
       catalog.definitionNames.refreshMarker();
     }
     return catalog;

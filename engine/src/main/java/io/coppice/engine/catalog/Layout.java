@@ -13,6 +13,8 @@ public final class Layout {
   /** Holds the definitions of SQL functions. */
   public static final String FUNCTIONS = "user_defined";
 
+  public static final String WORKLOADS = "workload";
+
   public static final String SQL = ".sql";
 
   /** Beside a table's file: it stays detached after a restart. */
@@ -37,7 +39,7 @@ public final class Layout {
   }
 
   /** The file that says what a table is. */
-  static String tableFile(UUID database, String table) {
+  public static String tableFile(UUID database, String table) {
     return store(database) + "/" + FileNames.escape(table) + SQL;
   }
 

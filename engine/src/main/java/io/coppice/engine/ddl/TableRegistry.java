@@ -37,6 +37,7 @@ import io.coppice.engine.table.TableMoves;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.JointPublications;
 import io.coppice.engine.view.ManagedStorage;
+import io.coppice.engine.view.MemoryMerge;
 import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.PartlessDefinitions;
 import io.coppice.engine.view.Routes;
@@ -541,9 +542,9 @@ public final class TableRegistry implements Tables {
 
   /** Creates a Memory table outside the catalog. */
   public TemporaryTable createTemporary(CreateTable given, Map<String, Literal> allowing) {
-    // These engines keep each row as it is, so Memory gives the same answers.
+    // These engines keep each row as it is or are merged when read, so Memory can hold their rows.
     boolean plain =
-        given.engineName().matches("MergeTree|(Tiny|Stripe)?Log|Set")
+        (given.engineName().matches("MergeTree|(Tiny|Stripe)?Log|Set") || MemoryMerge.serves(given))
             && given.ttl().isEmpty()
             && given.columns().stream().allMatch(column -> column.ttl().isEmpty());
     CreateTable create =
@@ -556,20 +557,29 @@ public final class TableRegistry implements Tables {
     if (!engine.name().equals(PartlessFactory.MEMORY)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "temporary table %s: engine %s is not supported, only Memory, the Log engines, Set, and MergeTree without TTL",
+          "temporary table %s: engine %s is not supported, only Memory, the Log engines, Set, MergeTree without TTL, and its Replacing, Summing, Aggregating and Coalescing kinds without TTL, partitions or is_deleted",
           create.table(),
           engine.name());
     }
     TableName name = TableName.of(create.table());
     CreateTable complete =
         new PartlessFactory(this::factory).define(create.with(engine), name, allowing, context);
+    Optional<MemoryMerge> merge =
+        Optional.of(given)
+            .filter(MemoryMerge::serves)
+            .map(
+                one ->
+                    new MemoryMerge(
+                        one.with(complete.columns()),
+                        allowing,
+                        context.resources().config().time()));
     MemoryStorage made =
         new MemoryStorage(
             new TableEntry(name, context.resources().config().uuids().get(), complete, false),
             context);
     temporary.add(made);
     requireOpen();
-    return new TemporaryTable(made, () -> temporary.remove(made));
+    return new TemporaryTable(made, merge, () -> temporary.remove(made));
   }
 
   /** See {@link DefinitionRewrites#formerlyNamed}. */

@@ -144,7 +144,8 @@ record DistributedDefinition(
                 PartlessDefinitions.asMergeTree(create),
                 ofColumns,
                 Profile.MODERN,
-                alter.settings())
+                alter.settings(),
+                false)
             .create();
     DistributedDefinition altered =
         of(changed.with(create.engine().orElseThrow()).with(newSettings), durable);

@@ -142,7 +142,7 @@ public abstract class PartlessStorage implements ManagedStorage {
                           alter.commands(),
                           Profile.MODERN,
                           alter.settings(),
-                          !stored.engine().orElseThrow().name().matches("Merge|Null"))
+                          !stored.engine().orElseThrow().name().matches("Merge|Null|Memory"))
                       .create()
                       .with(stored.engine().orElseThrow())
                       .with(stored.settings()),

@@ -1,0 +1,213 @@
+-- case counter_rises: deltaSumTimestamp follows time, however rows and states arrive
+CREATE TABLE meters (hour UInt8, used AggregateFunction(deltaSumTimestamp, UInt64, UInt64)) ENGINE = AggregatingMergeTree ORDER BY intHash32(hour);
+INSERT INTO meters SELECT intDiv(number, 10) AS hour, deltaSumTimestampState(toUInt64(number % 25), number) FROM (SELECT number FROM numbers(100) ORDER BY intHash32(number)) GROUP BY hour;
+SELECT deltaSumTimestampMerge(used) FROM meters;
+SELECT deltaSumTimestampMerge(s) FROM (SELECT deltaSumTimestampState(number, number) AS s FROM numbers(10) GROUP BY number % 3);
+SELECT deltaSumTimestamp(toInt8(number - 3), toInt8(number - 2)), deltaSumTimestamp(number, 9 - number) FROM numbers(5);
+SELECT deltaSumTimestamp(toNullable(number), number) FROM numbers(0);
+SELECT deltaSumTimestamp(toUInt8(number % 2 * 200), number) FROM numbers(5);
+SELECT deltaSumTimestamp(1, 'noon');
+-- expect:
+-- 96
+-- 9
+-- 4	0
+-- 0
+-- error 407
+-- error 43
+
+-- case states_of_rises_and_lines: the bytes are those that 26.7 gives
+SELECT hex(deltaSumTimestampState(toFloat32(number * 3 + 1), toDateTime(number + 7))) FROM numbers(5);
+SELECT hex(simpleLinearRegressionState(number, number * 2 + 1) AS s), finalizeAggregation(s) FROM numbers(3);
+SELECT length(hex(simpleLinearRegressionIfState(toNullable(number), 1, number > 8))) FROM numbers(3);
+SELECT simpleLinearRegression(number, number % 2 * number + 5) FROM numbers(9) GROUP BY number % 2 ORDER BY ALL;
+-- expect:
+-- 000040410000803F07000000000050410B00000001
+-- 03000000000000000000000000000840000000000000224000000000000014400000000000002A40	(2,1)
+-- 80
+-- (0,5)
+-- (1,5)
+
+-- case sample_of_a_group: groupArraySample draws evenly and without repeats, also on several threads
+SELECT length(arrayDistinct(groupArraySample(1000)(number) AS a)), round(arrayAvg(a) / 60000) FROM numbers_mt(600000) SETTINGS max_threads = 4;
+SELECT arraySort(groupArraySample(9, 1)(toString(nullIf(number, 1)))) FROM numbers(3);
+SELECT groupArraySample(0)(1);
+-- expect:
+-- 1000	5
+-- ['0','2']
+-- error 36
+
+-- case gamma: factorials are exact, and the poles are those of 26.7
+SELECT countIf(tgamma(number + 1) = factorial(number)) FROM numbers(19);
+SELECT tgamma(x), round(lgamma(x), 9) FROM (SELECT arrayJoin([0.5, -1.5, 0, -1, 172, -200.5]) AS x);
+-- expect:
+-- 19
+-- 1.772453850905516	0.572364943
+-- 2.363271801207355	0.860047015
+-- inf	inf
+-- nan	nan
+-- inf	711.714725802
+-- -0	-864.738287871
+
+-- case untuple: the elements become items or arguments
+SELECT untuple(argMax((number, number * 2), number)) AS a, untuple(CAST((5, 6), 'Tuple(x UInt8, y UInt8)')) AS b FROM numbers(4) FORMAT TSVWithNames;
+SELECT plus(untuple(t)), untuple(t) AS t FROM (SELECT (1, 2) AS t);
+SELECT untuple(1);
+-- expect:
+-- a.1	a.2	b.x	b.y
+-- 3	6	5	6
+-- 3	1	2
+-- error 1
+
+-- case time_of_an_instant: the clock of its zone, also before 1970
+SELECT toTime(toDateTime64('1960-01-02 03:04:05.678', 3, 'Asia/Tokyo') AS t), toTime64(t, 2), CAST(toDateTime(5, 'Asia/Tokyo') AS Time);
+-- expect:
+-- 03:04:05	03:04:05.67	09:00:05
+
+-- case zone_of_each_row: the functions that print times take a column of zones
+SELECT formatDateTime(toDateTime(number * 60) AS t, '%R', ['UTC', 'Asia/Tokyo'][number % 2 + 1] AS z), fromUnixTimestamp(0, '%H', z), formatDateTimeInJodaSyntax(t, 'HH', z), toString(t, nullIf(z, 'UTC')) FROM numbers(3);
+SELECT toString(toDateTime(0), materialize('Nowhere'));
+-- expect:
+-- 00:00	00	00	\N
+-- 09:01	09	09	1970-01-01 09:01:00
+-- 00:02	00	00	\N
+-- error 36
+
+-- case sample_rows: a number of rows is a share of what the keys leave
+CREATE TABLE visits (site UInt8, who UInt16) ENGINE = MergeTree PARTITION BY site ORDER BY who SAMPLE BY who;
+SELECT count() FROM visits SAMPLE 64;
+INSERT INTO visits SELECT number % 2, intDiv(number, 2) * 256 FROM numbers(512);
+SELECT count(), any(_sample_factor) FROM visits SAMPLE 64;
+SELECT count(), any(_sample_factor) FROM visits SAMPLE 64 WHERE site = 1;
+SELECT count(), any(_sample_factor) FROM visits SAMPLE 64 WHERE site = 7;
+SELECT min(who) FROM visits SAMPLE 64 OFFSET 256;
+SELECT count() FROM visits SAMPLE 20000;
+SELECT count() FROM visits SAMPLE 0;
+-- expect:
+-- 0
+-- 64	8
+-- 64	4
+-- 0	0
+-- 32768
+-- 512
+-- 512
+
+-- case truncate_all: the tables of one database, but not what its views write elsewhere
+CREATE DATABASE d;
+CREATE TABLE outside (n UInt8) ENGINE = Memory;
+CREATE TABLE d.a (n UInt8) ENGINE = MergeTree ORDER BY n;
+CREATE TABLE d.b ENGINE = Log AS SELECT 1 AS n;
+CREATE VIEW d.plain AS SELECT * FROM d.a;
+CREATE MATERIALIZED VIEW d.own ENGINE = Memory AS SELECT * FROM d.a;
+CREATE MATERIALIZED VIEW d.feeds TO default.outside AS SELECT * FROM d.a;
+CREATE VIEW counts AS SELECT (SELECT count() FROM d.a) AS a, (SELECT count() FROM d.b) AS b, (SELECT count() FROM d.own) AS c, (SELECT count() FROM outside) AS e;
+INSERT INTO d.a VALUES (1);
+BEGIN;
+TRUNCATE ALL TABLES FROM d;
+ROLLBACK;
+TRUNCATE ALL TABLES FROM d SETTINGS max_table_size_to_drop = 1;
+TRUNCATE TABLES FROM d ILIKE 'B%';
+TRUNCATE TABLES FROM d NOT LIKE '%';
+SELECT * FROM counts;
+TRUNCATE ALL TABLES FROM d;
+SELECT * FROM counts;
+TRUNCATE ALL TABLES FROM IF EXISTS missing;
+TRUNCATE ALL TABLES FROM missing;
+-- expect:
+-- error 48
+-- error 359
+-- 1	0	1	1
+-- 0	0	0	1
+-- error 81
+
+-- case temporary_merges: a temporary table of a merging engine is read as if it were merged
+CREATE TEMPORARY TABLE stock (item LowCardinality(String), n Int32) ENGINE = SummingMergeTree ORDER BY lower(item);
+SELECT count() FROM stock;
+INSERT INTO stock VALUES ('b', 2), ('a', 1), ('b', 3);
+INSERT INTO stock VALUES ('a', -1);
+SELECT * FROM stock;
+INSERT INTO stock SELECT item, -n FROM stock;
+SELECT count() FROM stock;
+CREATE TEMPORARY TABLE latest ENGINE = ReplacingMergeTree ORDER BY k AS SELECT number % 2 AS k, [number] AS v FROM numbers(1000);
+SELECT * FROM latest FINAL WHERE v[1] < 999;
+SELECT (1, [999]) IN latest, (1, [1]) IN latest;
+CREATE TEMPORARY TABLE signs (k UInt8, s Int8) ENGINE = CollapsingMergeTree(s) ORDER BY k;
+CREATE TEMPORARY TABLE keyless (k UInt8) ENGINE = ReplacingMergeTree ORDER BY other;
+-- expect:
+-- 0
+-- b	5
+-- 0
+-- 0	[998]
+-- 1	0
+-- error 48
+-- error 47
+
+-- case workloads: they form one tree
+CREATE WORKLOAD all;
+CREATE WORKLOAD IF NOT EXISTS slow IN all SETTINGS priority = 9;
+CREATE OR REPLACE WORKLOAD slow IN all SETTINGS priority = -1, max_requests = 2;
+CREATE WORKLOAD IF NOT EXISTS slow IN all;
+SELECT parent, create_query FROM system.workloads WHERE name = 'slow';
+CREATE WORKLOAD all;
+CREATE WORKLOAD second;
+CREATE WORKLOAD orphan IN missing;
+CREATE WORKLOAD odd IN all SETTINGS colour = 1;
+CREATE OR REPLACE WORKLOAD all IN slow;
+DROP WORKLOAD all;
+CREATE RESOURCE cpu (WORKER THREAD);
+DROP WORKLOAD slow;
+DROP WORKLOAD IF EXISTS slow;
+SELECT name FROM system.workloads;
+-- expect:
+-- all	CREATE WORKLOAD slow IN `all` SETTINGS priority = -1, max_requests = 2
+-- error 36
+-- error 36
+-- error 36
+-- error 36
+-- error 36
+-- error 36
+-- error 48
+-- all
+
+-- case explain_options: each option changes the text
+SELECT countIf(explain LIKE '%Header: n UInt64'), countIf(explain LIKE '%Sort description%'), countIf(explain = 'Sorting') FROM (EXPLAIN header = 1, actions = 0, description = 0 SELECT number * 2 AS n FROM numbers(3) ORDER BY n);
+SELECT JSONExtractString(explain, 1, 'Plan', 'Details', 1) FROM (EXPLAIN PIPELINE json = 1 SELECT '"') FORMAT TSVRaw;
+SELECT count() FROM (EXPLAIN QUERY TREE SELECT 1 AS x) WHERE explain LIKE '%Header: x UInt8';
+EXPLAIN PIPELINE graph = 1 SELECT 1;
+-- expect:
+-- 1	0	1
+-- Output: '"'
+-- 1
+-- error 115
+
+-- case checks_of_definitions: what protects no rows passes, and what ClickHouse refuses does not
+CREATE TABLE t (n UInt8) ENGINE = MergeTree ORDER BY n SETTINGS index_granularity = 64;
+INSERT INTO t VALUES (1);
+ALTER TABLE t MODIFY SETTING index_granularity = 64;
+ALTER TABLE t MATERIALIZE INDEX IF EXISTS missing SETTINGS mutations_sync = 1;
+ALTER TABLE t MODIFY SETTING index_granularity = 32;
+ALTER TABLE t ADD PROJECTION p (SELECT n, count() GROUP BY n, n);
+CREATE TABLE twice (n UInt8, PROJECTION p (SELECT n, count() GROUP BY n, n)) ENGINE = MergeTree ORDER BY n;
+CREATE TABLE m (a Nullable(String), b Nullable(String)) ENGINE = Memory;
+ALTER TABLE m MODIFY COLUMN a String;
+INSERT INTO m VALUES ('', NULL);
+ALTER TABLE m MODIFY COLUMN b String;
+-- expect:
+-- error 472
+-- error 36
+-- error 36
+-- error 48
+
+-- case no_stand_ins: system columns show the values that there are
+CREATE TABLE t (n UInt8 STATISTICS(uniq)) ENGINE = MergeTree ORDER BY n SETTINGS index_granularity = 2 AS SELECT number FROM numbers(6);
+CREATE VIEW v AS SELECT * FROM t WHERE n IN ({a:UInt8}, {a:UInt8} + 1);
+SELECT index_granularity_bytes_in_memory FROM system.parts WHERE table = 't';
+SELECT statistics FROM system.columns WHERE table = 't';
+SELECT metadata_path LIKE 'store/%/v.sql', metadata_modification_time > '2020-01-01', parameterized_view_parameters FROM system.tables WHERE name = 'v';
+SELECT content_type FROM system.formats WHERE name = 'JSON';
+SHOW CREATE TABLE system.one;
+-- expect:
+-- 32
+-- uniq
+-- 1	1	[('a','UInt8')]
+-- application/json; charset=UTF-8
+-- CREATE TABLE system.one\n(\n    `dummy` UInt8\n)\nENGINE = SystemOne
