@@ -14,10 +14,16 @@ import org.junit.jupiter.api.Test;
  * -Dcoppice.pages=write} writes it anew.
  */
 class CompatibilityPageTest {
+  /** What stands before it is written by hand. */
+  private static final String HEADING = "## Parts\n\n";
+
   @Test
   void pageSaysWhatTheGoldensShow() throws Exception {
-    StringBuilder page = new StringBuilder();
-    page.append("# Compatibility with ClickHouse, part by part\n\n");
+    Path file = root().resolve("docs/testing/compatibility.md");
+    String present = Files.readString(file);
+    assertThat(present).contains(HEADING);
+    StringBuilder page =
+        new StringBuilder(present.substring(0, present.indexOf(HEADING)) + HEADING);
     page.append(
         "Written by `CompatibilityPageTest` from parts that real engines wrote (`data-fixtures`). *Read*: the"
             + " rows are those that the\nengine printed. *Rebuilt*: the inserted rows, built here with the"
@@ -57,7 +63,7 @@ class CompatibilityPageTest {
           "%s: %d goldens, %d read, %d rebuilt to equal bytes%n",
           engine.version(), Golden.all(engine).size(), read, rebuilt);
     }
-    Path file = root().resolve("docs/testing/compatibility.md");
+
     if ("write".equals(System.getProperty("coppice.pages"))) {
       Files.createDirectories(file.getParent());
       Files.writeString(file, page);
