@@ -19,6 +19,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Statements in a {@link CrowdedHost} with 256 MiB, which ends at the first OutOfMemoryError. This
@@ -127,6 +129,18 @@ class CrowdedHostTest {
     String url = "jdbc:coppice:" + directory.resolve("values");
     assertThat(ForkedJvm.run(List.of("-XX:+UseG1GC"), LargeJavaValues.class, 256, 1024, url))
         .contains("refused: INSERT", "refused: DELETE", "refused: SELECT");
+  }
+
+  /** Regression: an array of a third of the heap was admitted, and found no room in one piece. */
+  @ParameterizedTest
+  @ValueSource(strings = {"-XX:+UseG1GC", "-XX:+UseSerialGC", "-XX:+UseParallelGC"})
+  void aValueThatOutgrowsAnEmptyHeapIsRefused(String collector) throws Exception {
+    assertThat(
+            ForkedJvm.run(List.of(collector), GrowingValues.class, 256, 1024)
+                .lines()
+                .filter(line -> line.startsWith("=\t")))
+        .hasSameSizeAs(GrowingValues.EXPRESSIONS)
+        .allMatch(line -> line.contains("\terror 241:"));
   }
 
   @Test

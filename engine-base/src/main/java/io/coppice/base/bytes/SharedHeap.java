@@ -157,15 +157,26 @@ final class SharedHeap {
     if (arrayBytes < maxBytes / 32) { // else the margin is too small for what is not known
       used = Math.min(used, survivedBytes + Math.max(grown, largeBytes));
     }
-    // A concurrent collector needs the room in one piece. The others free all garbage in time.
-    long gapBytes = Math.max(arrayBytes / 2, Math.min(2 * arrayBytes, maxBytes / 8));
-    if (used + arrayBytes + (collector.isConcurrent() ? gapBytes : -garbageBytes)
-        > maxBytes - marginBytes) {
+    // A stopping collector frees all garbage in time.
+    long live = collector.isConcurrent() ? used : used - garbageBytes;
+    if (live + arrayBytes + unusableBytes(arrayBytes, marginBytes) > maxBytes) {
       return false;
     }
     lastLargeBytes = Math.max(regionBytes(arrayBytes), arrayBytes);
     largeBytes += lastLargeBytes;
     return true;
+  }
+
+  /**
+   * The margin, and the free heap that an array may be unable to use. G1 does not move the array
+   * that this one replaces, which may cut the free heap in two. Other collectors put an array that
+   * outgrows eden into the old generation, which is two thirds of the heap.
+   */
+  private long unusableBytes(long arrayBytes, long marginBytes) {
+    if (collector.isConcurrent()) {
+      return marginBytes + Math.max(arrayBytes, Math.min(2 * arrayBytes, maxBytes / 8));
+    }
+    return arrayBytes > maxBytes / 8 ? Math.max(marginBytes, maxBytes / 3) : marginBytes;
   }
 
   /**
