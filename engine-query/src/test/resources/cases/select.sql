@@ -364,3 +364,10 @@ SELECT 1 ORDER BY -2;
 -- 1	1
 -- 2	0
 -- error 36
+
+-- case keys_in_brackets: the elements of a tuple in GROUP BY are keys
+SELECT a, b, count() FROM (SELECT number % 2 AS a, number > 2 AS b FROM numbers(4)) GROUP BY (a, b) ORDER BY (a, b);
+-- expect:
+-- 0	0	2
+-- 1	0	1
+-- 1	1	1

@@ -3,6 +3,7 @@ package io.coppice.query.analyze;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Join;
@@ -541,7 +542,22 @@ final class SelectAnalyzer {
         ? items.stream()
             .filter(item -> !AggregatePlan.in(item) && !WindowAnalyzer.in(item))
             .toList()
-        : select.groupBy().stream().map(key -> positional(key, items)).toList();
+        : select.groupBy().stream()
+            .flatMap(key -> flattened(positional(key, items), items))
+            .toList();
+  }
+
+  /** {@code GROUP BY (a, b)} has two keys, unless the tuple is selected or has subtotals. */
+  private Stream<Expression> flattened(Expression key, List<Expression> items) {
+    return key instanceof FunctionCall call
+            && call.name().equals("tuple")
+            && !call.arguments().isEmpty()
+            && call.arguments().stream().allMatch(Trees::hasColumns)
+            && select.subtotals().isEmpty()
+            && !select.withTotals()
+            && !items.contains(key)
+        ? call.arguments().stream()
+        : Stream.of(key);
   }
 
   /** Replaces an integer by the item at that position; -1 is the last. Other expressions stay. */
