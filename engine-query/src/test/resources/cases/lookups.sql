@@ -175,3 +175,11 @@ SELECT dictHas('trusted', toIPv4('10.0.0.9'));
 -- error 27
 -- error 27
 -- 1
+
+-- case join_table_with_nulls: joinGet follows the join_use_nulls of its table
+CREATE TABLE towns (id UInt64, name String, codes Array(UInt8)) ENGINE = Join(ANY, LEFT, id) SETTINGS join_use_nulls = 1;
+INSERT INTO towns VALUES (1, 'Cork', [2]);
+SELECT joinGet('towns', 'name', number), joinGet('towns', 'codes', number) FROM numbers(2);
+-- expect:
+-- \N	[]
+-- Cork	[2]

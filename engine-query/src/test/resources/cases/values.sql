@@ -546,3 +546,20 @@ SELECT n.null, sum(n.null) FROM t GROUP BY GROUPING SETS ((n.null), ()) ORDER BY
 -- 0	0
 -- 0	1
 -- 1	1
+
+-- case enum_with_digits_as_names: a number of JSON is an element's value, and a string is its name
+SELECT toInt8(e), a FROM format(JSONEachRow, $$e Enum8('5' = 6, '6' = 5), a Array(Enum8('5' = 6, '6' = 5))$$, '{"e": 5, "a": [5]} {"e": "5", "a": ["5"]}');
+SELECT * FROM format(JSONEachRow, $$e Enum8('200' = 1, '404' = 2)$$, '{"e": 404}');
+SELECT * FROM format(JSONEachRow, $$e Enum8('1' = 0, '2' = 1)$$, '{"e": 2}');
+-- expect:
+-- 5	['6']
+-- 6	['5']
+-- 404
+-- error 691
+
+-- case reverse_and_repeat: reverse takes an array, and a count above 2^63 is not negative
+SELECT reverse([1, 2]);
+SELECT repeat('a', 18000000000000000000);
+-- expect:
+-- [2,1]
+-- error 131

@@ -122,7 +122,7 @@ public final class Lookups {
   public LookupShape shape(TableVersion table) {
     return table.storage() instanceof DictionaryStorage dictionary
         ? dictionary.dictionary().shape()
-        : SmallEngines.shape(table.name(), table.definition());
+        : SmallEngines.shape(table.name(), table.definition()).under(table.create().settings());
   }
 
   /** What a dictionary reads, for people. */

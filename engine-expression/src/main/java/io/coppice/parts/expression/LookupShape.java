@@ -2,8 +2,11 @@ package io.coppice.parts.expression;
 
 import io.coppice.base.check.Internal;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.type.DataType;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -11,12 +14,29 @@ import java.util.Optional;
  *
  * @param columns the keys, then the two bounds of a range if it has one, then the attributes
  * @param parent the attribute that is HIERARCHICAL
+ * @param usesNulls whether {@code joinGet} gives NULL for a key that is not there
  */
 @Internal
 public record LookupShape(
-    String name, List<Column> columns, int keyCount, Kind kind, Optional<String> parent) {
+    String name,
+    List<Column> columns,
+    int keyCount,
+    Kind kind,
+    Optional<String> parent,
+    boolean usesNulls) {
   public LookupShape {
     columns = List.copyOf(columns);
+  }
+
+  public LookupShape(
+      String name, List<Column> columns, int keyCount, Kind kind, Optional<String> parent) {
+    this(name, columns, keyCount, kind, parent, false);
+  }
+
+  /** This shape, for a Join table with these settings. */
+  public LookupShape under(Map<String, Literal> settings) {
+    return new LookupShape(
+        name, columns, keyCount, kind, parent, QueryKeys.JOIN_USE_NULLS.in(settings));
   }
 
   /** Which of the rows a key finds. */

@@ -263,9 +263,19 @@ public abstract class LeafParser {
     private final EnumNames names;
     private final NumberParser numbers = new NumberParser(PlainType.INT16, OutOfRange.REFUSE);
 
+    /** Whether an element has the value of another as its name. */
+    private final boolean ambiguous;
+
     OfEnum(EnumType type) {
       this.type = type;
       this.names = new EnumNames(type);
+      this.ambiguous =
+          type.entries().stream()
+              .filter(one -> one.name().matches("-?\\d{1,5}"))
+              .anyMatch(
+                  one ->
+                      Integer.parseInt(one.name()) != one.value()
+                          && names.has(Integer.parseInt(one.name())));
     }
 
     @Override
@@ -277,6 +287,23 @@ public abstract class LeafParser {
         throw wrong(ErrorCode.UNKNOWN_ELEMENT_OF_ENUM, "an element of " + shown, bytes, from, to);
       }
       put(value != null ? value : numbers.low(), type.widthBytes(), vector, row);
+    }
+
+    /** A number without quotes is an element's value. It is a name only if no name is ambiguous. */
+    @Override
+    void bare(byte[] bytes, int from, int to, FieldVector vector, int row) {
+      if (numbers.readInteger(bytes, from, to) && names.has(numbers.low())) {
+        put(numbers.low(), type.widthBytes(), vector, row);
+      } else if (ambiguous) {
+        throw wrong(
+            ErrorCode.UNKNOWN_ELEMENT_OF_ENUM,
+            "a value of the enum, or a name in quotes",
+            bytes,
+            from,
+            to);
+      } else {
+        text(bytes, from, to, vector, row);
+      }
     }
   }
 

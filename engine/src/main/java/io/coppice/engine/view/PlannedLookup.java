@@ -35,7 +35,8 @@ public record PlannedLookup(CreateTable create) implements StoredObjects, Stored
   public LookupShape shape() {
     return create.dictionary().isPresent()
         ? new DictionaryDefinition(create.name(), create).shape()
-        : SmallEngines.shape(create.name(), TableDefinition.ofStored(create, Profile.MODERN));
+        : SmallEngines.shape(create.name(), TableDefinition.ofStored(create, Profile.MODERN))
+            .under(create.settings());
   }
 
   @Override

@@ -225,7 +225,7 @@ public final class LookupFunctions {
           attribute,
           type.text());
     }
-    if (!withDefault && !name.endsWith("OrNull")) {
+    if (!withDefault && !name.endsWith("OrNull") && !(shape.usesNulls() && !type.isContainer())) {
       return found(keys, place);
     }
     if (!withDefault) {

@@ -87,9 +87,12 @@ public final class StringFunctions {
         call -> inCase(call, true));
     family.add(
         "reverse(String)",
-        "The bytes in reverse order.",
+        "The bytes, or the elements of an array, in reverse order.",
         "reverse('abc') => 'cba'",
-        call -> mapped(call, (args, rows) -> reversed((Values.Strings) args[0])));
+        call ->
+            call.count() == 1 && call.type(0).isArray()
+                ? call.resolveAs("arrayReverse")
+                : mapped(call, (args, rows) -> reversed((Values.Strings) args[0])));
     family.add(
         "substring(String, 2, 5)",
         "The bytes from a position, of an optional length. Negative numbers count from the end.",
@@ -307,6 +310,7 @@ public final class StringFunctions {
     call.requireCount(2, 2);
     TextArguments.plainString(call, 0);
     TextArguments.integer(call, 1);
+    boolean unsigned = call.type(1) == PlainType.UINT64;
     return new Resolved(
         PlainType.STRING,
         (args, rows) -> {
@@ -316,10 +320,13 @@ public final class StringFunctions {
               args,
               rows,
               (row, out) -> {
-                long times = Math.max(0, counts.get(row));
-                if (times > 1000000 || times * strings.length(row) > MAX_REPEATED) {
+                long times = unsigned ? counts.get(row) : Math.max(0, counts.get(row));
+                if (Long.compareUnsigned(times, 1000000) > 0
+                    || times * strings.length(row) > MAX_REPEATED) {
                   throw EngineException.of(
-                      ErrorCode.TOO_LARGE_STRING_SIZE, "repeat: %d times is too often", times);
+                      ErrorCode.TOO_LARGE_STRING_SIZE,
+                      "repeat: %s times is too often",
+                      Long.toUnsignedString(times));
                 }
                 cycle(
                     strings.bytes,
