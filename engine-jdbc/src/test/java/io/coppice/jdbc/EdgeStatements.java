@@ -124,6 +124,8 @@ final class EdgeStatements {
       case 6 -> "SELECT (SELECT %s FROM e WHERE id < %d)".formatted(name, random.nextInt(3));
       case 7 -> "SELECT CAST(s AS %s) FROM e%s".formatted(any(ALL).type(), oneRow());
       case 8, 9 -> "SELECT id, " + time() + " FROM e";
+      // H2 rounds a remainder to the type of its divisor, so it is no operand.
+      case 10 -> "SELECT MOD(%s, %s) FROM e%s".formatted(number(0), number(0), oneRow());
       default -> "SELECT " + number(2) + " FROM e" + oneRow();
     };
   }
@@ -152,9 +154,10 @@ final class EdgeStatements {
             ? any("1", "(-1)", "2", "0.5", "2147483647")
             : number(random.nextInt(depth));
     return switch (random.nextInt(7)) {
-      case 0 -> "(%s(%s))".formatted(any("ABS", "-", "FLOOR", "CEIL", "ROUND"), value);
+      case 0 -> "(%s(%s))".formatted(any("ABS", "-", "ROUND"), value);
       case 1, 2 -> "CAST(%s AS %s)".formatted(any(value, value, REAL.name()), any(NUMBERS).type());
-      case 3 -> "MOD(%s, %s)".formatted(value, other);
+      // The standard leaves the type of an integer's FLOOR open.
+      case 3 -> "%s(%s)".formatted(any("FLOOR", "CEIL"), any("d4", "d18", "d38"));
       default -> "(%s %s %s)".formatted(value, any("+", "-", "*"), other);
     };
   }

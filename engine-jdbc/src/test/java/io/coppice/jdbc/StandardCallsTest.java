@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.seed.Seeds;
 import java.math.BigDecimal;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.JDBCType;
@@ -32,6 +33,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The calls of JDBC that had other results with {@code standard_sql} than in DuckDB and H2. */
 class StandardCallsTest {
@@ -112,6 +114,14 @@ class StandardCallsTest {
             row.getTimestamp(2, Calendar.getInstance(TimeZone.getTimeZone("America/New_York")))
                 .toInstant())
         .hasToString("2024-01-01T15:00:00Z");
+  }
+
+  @Test
+  void anEarlyDayIsFoundInAFile(@TempDir Path directory) throws SQLException {
+    String file = "file('" + directory.resolve("days.native") + "')";
+    database.run("INSERT INTO FUNCTION " + file + " SELECT day FROM t");
+    assertThat(database.answer("SELECT day FROM " + file + " WHERE day > DATE '1960-01-01'"))
+        .isEqualTo("1960-05-01");
   }
 
   @Test

@@ -271,12 +271,16 @@ final class Conversions {
 
   /** The type of some values together. A string literal takes the type of the others. */
   DataType common(List<Value> values) {
+    return common(values, Types.MAX_DIGITS);
+  }
+
+  DataType common(List<Value> values, int maxDigits) {
     Value common = Value.NULL;
     for (Value value : values) {
       if (value.text().isEmpty()) {
         Value before = common;
         DataType type =
-            Types.common(before.type(), value.type(), Types.MAX_DIGITS)
+            Types.common(before.type(), value.type(), maxDigits)
                 .orElseGet(() -> ofClickHouse(before, value));
         common = Value.of(value.sql(), type);
       }

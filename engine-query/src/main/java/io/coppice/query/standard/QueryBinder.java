@@ -127,7 +127,7 @@ final class QueryBinder {
     for (Field field : first) {
       int place = fields.size();
       List<Value> column = operands.stream().map(one -> one.fields().get(place).value()).toList();
-      DataType common = binding.conversions.common(column);
+      DataType common = binding.conversions.common(column, Types.WORKING_DIGITS);
       DataType type =
           Types.nullable(
               common == PlainType.NOTHING ? PlainType.INT32 : common,
