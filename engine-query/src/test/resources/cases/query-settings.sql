@@ -248,6 +248,26 @@ SELECT name, engine FROM system.tables WHERE database = currentDatabase() ORDER 
 -- d	MergeTree
 -- e	View
 
+-- case default_engine_without_key: an implied engine must not make all rows replace each other
+SET default_temporary_table_engine = 'ReplacingMergeTree';
+-- 26.7: accepted
+CREATE TEMPORARY TABLE t (k Int8);
+-- expect:
+-- error 119
+
+-- case listed_materialized_column: a format with names passes over it, as in earlier releases
+CREATE TABLE t (k Int8, m Int8 MATERIALIZED k + 1) ORDER BY k;
+-- 26.7: error 44
+INSERT INTO t (k, m) FORMAT JSONEachRow {"k": 1} {"k": 2, "m": 9};
+INSERT INTO t (k, m) VALUES (3, 9);
+INSERT INTO t (k, m) SELECT 3, 9;
+-- 26.7: []
+SELECT arraySort(groupArray(m)) FROM t;
+-- expect:
+-- error 44
+-- error 44
+-- [2,3]
+
 -- case implied_clauses: settings stand for IF NOT EXISTS, and drop UNIQUE
 CREATE TABLE t (k Int8, v Int8) ORDER BY k;
 CREATE UNIQUE INDEX i ON t (v) TYPE minmax;

@@ -31,6 +31,7 @@ public final class BackupSettings {
           ServerKeys.BACKUP_RESTORE_S3_RETRY_ATTEMPTS.name(),
           ServerKeys.BACKUP_RESTORE_S3_RETRY_INITIAL_BACKOFF_MS.name(),
           ServerKeys.BACKUP_RESTORE_S3_RETRY_MAX_BACKOFF_MS.name(),
+          ServerKeys.RESTORE_REPLACE_EXTERNAL_DICTIONARY_SOURCE_TO_NULL.name(),
           ServerKeys.S3_REQUEST_TIMEOUT_MS.name());
 
   /** Carries the operation's UUID to the hosts of a cluster. */
@@ -317,6 +318,10 @@ public final class BackupSettings {
 
   boolean allowSeparate() {
     return flag(ALLOW_SEPARATE, false);
+  }
+
+  boolean refusesExternalSources() {
+    return ServerKeys.RESTORE_REPLACE_EXTERNAL_DICTIONARY_SOURCE_TO_NULL.in(values);
   }
 
   boolean oneReplica() {

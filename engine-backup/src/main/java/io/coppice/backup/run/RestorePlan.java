@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.parse.TableReferences;
+import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
@@ -291,6 +292,17 @@ final class RestorePlan {
         && databases.stream()
             .noneMatch(one -> one.database().equals(database) && one.engine().isPresent())) {
       target.checkNewUuid(stored, settings.withData());
+    }
+    if (missing
+        && settings.refusesExternalSources()
+        && stored
+            .dictionary()
+            .filter(one -> one.source().name().equals("FILE") || one.remoteAddress().isPresent())
+            .isPresent()) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "%s = 1 cannot replace its source; leave it out with EXCEPT TABLES",
+          ServerKeys.RESTORE_REPLACE_EXTERNAL_DICTIONARY_SOURCE_TO_NULL);
     }
     CreateTable create = stored.withUuid(uuid);
     if (create.view().isPresent()) {

@@ -93,7 +93,10 @@ public final class SettingsRegistry {
   @Internal
   public static boolean changesResultOfClickHouse(String name) {
     return ofQueries().containsKey(name)
-        && ofQueries().get(name).group().matches("at-limit|odd-input|analyzer|newest|materialized");
+        && ofQueries()
+            .get(name)
+            .group()
+            .matches("at-limit|odd-input|analyzer|newest|materialized|inference");
   }
 
   /** The reasons for statuses, by {@link RegisteredSetting#group}. */

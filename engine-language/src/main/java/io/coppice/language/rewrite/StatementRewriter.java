@@ -255,7 +255,8 @@ public abstract class StatementRewriter {
         all(column.codecs(), this::definition),
         all(column.statistics(), this::definition),
         column.ttl().map(this::expression),
-        column.settings());
+        column.settings(),
+        column.saysNotNull());
   }
 
   private CreateTable.Index index(CreateTable.Index index) {

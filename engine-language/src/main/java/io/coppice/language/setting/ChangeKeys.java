@@ -191,7 +191,7 @@ public final class ChangeKeys {
       KEYS.choice(
               "default_temporary_table_engine",
               "DefaultTableEngine",
-              "Memory|MergeTree|None|Log|StripeLog|ReplacingMergeTree|ReplicatedMergeTree|ReplicatedReplacingMergeTree",
+              "Memory|MergeTree|None|Log|StripeLog|ReplacingMergeTree|ReplicatedMergeTree|ReplicatedReplacingMergeTree|SharedMergeTree|SharedReplacingMergeTree",
               "The engine of a temporary table that names none.")
           .with(COMPLETES_DEFINITION, NOT_SENT_WITH_QUERY, READONLY_MAY_CHANGE);
 

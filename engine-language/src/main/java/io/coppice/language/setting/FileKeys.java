@@ -91,6 +91,12 @@ public final class FileKeys {
           "http_skip_not_found_url_for_globs",
           true,
           "url() passes over the addresses of a pattern that answer 404.");
+  public static final SettingKey<Boolean> ENABLE_URL_ENCODING =
+      KEYS.flag(
+              "enable_url_encoding",
+              false,
+              "url() refuses a path with %2F, which ClickHouse would decode to a slash.")
+          .with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Long> MAX_HTTP_GET_REDIRECTS =
       KEYS.count("max_http_get_redirects", 0, "How many redirects a request of url() follows.");
   public static final SettingKey<Long> GLOB_EXPANSION_MAX_ELEMENTS =

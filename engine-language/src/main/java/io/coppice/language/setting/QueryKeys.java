@@ -282,8 +282,15 @@ public final class QueryKeys {
       KEYS.flag(
               "apply_deleted_mask",
               true,
-              "With 0, a query also reads the rows that DELETE FROM has marked and no merge has removed.")
+              "With 0, a query also reads the rows that DELETE FROM has marked and no merge has removed. A restricted user needs ALTER DELETE for that.")
           .with(CHANGES_CLAUSES, CHANGES_ROWS);
+
+  public static final SettingKey<Boolean> APPLY_ROW_POLICY_AFTER_FINAL =
+      KEYS.flag(
+              "apply_row_policy_after_final",
+              true,
+              "With 0, FINAL merges only the rows that the row policies show.")
+          .with(CHANGES_ROWS, READONLY_MAY_CHANGE);
 
   public static final SettingKey<Boolean> EXACT_ROWS_BEFORE_LIMIT =
       KEYS.flag(

@@ -113,6 +113,13 @@ public final class ServerKeys {
           30_000,
           "How long one read or write of a socket to S3 may block; 0 for no limit.");
 
+  public static final SettingKey<Boolean> RESTORE_REPLACE_EXTERNAL_DICTIONARY_SOURCE_TO_NULL =
+      KEYS.flag(
+              "restore_replace_external_dictionary_source_to_null",
+              false,
+              "RESTORE refuses a dictionary that reads a file or another server, where ClickHouse replaces its source.")
+          .with(SettingKey.Trait.READONLY_MAY_CHANGE);
+
   public static final SettingKey<String> LOG_COMMENT =
       KEYS.text("log_comment", "", "A text that system.query_log shows beside the statement.")
           .with(SettingKey.Trait.READONLY_MAY_CHANGE);

@@ -312,7 +312,10 @@ final class SeparatedLayout {
     }
     double bestScore = score(best);
     boolean oneColumn = wanted.isPresent() && wanted.get().fields() == 1 && !format.names();
-    if (candidates.equals(SEPARATORS) && !oneColumn && best.anyHas(';')) {
+    if (candidates.equals(SEPARATORS)
+        && !oneColumn
+        && best.anyHas(';')
+        && !onlyEndsWithSemicolon(head)) {
       Sample semicolons = sample(head, ';', ends);
       if (semicolons.fields() > 1 && score(semicolons) == 1 && semicolons.hasOnlyDecimalCommas()) {
         return semicolons; // although commas fit too, as in tea;12,50
@@ -327,6 +330,12 @@ final class SeparatedLayout {
       }
     }
     return best;
+  }
+
+  /** Whether the only semicolon may be that of the statement, as in {@code FORMAT CSV 3,9;}. */
+  private static boolean onlyEndsWithSemicolon(byte[] head) {
+    String text = new String(head, StandardCharsets.ISO_8859_1).stripTrailing();
+    return text.indexOf(';') == text.length() - 1;
   }
 
   /** How well a separator fits, from 0 to 1. */

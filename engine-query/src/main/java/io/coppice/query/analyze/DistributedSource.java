@@ -18,6 +18,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.SubcolumnCalls;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDependencies;
+import io.coppice.query.clause.NullMembers;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
@@ -79,7 +80,10 @@ final class DistributedSource implements Relation {
   private final Map<ReadGuard, Boolean> guards = new LinkedHashMap<>();
 
   private DistributedSource(
-      ShardedTable table, List<ColumnDefinition> columns, List<List<String>> qualifiers) {
+      Context context,
+      ShardedTable table,
+      List<ColumnDefinition> columns,
+      List<List<String>> qualifiers) {
     this.table = table;
     this.qualifiers = qualifiers;
     for (ColumnDefinition column : columns) {
@@ -100,6 +104,7 @@ final class DistributedSource implements Relation {
     }
     OF_PARTS.forEach(types::putIfAbsent);
     types.put(SHARD_NUM, PlainType.UINT32);
+    aliases.replaceAll((name, value) -> NullMembers.ofColumn(value, context, types));
   }
 
   static DistributedSource of(Context context, TableVersion table, Optional<String> alias) {
@@ -107,6 +112,7 @@ final class DistributedSource implements Relation {
     String name = table.name().table();
     DistributedSource source =
         new DistributedSource(
+            context,
             new ShardedTable(
                 shards.cluster(),
                 new Select.Source.Table(shards.remoteTable(), Optional.empty()),
@@ -158,7 +164,7 @@ final class DistributedSource implements Relation {
       }
     }
     return new DistributedSource(
-        table, columns, alias.map(one -> List.of(List.of(one))).orElse(List.of()));
+        context, table, columns, alias.map(one -> List.of(List.of(one))).orElse(List.of()));
   }
 
   /** The table function in a {@code remote()}, with the names that it has in this session. */

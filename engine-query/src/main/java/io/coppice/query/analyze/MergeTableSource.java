@@ -15,6 +15,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.search.TextIndex;
+import io.coppice.query.clause.NullMembers;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Conjuncts;
 import io.coppice.query.context.Context;
@@ -204,11 +205,16 @@ final class MergeTableSource extends DeclaredSource {
         List<OutputColumn> all = new ArrayList<>(kept.columns());
         List<Expression> computed = new ArrayList<>(kept.expressions());
         all.add(first);
-        computed.add(supply.value(first.name()));
+        computed.add(NullMembers.ofColumn(supply.value(first.name()), context, rows.types()));
         rows = new PlanNode.Compute(rows, all, computed);
         supply = supply.with(first);
       }
-      List<Expression> values = names.stream().map(supply::value).toList();
+      Map<String, DataType> given = rows.types();
+      List<Expression> values =
+          names.stream()
+              .map(supply::value)
+              .map(one -> NullMembers.ofColumn(one, context, given))
+              .toList();
       parts.add(PlanNode.Project.of(rows, wanted, values, context.compiler(rows.types())));
     }
     return parts.size() == 1 ? parts.get(0) : new PlanNode.Union(parts, wanted);

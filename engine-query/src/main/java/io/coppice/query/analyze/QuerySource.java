@@ -130,7 +130,9 @@ abstract class QuerySource extends DeclaredSource {
     return PlanNode.Project.of(
         new PlanNode.Subquery(plan, List.of()),
         wanted,
-        names.stream().map(supply::value).toList(),
+        names.stream()
+            .map(one -> NullMembers.ofColumn(supply.value(one), inside, plan.types()))
+            .toList(),
         inside.compiler(plan.types()));
   }
 
@@ -151,7 +153,9 @@ abstract class QuerySource extends DeclaredSource {
       if (same.isPresent()
           && types().keySet().containsAll(Conjuncts.names(condition))
           && (inOrder || safe.cannotFail(condition) || TextIndexes.searches(condition))) {
-        early.add(supply.over(same.get()));
+        Expression moved = supply.over(same.get());
+        boolean given = Conjuncts.names(condition).stream().allMatch(supply::isComplete);
+        early.add(given ? moved : NullMembers.ofColumn(moved, inside, plan.types()));
       } else {
         late.add(context.searches(subject -> textIndex(plan, subject)).bound(condition));
         inOrder = false;

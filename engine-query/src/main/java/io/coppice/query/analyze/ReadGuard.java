@@ -12,6 +12,7 @@ import io.coppice.language.access.Privilege;
 import io.coppice.language.access.Right;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
@@ -95,6 +96,18 @@ final class ReadGuard {
     }
   }
 
+  /** A DELETE takes rows from those who may only read. A plain view leaves that to its tables. */
+  static void requireDeletedRows(Context context, TableName name) {
+    if (!QueryKeys.APPLY_DELETED_MASK.in(context.settings())
+        && context
+            .find(name)
+            .flatMap(table -> table.create().view())
+            .map(view -> view.materialized())
+            .orElse(true)) {
+      context.access().require(Privilege.named("ALTER DELETE"), context.accessPath(name));
+    }
+  }
+
   private static boolean readsAsDictionary(Context context, TableName name, List<String> path) {
     return context.access().has(Privilege.DICT_GET, path)
         && context.find(name).flatMap(table -> table.create().dictionary()).isPresent();
@@ -116,6 +129,7 @@ final class ReadGuard {
       context.access().require(Privilege.SELECT, own);
     }
     requireRestrictionsApply(context, name);
+    requireDeletedRows(context, name);
     return around(
         context,
         path,
@@ -175,6 +189,12 @@ final class ReadGuard {
       Context context, List<String> path, Relation relation, Expression policy) {
     CatalogVersion catalog = context.snapshot().get().catalog();
     return (!(relation instanceof MergeTableSource) && BlendedRows.in(catalog, path))
+        || (!QueryKeys.APPLY_ROW_POLICY_AFTER_FINAL.in(context.settings())
+            && context
+                .find(TableName.of(path.get(0), path.get(1)))
+                .flatMap(table -> table.create().engine())
+                .filter(engine -> engine.name().endsWith("MergeTree"))
+                .isPresent())
         || BlendedRows.mixesHidden(catalog, path, policy);
   }
 

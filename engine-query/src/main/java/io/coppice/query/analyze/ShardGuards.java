@@ -80,6 +80,7 @@ public final class ShardGuards {
       throws IOException {
     for (TableName name : requireSome(context, shards.table())) {
       ReadGuard.requireRestrictionsApply(context, name);
+      ReadGuard.requireDeletedRows(context, name);
       Optional<TableVersion> local = context.find(name);
       if (local.map(TableVersion::storage).filter(ShardGuards::readsOthers).isPresent()) {
         Context shard =

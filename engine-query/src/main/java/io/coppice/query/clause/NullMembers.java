@@ -13,6 +13,7 @@ import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Functions;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.function.FunctionDeclaration;
+import io.coppice.query.context.Context;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -101,6 +102,12 @@ public final class NullMembers {
         ? IntStream.range(list.offsets[0], list.offsets[1])
             .anyMatch(i -> SetMembers.holdsNull(list.elements, i))
         : SetMembers.holdsNull(value, 0);
+  }
+
+  /** The expression of a column, which does not follow the setting on a shard either. */
+  public static Expression ofColumn(
+      Expression value, Context context, Map<String, DataType> types) {
+    return isOn(context.settings()) ? unaffected(value, context.compiler(types)) : value;
   }
 
   /** An expression that was resolved without the setting, and may reach a shard that has it. */

@@ -124,6 +124,14 @@ final class WebLocation implements FileLocation {
       throw badUrl(base);
     }
     access.requireHost(address);
+    if (base == null
+        && FileKeys.ENABLE_URL_ENCODING.in(settings)
+        && address.getRawPath().toUpperCase(Locale.ROOT).contains("%2F")) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "url: %s = 1 is not supported for a path with %%2F; write a slash, or set it to 0",
+          FileKeys.ENABLE_URL_ENCODING);
+    }
     return address;
   }
 

@@ -26,6 +26,7 @@ import io.coppice.parts.column.Vectors;
 import io.coppice.parts.sent.SentBatch;
 import io.coppice.parts.sent.SentValues;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.SettingValue;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.text.BatchReader;
 import io.coppice.parts.text.BlockReader;
@@ -95,6 +96,17 @@ public final class Inserts {
     InsertRoute table =
         insert.source() instanceof Insert.Source.Rows ? routeInSnapshot(name) : route(name);
     List<ColumnDefinition> columns = columns(table, insert.columns());
+    if (SettingValue.isOn(context.settings(), "insert_allow_materialized_columns")) {
+      // A format with names would skip the values that the user has asked to store.
+      for (ColumnDefinition column : columns) {
+        if (column.defaultKind() == DefaultKind.MATERIALIZED) {
+          throw EngineException.of(
+              ErrorCode.ILLEGAL_COLUMN,
+              "column %s is MATERIALIZED: it is computed and cannot be given",
+              column.name());
+        }
+      }
+    }
     if (insert.source() instanceof Insert.Source.Rows rows) {
       Query.Body query = rows.query().body();
       if (!insert.takesData()) {
@@ -429,12 +441,6 @@ public final class Inserts {
     }
     Set<String> names = new HashSet<>();
     for (ColumnDefinition column : columns) {
-      if (column.defaultKind() == DefaultKind.MATERIALIZED) {
-        throw EngineException.of(
-            ErrorCode.ILLEGAL_COLUMN,
-            "column %s is MATERIALIZED: it is computed and cannot be given",
-            column.name());
-      }
       if (!names.add(column.name())) {
         throw EngineException.of(
             ErrorCode.DUPLICATE_COLUMN,

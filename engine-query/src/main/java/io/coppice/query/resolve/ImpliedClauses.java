@@ -17,8 +17,10 @@ import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.table.SettingsRegistry;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -65,7 +67,12 @@ public final class ImpliedClauses {
   }
 
   private CreateTable added(CreateTable given, SettingKey<String> engine) {
-    CreateTable create = withEngine(withNullables(given), engine);
+    // Whoever runs the printed text, which has no NOT NULL, must not apply these again.
+    Map<String, Literal> kept = new LinkedHashMap<>(given.settings());
+    boolean stated =
+        kept.keySet()
+            .removeIf(name -> SettingsRegistry.has(name, SettingKey.Trait.COMPLETES_DEFINITION));
+    CreateTable create = withEngine(withNullables(stated ? given.with(kept) : given), engine);
     return ChangeKeys.CREATE_IF_NOT_EXISTS.in(settings) && !create.orReplace()
         ? create.replacing(false, true)
         : create;
@@ -131,8 +138,11 @@ public final class ImpliedClauses {
       return create;
     }
     String engine = key.in(settings);
+    boolean keyless = create.orderBy().isEmpty() && create.primaryKey().isEmpty();
+    // Without a key, all rows would replace each other.
     // In standard SQL, an ENGINE clause would silently end the uniqueness of the key.
     if (engine.equals("None")
+        || (keyless && engine.contains("Replacing"))
         || (QueryKeys.STANDARD_SQL.in(settings) && create.primaryKey().isPresent())) {
       throw EngineException.of(
           ErrorCode.ENGINE_REQUIRED,
@@ -142,9 +152,7 @@ public final class ImpliedClauses {
           engine);
     }
     CreateTable whole = create.with(new Definition(engine, List.of()));
-    return engine.endsWith("MergeTree")
-            && create.orderBy().isEmpty()
-            && create.primaryKey().isEmpty()
+    return engine.endsWith("MergeTree") && keyless
         ? whole.with(new CreateTable.SortingKey(Expression.FunctionCall.of("tuple"), List.of()))
         : whole;
   }

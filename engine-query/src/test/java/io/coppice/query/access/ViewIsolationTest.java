@@ -72,6 +72,70 @@ class ViewIsolationTest {
   }
 
   @Test
+  void deletedRowsAreOnlyForThoseWhoMayDelete() {
+    db.admin(
+        "CREATE TABLE pub.t ORDER BY number AS SELECT * FROM numbers(4); DELETE FROM pub.t WHERE number > 1;"
+            + " CREATE VIEW pub.plain AS SELECT * FROM pub.t; CREATE VIEW pub.own"
+            + DEFINED
+            + "SELECT * FROM pub.t;"
+            + " CREATE TABLE pub.far AS pub.t ENGINE = Distributed(c, pub, t); GRANT ALTER DELETE ON pub.far TO ann;"
+            + " CREATE TABLE pub.merged AS pub.t ENGINE = Merge(pub, '^t$'); GRANT ALTER DELETE ON pub.merged TO ann");
+    String marked = " SETTINGS apply_deleted_mask = 0";
+    List<String> tables =
+        List.of(
+            "pub.t",
+            "pub.plain",
+            "pub.far",
+            "pub.merged",
+            "merge(pub, '^t$')",
+            "cluster(c, pub.t)");
+    tables.forEach(
+        one -> db.annFails(ErrorCode.ACCESS_DENIED, "SELECT count() FROM " + one + marked));
+    db.annFails(
+        ErrorCode.ACCESS_DENIED,
+        "SELECT * FROM pub.far WHERE number + 2 IN (SELECT * FROM pub.t" + marked + ")");
+    assertThat(db.ann("SELECT count() FROM pub.own" + marked)).isEqualTo("2");
+    db.admin(
+        "GRANT ALTER DELETE ON pub.t TO ann; CREATE ROW POLICY p ON pub.t USING number < 3 TO ann");
+    tables.forEach(
+        one -> assertThat(db.ann("SELECT count() FROM " + one + marked)).as(one).isEqualTo("3"));
+  }
+
+  @Test
+  void aPolicyAppliesBeforeFinalIfTheReaderAsks() {
+    db.admin(
+        "CREATE TABLE pub.t (k Int8, v Int8) ENGINE = ReplacingMergeTree ORDER BY k; SYSTEM STOP MERGES pub.t;"
+            + " INSERT INTO pub.t VALUES (1, 1); INSERT INTO pub.t VALUES (1, 2); CREATE ROW POLICY p ON pub.t USING v = 1 TO ann;"
+            + " CREATE TABLE pub.far AS pub.t ENGINE = Distributed(c, pub, t); CREATE VIEW pub.own DEFINER = ann AS SELECT * FROM pub.t FINAL");
+    String before = " SETTINGS apply_row_policy_after_final = 0";
+    for (String table : List.of("t", "far")) {
+      assertThat(db.ann("SELECT v FROM pub." + table + " FINAL")).isEmpty();
+      assertThat(db.ann("SELECT v FROM pub." + table + " FINAL" + before)).isEqualTo("1");
+    }
+    assertThat(db.ann("SELECT v FROM pub.own" + before)).isEmpty();
+  }
+
+  @Test
+  void transformNullInLeavesAnAliasColumnAloneOnShards() {
+    db.admin(
+        "CREATE TABLE pub.t (v Nullable(Int8), a Nullable(UInt8) ALIAS v NOT IN (2)) ORDER BY tuple(); INSERT INTO pub.t VALUES (NULL), (2), (3);"
+            + " CREATE TABLE pub.far AS pub.t ENGINE = Distributed(c, pub, t); CREATE TABLE pub.bare (v Nullable(Int8)) ENGINE = Distributed(c, pub, t);"
+            + " CREATE TABLE pub.merged AS pub.t ENGINE = Merge(pub, '^bare$')");
+    for (String table : List.of("pub.t", "pub.far", "cluster(c, pub.t)", "pub.merged")) {
+      assertThat(db.ann("SELECT v FROM " + table + " WHERE a SETTINGS transform_null_in = 1"))
+          .as(table)
+          .isEqualTo("3");
+      assertThat(
+              db.ann(
+                  "SELECT count() FROM "
+                      + table
+                      + " WHERE a IS NULL SETTINGS transform_null_in = 1"))
+          .as(table)
+          .isEqualTo("1");
+    }
+  }
+
+  @Test
   void aReadThatEndsAtALimitDoesNotShortenTheViewsSet() {
     db.admin(
         "CREATE VIEW pub.rest"
@@ -90,7 +154,7 @@ class ViewIsolationTest {
             + " INSERT INTO pub.news VALUES (1, '2025-03-01 08:00:00', 1, '{\"a\": \"2024-01-01\"}', 'open'),"
             + " (2, '2025-03-01 20:00:00', 1, '{\"a\": \"2024-01-01\"}', 'open'), (3, '2025-03-01 08:00:00', 1, '{\"a\": \"x\"}', 'open'),"
             + " (4, '2025-03-01 08:00:00', 1, '{\"a\": \"2024-01-01\"}', 'Secret');"
-            + " CREATE TABLE pub.far AS pub.news ENGINE = Distributed(c, pub, news);"
+            + " CREATE TABLE pub.far AS pub.news ENGINE = Distributed(c, pub, news); GRANT ALTER DELETE ON pub.* TO ann;"
             + " CREATE ROW POLICY p ON pub.news USING at < '2025-03-01 12:00:00' AND hour < 12 AND NOT hasAnyTokens(msg, 'secret')"
             + " AND toTypeName(CAST(n, 'UInt8')) = 'UInt8' AND dynamicType(CAST(line, 'JSON').a) = 'Date' TO ann;"
             + " CREATE VIEW pub.joined"

@@ -89,6 +89,22 @@ class SystemBackupTest {
   }
 
   @Test
+  void aRestoreThatShouldReplaceExternalSourcesRefusesOnlyThose() throws IOException {
+    String dictionary =
+        "CREATE DICTIONARY %s (number UInt64, v Int8) PRIMARY KEY number SOURCE(%s) LAYOUT(HASHED()) LIFETIME(0)";
+    sql(
+        old,
+        dictionary.formatted("near", "CLICKHOUSE(TABLE 't')"),
+        dictionary.formatted("far", "FILE(PATH 'absent.csv' FORMAT 'CSV')"),
+        "BACKUP ALL TO Disk('b', 'more')");
+    String rest =
+        " FROM Disk('b', 'more') SETTINGS restore_replace_external_dictionary_source_to_null = 1";
+    assertThatThrownBy(() -> sql(fresh, "RESTORE ALL" + rest))
+        .hasMessageContaining("cannot replace its source");
+    sql(fresh, "RESTORE ALL EXCEPT TABLES default.far" + rest, "SHOW CREATE DICTIONARY near");
+  }
+
+  @Test
   void allComeBackAndARepeatedRestoreChangesNone() throws IOException {
     assertThat(sql(fresh, RESTORE, RESTORE.replace("ALL", "ALL EXCEPT TABLES t")))
         .endsWith("RESTORED");

@@ -19,6 +19,8 @@ import io.coppice.query.fixture.TestReplica;
 import io.coppice.query.fixture.Texts;
 import io.coppice.replicated.exchange.InProcessTransport;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -79,6 +81,57 @@ class SettingsRegistryTest {
       session.update("SET default_table_engine = 'ReplacingMergeTree'");
       assertThatThrownBy(() -> session.update("CREATE TABLE u (k INT PRIMARY KEY)"))
           .hasMessageContaining("needs an ENGINE clause");
+    }
+  }
+
+  @Test
+  void settingsThatReleasesIgnoredStillWorkInProfilesViewsAndReadOnlySessions() throws IOException {
+    String settings =
+        "allow_hyperscan = 0, max_hyperscan_regexp_length = 9, max_hyperscan_regexp_total_length = 9, apply_row_policy_after_final = 0,"
+            + " dictionary_validate_primary_key_type = 1, enable_url_encoding = 1, extract_key_value_pairs_max_pairs_per_row = 9, extract_kvp_max_pairs_per_row = 9,"
+            + " function_base58_max_input_size = 9, geo_distance_returns_float64_on_float64_arguments = 0, merge_table_max_tables_to_look_for_schema_inference = 9,"
+            + " recursive_cte_max_steps_in_type_inference = 0, restore_replace_external_dictionary_source_to_null = 1, restore_replace_external_table_functions_to_null = 1,"
+            + " stop_refreshable_materialized_views_on_startup = 1, default_temporary_table_engine = 'SharedMergeTree'";
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
+      Session session = new Session(engine);
+      session.update("CREATE VIEW v AS SELECT 7 AS k SETTINGS " + settings);
+      session.update("CREATE USER ann SETTINGS " + settings);
+      session.update("GRANT SELECT ON v TO ann");
+      assertThat(Session.of(engine, "ann", "").query(Integer.class, "SELECT k FROM v"))
+          .containsExactly(7);
+      try (ServerSocket unasked = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        String url =
+            "url('http://127.0.0.1:" + unasked.getLocalPort() + "/a%2fb', CSV, 's String')";
+        assertThatThrownBy(
+                () -> session.query(String.class, "SELECT * FROM " + url + " SETTINGS " + settings))
+            .hasMessageContaining("write a slash");
+      }
+      session.update("SET readonly = 1");
+      assertThat(session.query(Integer.class, "SELECT k FROM v SETTINGS " + settings))
+          .containsExactly(7);
+    }
+  }
+
+  @Test
+  void aPreparedCreateKeepsNotNullAndDoesNotStoreTheSetting() throws IOException {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
+      Session session = new Session(engine);
+      session.update(
+          "CREATE TABLE t (k Int8 NOT NULL DEFAULT ?, v Int8) ORDER BY k SETTINGS data_type_default_nullable = 1",
+          3);
+      assertThat(Texts.tsv(session, engine.allocator(), "SHOW CREATE t"))
+          .contains("`k` Int8", "`v` Nullable(Int8)")
+          .doesNotContain("data_type_default_nullable");
+    }
+  }
+
+  @Test
+  void theSemicolonOfAnInsertIsNotTakenForTheSeparatorOfCsv() throws IOException {
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
+      Session session = new Session(engine);
+      session.update("CREATE TABLE t (a Float64, b Int8) ORDER BY a");
+      assertThatThrownBy(() -> session.execute("INSERT INTO t FORMAT CSV 3,9;").close())
+          .hasMessageContaining("9;");
     }
   }
 

@@ -63,6 +63,17 @@ class DatabaseStatementsTest {
   }
 
   @Test
+  void notNullHoldsOnEachReplicaUnderDefaultNullable() {
+    db.sql(
+        db.a,
+        "SET data_type_default_nullable = 1",
+        "CREATE TABLE n (k UInt8 NOT NULL, v UInt8) ENGINE = ReplicatedMergeTree ORDER BY k SETTINGS data_type_default_nullable = 1");
+    String types = "SELECT type FROM system.columns WHERE table = 'n' ORDER BY position";
+    assertThat(db.sql(db.a, types)).containsExactly("UInt8", "Nullable(UInt8)");
+    assertThat(db.sql(db.b, types)).containsExactly("UInt8", "Nullable(UInt8)");
+  }
+
+  @Test
   void settingsIgnoreOnClusterAndAwaitAMutationOnAllReplicas() {
     db.sql(
         db.a,

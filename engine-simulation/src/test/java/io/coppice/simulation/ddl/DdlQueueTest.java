@@ -453,7 +453,7 @@ class DdlQueueTest {
     sql(
         "SET data_type_default_nullable = 1, default_table_engine = 'ReplacingMergeTree', create_if_not_exists = 1",
         "CREATE TABLE t ON CLUSTER grid (k UInt8 NOT NULL, v UInt8) ORDER BY k",
-        "CREATE TABLE t ON CLUSTER grid (other UInt8)");
+        "CREATE TABLE t ON CLUSTER grid (other UInt8) ORDER BY tuple()");
     assertThat(cluster.b.sql("SELECT type FROM system.columns WHERE table = 't'"))
         .containsExactly("UInt8", "Nullable(UInt8)");
     assertThat(cluster.b.sql("SELECT engine FROM system.tables WHERE name = 't'"))
