@@ -414,3 +414,15 @@ SELECT mat FROM t;
 -- expect:
 -- 1
 -- 0
+
+-- case virtual_columns_of_other_parts: a mutation sees one part, so it refuses what only the table knows
+CREATE TABLE logs (n UInt8) ENGINE = MergeTree ORDER BY n;
+INSERT INTO logs VALUES (1), (2);
+DELETE FROM logs WHERE _database != currentDatabase();
+ALTER TABLE logs DELETE WHERE _part_index = 0;
+DELETE FROM logs WHERE _disk_name = 'default' AND n = 1;
+SELECT n FROM logs;
+-- expect:
+-- error 48
+-- error 48
+-- 2

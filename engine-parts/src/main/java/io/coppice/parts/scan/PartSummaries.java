@@ -138,12 +138,12 @@ public record PartSummaries(List<FieldVector> vectors, int parts) {
   static Optional<PartSummaries> read(
       List<LoadedPart> parts,
       TableDefinition table,
-      String database,
+      VirtualColumns virtual,
       List<String> wanted,
       MarkCache marks,
       BufferAllocator allocator)
       throws IOException {
-    Reader reader = new Reader(table, database, marks, allocator);
+    Reader reader = new Reader(table, virtual, marks, allocator);
     List<FieldVector> vectors = new ArrayList<>();
     boolean done = false;
     try {
@@ -179,9 +179,10 @@ public record PartSummaries(List<FieldVector> vectors, int parts) {
     private final BufferAllocator allocator;
     private final Set<String> ofPartition;
 
-    Reader(TableDefinition table, String database, MarkCache marks, BufferAllocator allocator) {
+    Reader(
+        TableDefinition table, VirtualColumns virtual, MarkCache marks, BufferAllocator allocator) {
       this.table = table;
-      this.virtual = new VirtualColumns(table, database);
+      this.virtual = virtual;
       this.marks = marks;
       this.allocator = allocator;
       this.ofPartition = minMaxColumns(table);

@@ -99,6 +99,7 @@ public final class Scan {
     private boolean readingAhead;
     private boolean ofEngine;
     private String database = "";
+    private Function<LoadedPart, String> disks = VirtualColumns.ON_DEFAULT_DISK;
     private Optional<Executor> executor = Optional.empty();
     private int parallelism = 1;
     private Surroundings surroundings = Surroundings.system();
@@ -150,6 +151,7 @@ public final class Scan {
       copy.readingAhead = readingAhead;
       copy.ofEngine = ofEngine;
       copy.database = database;
+      copy.disks = disks;
       copy.executor = executor;
       copy.parallelism = parallelism;
       copy.surroundings = surroundings;
@@ -247,6 +249,16 @@ public final class Scan {
   /** The database that the table is in, which its column {@code _database} says. */
   public Scan database(String name) {
     return with(w -> w.database = name);
+  }
+
+  /** Names the disk of each part, for the column {@code _disk_name}. */
+  @Internal
+  public Scan disks(Function<LoadedPart, String> names) {
+    return with(w -> w.disks = names);
+  }
+
+  private VirtualColumns virtualOf(TableDefinition table) {
+    return new VirtualColumns(table, wishes.database, wishes.disks);
   }
 
   /**
@@ -765,12 +777,12 @@ public final class Scan {
     TableDefinition table = wishes.table.orElseThrow();
     if (wishes.source.isEmpty()) {
       return PartSummaries.read(
-          wishes.parts, table, wishes.database, wanted, wishes.marks, allocator);
+          wishes.parts, table, virtualOf(table), wanted, wishes.marks, allocator);
     }
     Source.Held held = wishes.source.get().take();
     try {
       return PartSummaries.read(
-          held.parts(), table, wishes.database, wanted, wishes.marks, allocator);
+          held.parts(), table, virtualOf(table), wanted, wishes.marks, allocator);
     } finally {
       Closing.all(held.lease());
     }
@@ -858,8 +870,7 @@ public final class Scan {
     List<String> wanted = wishes.columns.orElseGet(() -> defaultColumns(types));
     Surroundings now = wishes.surroundings.atThisMoment();
     Optional<Expression> filter = wishes.filter.map(now::fixed).map(this::meant);
-    Optional<VirtualColumns> virtual =
-        wishes.table.map(table -> new VirtualColumns(table, wishes.database));
+    Optional<VirtualColumns> virtual = wishes.table.map(this::virtualOf);
     // A merge will store a missing column in UTC and under the default settings, whoever reads it.
     ScanPlanner planner =
         new ScanPlanner(

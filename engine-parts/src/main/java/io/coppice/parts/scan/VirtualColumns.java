@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.UInt1Vector;
@@ -66,6 +67,9 @@ public final class VirtualColumns {
   private static final DataType NAME = new LowCardinalityType(PlainType.STRING);
   private static final Set<String> OF_ROWS = Set.of(PART_OFFSET, GRANULE_OFFSET, BLOCK_OFFSET);
 
+  static final Function<LoadedPart, String> ON_DEFAULT_DISK = part -> "default";
+
+  private final Function<LoadedPart, String> disks;
   private final TableDefinition table;
   private final String database;
   private final Map<String, DataType> types = new LinkedHashMap<>();
@@ -74,6 +78,11 @@ public final class VirtualColumns {
    * @param database that the table is in, for {@code _database}
    */
   VirtualColumns(TableDefinition table, String database) {
+    this(table, database, ON_DEFAULT_DISK);
+  }
+
+  VirtualColumns(TableDefinition table, String database, Function<LoadedPart, String> disks) {
+    this.disks = disks;
     this.table = table;
     this.database = database;
     types.put(PART, NAME);
@@ -208,7 +217,7 @@ public final class VirtualColumns {
           case "_part_starting_offset" -> Long.toString(place.startingRow());
           case "_part_uuid" -> uuid(part).toString();
           case "_sample_factor", ROW_EXISTS -> "1";
-          case "_disk_name" -> "default";
+          case "_disk_name" -> disks.apply(part);
           case "_table" -> table.name();
           case "_database" -> database;
           case BLOCK_NUMBER -> Long.toString(PartName.parseAny(part.name()).minBlock());

@@ -3,6 +3,7 @@ package io.coppice.query.resolve;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
+import io.coppice.engine.storage.DiskConfig;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Expression;
@@ -38,6 +39,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Resolves the expressions of a mutation as a SELECT on its table would, by {@link NameResolver}.
@@ -106,6 +108,10 @@ public final class MutationResolver {
       names.collect(written);
       resolved = asWritten(written, names.resolve(written), columns.types());
     }
+    ExpressionRewriter.freeNames(resolved).stream()
+        .map(Expression.Identifier::name)
+        .filter(name -> !columns.types().containsKey(name))
+        .forEach(this::requireKnownToPart);
     if (context.read().mayBePartial() && hasSubqueries) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
@@ -113,6 +119,23 @@ public final class MutationResolver {
               + " change the wrong rows; use 'throw'");
     }
     return resolved;
+  }
+
+  /** A mutation sees each part alone, and must change the same rows wherever the part lies. */
+  private void requireKnownToPart(String virtual) {
+    if (Set.of("_database", "_part_index", "_part_starting_offset").contains(virtual)
+        || (virtual.equals("_disk_name")
+            && context
+                .engine()
+                .findTable(table)
+                .filter(one -> !one.storagePolicy().disks().equals(List.of(DiskConfig.DEFAULT)))
+                .isPresent())) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "table %s: a mutation does not know the virtual column %s; choose the rows by their keys, or by _part",
+          table.text(),
+          virtual);
+    }
   }
 
   /**

@@ -27,6 +27,21 @@ class MovesTest {
           + " SETTINGS storage_policy = 'tiers', min_bytes_for_wide_part = 0";
   private static final String TO_SLOW = "ALTER TABLE t MOVE PART 'all_1_1_0' TO DISK 'slow'";
 
+  /** Regression: it was 'default' for every part, also in the condition of a DELETE. */
+  @Test
+  void theColumnDiskNameFollowsAPart() throws IOException {
+    try (TieredWorld world = new TieredWorld(SEED)) {
+      world.sql(TABLE, "INSERT INTO t VALUES (1, 'a')", "INSERT INTO t VALUES (2, 'b')");
+      String count = "SELECT count() FROM t WHERE _disk_name = 'slow'";
+      assertThat(world.sql(count)).isEqualTo("0");
+      world.sql(TO_SLOW);
+      assertThat(world.sql(count)).isEqualTo("1");
+      assertThat(world.sql("SELECT *, _disk_name FROM t ORDER BY 1"))
+          .isEqualTo("1 a slow\n2 b default");
+      world.refuses(ErrorCode.NOT_IMPLEMENTED, "DELETE FROM t WHERE _disk_name = 'default'");
+    }
+  }
+
   @Test
   void partsAndPartitionsGoWhereAStatementSays() throws IOException {
     try (TieredWorld world = new TieredWorld(SEED)) {

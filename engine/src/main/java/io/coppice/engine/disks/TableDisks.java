@@ -377,11 +377,15 @@ public final class TableDisks {
 
   /** The disk of a part. The disks are asked only if they describe their files alike. */
   public Member of(Part part) {
-    if (!spread()) {
-      return home;
-    }
-    String name = part.name().text();
-    Optional<String> path = part.loaded().map(loaded -> loaded.disk().describe(""));
+    return spread() ? of(part.name().text(), part.loaded()) : home;
+  }
+
+  public Member of(LoadedPart part) {
+    return spread() ? of(part.name(), Optional.of(part)) : home;
+  }
+
+  private Member of(String name, Optional<LoadedPart> part) {
+    Optional<String> path = part.map(loaded -> loaded.disk().describe(""));
     List<Member> found =
         members.stream()
             .filter(one -> path.equals(Optional.of(one.directory().describe(name))))

@@ -169,7 +169,7 @@ public final class HeldTable implements AutoCloseable {
 
   /** A scan of some of the parts, which must be opened before this is closed. */
   public Scan scan(Predicate<PartName> wanted) {
-    return SnapshotReader.scan(table.resources(), definition(), () -> take(wanted));
+    return SnapshotReader.scan(table, definition(), () -> take(wanted));
   }
 
   /** The parts for one scan, which holds them. */

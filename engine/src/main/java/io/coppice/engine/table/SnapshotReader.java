@@ -52,14 +52,13 @@ public final class SnapshotReader {
 
   private Scan scan(Predicate<PartName> wanted, boolean withHidden) {
     TableState.Present schema = table.publisher().schema();
-    return scan(
-        table.resources(),
-        schema.definition(),
-        () -> take(schema.dataVersion(), wanted, withHidden));
+    return scan(table, schema.definition(), () -> take(schema.dataVersion(), wanted, withHidden));
   }
 
-  static Scan scan(EngineResources resources, TableDefinition definition, Scan.Source parts) {
+  static Scan scan(TableState table, TableDefinition definition, Scan.Source parts) {
+    EngineResources resources = table.resources();
     return Scan.of(parts, resources.marks())
+        .disks(part -> table.disks().of(part).disk().name())
         .table(definition)
         .frameCache(resources.frames())
         .columnCache(resources.columns())
