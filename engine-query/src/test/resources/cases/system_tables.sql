@@ -70,3 +70,37 @@ EXISTS DATABASE system;
 SELECT length((SELECT groupArray(toString(number)) FROM numbers(500000)));
 -- expect:
 -- 500000
+
+-- case columns_with_values: these columns had the defaults of their types
+CREATE TABLE src (id UInt64, pair Tuple(rare UInt64, n Nullable(UInt8))) ENGINE = MergeTree ORDER BY id SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO src SELECT number, (0, 1) FROM numbers(100);
+SELECT subcolumns.names, subcolumns.types, subcolumns.serializations, subcolumns.data_uncompressed_bytes[3] FROM system.parts_columns WHERE table = 'src' AND column = 'pair';
+SELECT id FROM src WHERE id = 5;
+ALTER TABLE src FREEZE;
+SELECT is_frozen, primary_key_bytes_in_memory > 0, remove_time > 0 FROM system.parts WHERE table = 'src';
+OPTIMIZE TABLE src FINAL;
+SELECT active, is_frozen, remove_time > 0 FROM system.parts WHERE table = 'src' ORDER BY name;
+CREATE DICTIONARY ids (id UInt64) PRIMARY KEY id SOURCE(CLICKHOUSE(TABLE 'src')) LAYOUT(HASHED()) LIFETIME(0);
+CREATE TABLE uses (n UInt64, known UInt8 DEFAULT dictHas('ids', n)) ENGINE = MergeTree ORDER BY n;
+SELECT name, loading_dependencies_table, loading_dependent_table FROM system.tables WHERE database = currentDatabase() ORDER BY name;
+SELECT name, supports_append, supports_random_access FROM system.formats WHERE name IN ('CSV', 'Parquet') ORDER BY name;
+SELECT DISTINCT hostname = hostName() FROM system.part_log;
+CREATE USER ann;
+CREATE VIEW own DEFINER = ann AS SELECT 1;
+SET standard_sql = 1;
+CREATE TABLE keyed (a INTEGER PRIMARY KEY);
+SELECT definer || unique_key FROM system.tables WHERE name IN ('own', 'keyed') ORDER BY name;
+-- expect:
+-- ['rare','n','n.null']	['UInt64','Nullable(UInt8)','UInt8']	['Sparse','Default','Default']	100
+-- 5
+-- 1	1	0
+-- 0	1	1
+-- 1	0	0
+-- ids	['src']	['uses']
+-- src	[]	['ids']
+-- uses	['ids']	[]
+-- CSV	1	0
+-- Parquet	0	1
+-- 1
+-- a
+-- ann

@@ -627,6 +627,14 @@ public final class Session {
         .or(() -> key.given(state.settings()));
   }
 
+  /** The settings that a statement and this session state. */
+  @Internal
+  public Map<String, Literal> settings(Statement statement) {
+    Map<String, Literal> all = new LinkedHashMap<>(state.settings());
+    all.putAll(StatementDeclarations.querySettings(statement));
+    return all;
+  }
+
   /** Whether a server is to keep a statement in its query log: {@code log_queries}. */
   public boolean logs(Statement statement) {
     Literal own = StatementDeclarations.querySettings(statement).get(ServerKeys.LOG_QUERIES.name());

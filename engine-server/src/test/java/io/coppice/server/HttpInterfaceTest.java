@@ -242,6 +242,11 @@ class HttpInterfaceTest {
         .doesNotContain("hunter2", "unlogged");
     assertThat(client.sql("SELECT * FROM system.errors")).doesNotContain("hunter2");
     assertThat(
+            client.sql(
+                "SELECT Settings FROM system.processes SETTINGS log_comment = 'ftp://a:hunter2@b'"))
+        .contains("log_comment")
+        .doesNotContain("hunter2");
+    assertThat(
             client.sql("SELECT query FROM system.processes WHERE 1 OR 'a' = 'ftp://a:hunter2@b'"))
         .contains("[HIDDEN]")
         .doesNotContain("hunter2");

@@ -1,5 +1,6 @@
 package io.coppice.parts.inspect;
 
+import io.coppice.base.check.Internal;
 import io.coppice.parts.column.Encoding.Substream;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.PrimaryIndexFile;
@@ -12,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -133,11 +135,17 @@ public record PartSizes(
 
   /** The bytes of a readable column of a Wide part. */
   public static OfColumn wide(LoadedPart part, String column) {
+    return wide(part, column, stream -> true);
+  }
+
+  /** The same for the streams with some names. */
+  @Internal
+  public static OfColumn wide(LoadedPart part, String column, Predicate<String> wanted) {
     Amount data = Amount.NONE;
     long marks = 0;
     List<String> streams = new ArrayList<>();
     for (Substream stream : part.streams(column)) {
-      Optional<String> stem = part.fileOf(stream);
+      Optional<String> stem = wanted.test(stream.name()) ? part.fileOf(stream) : Optional.empty();
       if (stem.isEmpty()) {
         continue;
       }

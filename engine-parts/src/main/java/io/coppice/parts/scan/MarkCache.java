@@ -10,6 +10,7 @@ import io.coppice.parts.skip.SkipIndex;
 import io.coppice.parts.textindex.TextIndexHeader;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Marks, primary indexes and skip indexes that were read, up to a number of bytes. Thread-safe. */
 public final class MarkCache {
@@ -74,6 +75,18 @@ public final class MarkCache {
 
   boolean hasPrimaryIndex(LoadedPart part, String file) {
     return indexes.asMap().containsKey(new Key(part.identity(), file));
+  }
+
+  /** The size of a part's primary index, or 0 if the cache lacks it. */
+  @Internal
+  public long primaryIndexBytes(LoadedPart part) {
+    return Stream.of(PrimaryIndexFile.NAME, PrimaryIndexFile.COMPRESSED_NAME)
+        .flatMap(
+            file ->
+                Stream.ofNullable(
+                    indexes.policy().getIfPresentQuietly(new Key(part.identity(), file))))
+        .mapToLong(content -> content.length)
+        .sum();
   }
 
   boolean hasSkipIndex(LoadedPart part, SkipIndex index) {

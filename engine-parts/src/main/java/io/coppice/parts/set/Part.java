@@ -31,6 +31,7 @@ public final class Part {
   volatile boolean replacementChecked;
 
   private volatile boolean ofDrop;
+  private volatile boolean frozen;
 
   /** See {@link #change}; negative until the part is active, unless it inherits one. */
   volatile long change = -1;
@@ -94,6 +95,25 @@ public final class Part {
   @Internal
   public int leaseCount() {
     return origin.leases;
+  }
+
+  /**
+   * When the part was outdated, by the monotonic clock. Like the leases, it is only for display.
+   */
+  @Internal
+  public long outdatedNanos() {
+    return origin.outdatedNanos;
+  }
+
+  /** Notes that a FREEZE has linked the part. As in ClickHouse, a restart forgets that. */
+  @Internal
+  public void noteFrozen() {
+    origin.frozen = true;
+  }
+
+  @Internal
+  public boolean isFrozen() {
+    return origin.frozen;
   }
 
   public PartState state() {

@@ -416,6 +416,12 @@ public enum DataFormat {
     return type + "; charset=UTF-8" + (name.startsWith("CSV") ? header : "");
   }
 
+  /** Whether the bytes of one file may follow those of another. */
+  @Internal
+  public boolean canAppend() {
+    return !wholeFile() && family() != Family.JSON_WHOLE && this != ARROW && this != ARROW_STREAM;
+  }
+
   @Override
   public String toString() {
     return text;

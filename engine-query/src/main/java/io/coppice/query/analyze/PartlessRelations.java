@@ -9,13 +9,15 @@ import io.coppice.engine.ViewQueries;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.TableVersion;
+import io.coppice.language.access.Privilege;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.query.context.Context;
-import io.coppice.query.context.ViewSecurity;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.source.BatchSource;
 import io.coppice.query.source.DeclaredColumns;
+import io.coppice.query.system.AccessPaths;
+import io.coppice.query.system.ViewSecurity;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -117,7 +119,7 @@ final class PartlessRelations {
     if (view.target().isEmpty()) {
       return new ViewSource(context, columns, view, view.view().orElseThrow().query());
     }
-    Permissions reader = ViewSecurity.ofReader(context, view);
+    Permissions reader = readerRights(context, view);
     // The conditions of the reader's filters must not be computed with the definer's grants.
     boolean widened = reader != context.access() && !context.access().readsAll();
     Context inside =
@@ -136,5 +138,23 @@ final class PartlessRelations {
             new DeclaredColumns(view.name(), alias, view.definition().columns()),
             List.of(view.target().get()),
             widened ? Optional.empty() : Optional.of(analysis));
+  }
+
+  /**
+   * The rights with which a view is read. The rows of a materialized view are those of its target,
+   * so the reader's policies on that apply, and so do the columns that are revoked there.
+   */
+  private static Permissions readerRights(Context context, TableVersion view) {
+    Permissions reader = context.access();
+    if (view.target().isEmpty() || view.create().view().isEmpty()) {
+      return ViewSecurity.rightsOf(context.engine(), view.create(), reader);
+    }
+    if (AccessPaths.hasInnerTable(view.storage())) {
+      return reader.withGrantsOf(Permissions.ALL);
+    }
+    List<String> target = context.accessPath(view.target().get());
+    return reader.begins(Privilege.SELECT, target) && !reader.has(Privilege.SELECT, target)
+        ? reader
+        : reader.withGrantsOf(ViewSecurity.rightsOf(context.engine(), view.create(), reader));
   }
 }

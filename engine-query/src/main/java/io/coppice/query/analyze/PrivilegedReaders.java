@@ -20,7 +20,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.query.context.Context;
-import io.coppice.query.context.ViewSecurity;
+import io.coppice.query.system.ViewSecurity;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -123,14 +123,6 @@ public final class FileWriters implements AutoCloseable {
         : List.of(key);
   }
 
-  /** Whether the bytes of one file may follow those of another. */
-  static boolean canAppend(DataFormat format) {
-    return !format.wholeFile()
-        && format.family() != DataFormat.Family.JSON_WHOLE
-        && format != DataFormat.ARROW
-        && format != DataFormat.ARROW_STREAM;
-  }
-
   /** The format of rows that follow others. */
   static DataFormat withoutHeader(DataFormat format) {
     return DataFormat.named(format.text().replaceFirst("WithNames(AndTypes)?$", ""));

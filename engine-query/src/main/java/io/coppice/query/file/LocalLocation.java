@@ -108,7 +108,7 @@ final class LocalLocation implements FileLocation {
     if (FileKeys.ENGINE_FILE_TRUNCATE_ON_INSERT.in(settings)) {
       return new StagedLocalFile(file, StagedLocalFile.Mode.REPLACE, rows);
     }
-    if (FileWriters.canAppend(format)) {
+    if (format.canAppend()) {
       boolean headed = format != FileWriters.withoutHeader(format);
       return new StagedLocalFile(
           file,

@@ -3,6 +3,7 @@ package io.coppice.query.system;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Table;
 import io.coppice.language.expression.Expression;
@@ -32,6 +33,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.projection.Projection;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartState;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
@@ -154,6 +156,7 @@ final class PartTables {
         sizes("", own.get(), PartSizes.of(own.get()), row);
         row.set("default_compression_codec", codec(own.get()));
         hashes(own.get(), row);
+        indexMemory(at, own.get(), row);
       }
       rows.add(row);
     }
@@ -166,6 +169,12 @@ final class PartTables {
     row.set(prefix + "data_compressed_bytes", sizes.data().compressed());
     row.set(prefix + "data_uncompressed_bytes", sizes.data().uncompressed());
     row.set(prefix + "marks_bytes", sizes.marks());
+  }
+
+  private static void indexMemory(At at, LoadedPart part, SystemRow row) {
+    long sizeBytes = at.table().storage().state().resources().marks().primaryIndexBytes(part);
+    row.set("primary_key_bytes_in_memory", sizeBytes);
+    row.set("primary_key_bytes_in_memory_allocated", sizeBytes);
   }
 
   private static void hashes(LoadedPart part, SystemRow row) {
@@ -222,6 +231,14 @@ final class PartTables {
     row.set("active", at.active());
     sizes("", part, sizes, row);
     row.set("refcount", 1 + at.part().leaseCount());
+    row.set("is_frozen", at.part().isFrozen());
+    if (at.part().state() == PartState.OUTDATED) {
+      TimeSource time = at.engine().config().time();
+      row.time(
+          "remove_time",
+          time.wallMillis() - (time.monotonicNanos() - at.part().outdatedNanos()) / 1_000_000);
+    }
+    indexMemory(at, part, row);
     row.set("partition_id", name.partition());
     row.set("min_block_number", name.minBlock());
     row.set("max_block_number", name.maxBlock());
@@ -422,6 +439,9 @@ final class PartTables {
         List<String> streams =
             part.compact() ? listed.getOrDefault(name, List.of()) : wideStreams(part, name);
         row.set("substreams", streams);
+        if (ArrowMapping.readable(column.getValue())) {
+          PartSubcolumns.addTo(row, part, name);
+        }
         row.set(
             "filenames", part.compact() ? Collections.nCopies(streams.size(), "") : size.streams());
       }

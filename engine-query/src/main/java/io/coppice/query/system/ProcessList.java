@@ -5,7 +5,9 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ServerKeys;
+import io.coppice.language.setting.SettingType;
 import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.Statement;
 import io.coppice.parts.expression.Functions;
@@ -18,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
@@ -129,6 +132,9 @@ public final class ProcessList {
 
     private volatile String comment = "";
 
+    /** None once it has ended, because the log keeps it for long. */
+    private volatile Map<String, Literal> settings = Map.of();
+
     private Running(Origin origin, Cancellation cancellation) {
       this.origin = origin;
       this.cancellation = cancellation;
@@ -140,9 +146,10 @@ public final class ProcessList {
       return this;
     }
 
-    /** Gives it the {@code log_comment}, if there is one. */
-    public Running commented(Optional<String> text) {
-      comment = cut(text.orElse(""));
+    /** Gives it the settings that its session and its text state. */
+    public Running under(Map<String, Literal> stated) {
+      comment = cut(ServerKeys.LOG_COMMENT.in(stated));
+      settings = stated;
       return this;
     }
 
@@ -206,6 +213,7 @@ public final class ProcessList {
     private void end(Counts last, int code, String message, boolean logged) {
       counts = last;
       client = Optional.empty(); // the log does not show it
+      settings = Map.of();
       synchronized (ProcessList.this) {
         end = new End(elapsedMillis(), code, cut(message));
         running.remove(origin.id());
@@ -253,6 +261,10 @@ public final class ProcessList {
               .set("is_cancelled", cancellation.cancelled())
               .set("total_rows_approx", totalRows)
               .set("memory_usage", memoryBytes);
+      Map<String, String> texts = new TreeMap<>();
+      settings.forEach(
+          (name, value) -> texts.put(name, cut(Secrets.mask(SettingType.text(value)))));
+      row.texts("Settings", texts);
       client.ifPresent(sender -> sender.addTo(row));
       return origin.initialId().equals(origin.id())
           ? row.set("initial_address", origin.address())

@@ -81,8 +81,13 @@ final class ReplicaTables {
     ReplicaStatus status = replica.status(asking);
     Replication.Place place = engine.replication().orElseThrow().place(table);
     List<QueueInfo> queue = replica.queue();
+    SystemRow named = row(table);
+    long since = replica.readOnlySinceMillis();
+    if (status.readOnly() && since > 0) {
+      named.time("readonly_start_time", since);
+    }
     SystemRow row =
-        row(table)
+        named
             .set("uuid", table.uuid())
             .set("engine", table.create().engine().orElseThrow().name())
             .set("is_leader", status.leader())

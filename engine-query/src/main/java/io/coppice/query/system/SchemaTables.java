@@ -10,6 +10,7 @@ import io.coppice.engine.ViewTable;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.Unserved;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.QueryParameter;
 import io.coppice.language.parse.Parser;
@@ -89,6 +90,7 @@ final class SchemaTables {
         views.computeIfAbsent(view.source().get(), any -> new ArrayList<>()).add(view.name());
       }
     }
+    LoadingDependencies loading = new LoadingDependencies(asked, open);
     Map<String, UUID> databases = new HashMap<>();
     engine.databaseEntries().forEach(database -> databases.put(database.name(), database.uuid()));
     List<SystemRow> rows =
@@ -100,6 +102,7 @@ final class SchemaTables {
               if (database != null) {
                 addFile(asked, Layout.tableFile(database, table.name().table()), row);
               }
+              loading.addTo(row, table.name());
               to.add(row);
             });
     closed.forEach(
@@ -176,6 +179,13 @@ final class SchemaTables {
         Secrets.maskDefinition(withUuid ? oneLine(create.withUuid(uuid).text()) : text));
     row.set("engine_full", create.source().isPresent() ? "" : engineFull(create, text));
     row.set("comment", create.comment().orElse(""));
+    row.set("definer", create.view().flatMap(view -> ViewSecurity.of(view).definer()));
+    row.set(
+        "unique_key",
+        create
+            .primaryKey()
+            .filter(any -> UniqueKey.holds(create))
+            .map(key -> texts(key.keyElements())));
     return row;
   }
 

@@ -81,6 +81,8 @@ final class StaticTables {
               .set("name", format.text())
               .set("is_input", format.input())
               .set("is_output", format.output())
+              .set("supports_append", format.output() && format.canAppend())
+              .set("supports_random_access", format.input() && format.wholeFile())
               .set("content_type", format.contentType())
               .set("is_tty_friendly", format.readable()));
     }

@@ -9,6 +9,7 @@ import io.coppice.engine.MutationInfo;
 import io.coppice.engine.PartEvent;
 import io.coppice.engine.Table;
 import io.coppice.engine.WaitingInserts;
+import io.coppice.expression.function.context.ContextFunctions;
 import io.coppice.merge.select.MergePool;
 import io.coppice.parts.inspect.PartSizes;
 import io.coppice.parts.name.PartName;
@@ -264,9 +265,11 @@ final class StatisticsTables {
 
   private static List<SystemRow> partLog(Engine engine) {
     List<SystemRow> rows = new ArrayList<>();
+    String host = ContextFunctions.readHostName();
     for (PartEvent event : engine.statistics().parts()) {
       SystemRow row =
           new SystemRow()
+              .set("hostname", host)
               .set("event_type", event.kind().text())
               .set("merge_reason", "NotAMerge")
               .set("merge_algorithm", "Undecided")

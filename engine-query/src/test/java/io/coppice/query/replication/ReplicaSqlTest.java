@@ -248,7 +248,10 @@ class ReplicaSqlTest {
     a.run("ATTACH TABLE t");
     assertThat(a.tsv("SELECT is_readonly, zookeeper_exception != '' FROM system.replicas"))
         .isEqualTo("1\t1");
+    String since = "SELECT readonly_start_time IS NOT NULL FROM system.replicas";
+    assertThat(a.tsv(since)).isEqualTo("1");
     a.run("SYSTEM RESTORE REPLICA t", "SYSTEM RESTART REPLICA t");
+    assertThat(a.tsv(since)).isEqualTo("0");
     b.run(CREATE, SYNC);
     assertThat(b.tsv(COUNT)).isEqualTo("1");
   }

@@ -60,6 +60,10 @@ final class ReplicaRestarter implements Tenures {
   private final AtomicLong renewals = new AtomicLong();
 
   private volatile long concluded;
+
+  /** The first attempt to become active since it last was; 0 while it is. */
+  private volatile long inactiveMillis;
+
   private volatile boolean closed;
   private volatile Optional<Tenure> last = Optional.empty();
   private volatile Optional<Wired> wired = Optional.empty();
@@ -133,6 +137,10 @@ final class ReplicaRestarter implements Tenures {
     return closed ? "the table is closed" : reason;
   }
 
+  long inactiveMillis() {
+    return inactiveMillis;
+  }
+
   /** Tries to become active soon. */
   void start() {
     activating.wake();
@@ -159,6 +167,9 @@ final class ReplicaRestarter implements Tenures {
           ended.whyEnded().orElse(reason));
     }
     failure = Optional.empty();
+    if (inactiveMillis == 0) {
+      inactiveMillis = replica.time().wallMillis();
+    }
     long attempt = begun.incrementAndGet();
     attempting = Optional.of(Thread.currentThread());
     try {
@@ -169,6 +180,7 @@ final class ReplicaRestarter implements Tenures {
           replica.log(Level.INFO, "the table is writable again");
         }
         failures = 0;
+        inactiveMillis = 0;
         reason = "it is becoming active again";
       }
     } catch (IOException | RuntimeException e) {

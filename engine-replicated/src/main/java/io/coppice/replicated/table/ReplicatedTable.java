@@ -749,4 +749,10 @@ public final class ReplicatedTable {
       }
     }
   }
+
+  /** Since when the replica has tried to become active; 0 if it has not. */
+  @Internal
+  public long readOnlySinceMillis() {
+    return restarter.inactiveMillis();
+  }
 }

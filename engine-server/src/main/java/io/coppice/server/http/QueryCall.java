@@ -171,7 +171,7 @@ final class QueryCall {
                           text.item().text().strip()),
                       cancellation)
                   .of(statement)
-                  .commented(session.setting(ServerKeys.LOG_COMMENT, statement))
+                  .under(session.settings(statement))
                   .from(asked.client()));
       if (Session.runsQuery(statement)) {
         hangUp = asked.hangUp();

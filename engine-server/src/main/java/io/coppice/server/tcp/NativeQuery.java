@@ -218,7 +218,7 @@ final class NativeQuery implements AutoCloseable {
     logged = own.logs(statement);
     slot.admit(statement, own.database());
     list(caller, own.database(), text.item().text().strip());
-    listed.orElseThrow().of(statement).commented(own.setting(ServerKeys.LOG_COMMENT, statement));
+    listed.orElseThrow().of(statement).under(own.settings(statement));
 
     if (!secondary()) {
       Optional<String> level = own.setting(ServerKeys.SEND_LOGS_LEVEL, statement);

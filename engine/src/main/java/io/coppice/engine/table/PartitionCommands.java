@@ -392,6 +392,7 @@ public final class PartitionCommands {
   private void freeze(TableState table, List<Part> parts, Alter.FreezePartition freeze)
       throws IOException {
     freezing.freeze(table.uuid(), parts, part -> origin(table, part), freeze.name(), this::rename);
+    parts.forEach(Part::noteFrozen);
   }
 
   /** Deletes a local backup of all tables. */

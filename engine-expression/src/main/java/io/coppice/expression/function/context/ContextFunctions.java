@@ -163,7 +163,7 @@ public final class ContextFunctions {
   }
 
   /** The JDK also resolves the name, which may be slow or fail. So Linux is asked directly. */
-  private static String readHostName() {
+  public static String readHostName() {
     Path kernel = Path.of("/proc/sys/kernel/hostname");
     try {
       return Files.isReadable(kernel)

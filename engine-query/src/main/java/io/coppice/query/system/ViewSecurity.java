@@ -1,4 +1,4 @@
-package io.coppice.query.context;
+package io.coppice.query.system;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -7,14 +7,10 @@ import io.coppice.engine.access.AccessControl;
 import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
-import io.coppice.engine.view.TableVersion;
 import io.coppice.language.access.EntityKind;
 import io.coppice.language.access.EntityName;
-import io.coppice.language.access.Privilege;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.text.Quoted;
-import io.coppice.query.system.AccessPaths;
-import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -95,24 +91,6 @@ public record ViewSecurity(String kind, Optional<String> definer) {
     return definer
         .flatMap(name -> control.state().find(EntityKind.USER, EntityName.of(name)))
         .map(user -> control.of(new Login(user.id(), Optional.empty(), "", "")));
-  }
-
-  /**
-   * The rights with which a view is read. The rows of a materialized view are those of its target,
-   * so the reader's policies on that apply, and so do the columns that are revoked there.
-   */
-  public static Permissions ofReader(Context context, TableVersion view) {
-    Permissions reader = context.access();
-    if (view.target().isEmpty() || view.create().view().isEmpty()) {
-      return rightsOf(context.engine(), view.create(), reader);
-    }
-    if (AccessPaths.hasInnerTable(view.storage())) {
-      return reader.withGrantsOf(Permissions.ALL);
-    }
-    List<String> target = context.accessPath(view.target().get());
-    return reader.begins(Privilege.SELECT, target) && !reader.has(Privilege.SELECT, target)
-        ? reader
-        : reader.withGrantsOf(rightsOf(context.engine(), view.create(), reader));
   }
 
   /** The clauses for a definer. */
