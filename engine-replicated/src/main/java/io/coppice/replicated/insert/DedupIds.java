@@ -212,7 +212,8 @@ public final class DedupIds {
   /**
    * As {@link #forgetting}, for a part that is lost. The ids of other parts of the same commit are
    * first written again, so that their version tells a retry of the loss. Nothing else changes an
-   * id.
+   * id. An id without a partition may be the only one that a retry has, so it then names one of
+   * those other parts, and stays as long as that does.
    */
   public static List<Op> forgettingLost(Tenure tenure, PartName lost) {
     Coordinator session = tenure.session();
@@ -226,10 +227,20 @@ public final class DedupIds {
               .filter(id -> names(id, parts))
               .map(Znode::createdZxid)
               .collect(Collectors.toSet());
+      Map<Long, String> survivors = new TreeMap<>();
+      ids.forEach(
+          (id, node) -> {
+            if (lacksPartition(id) && !names(node, parts)) {
+              survivors.put(node.createdZxid(), node.text());
+            }
+          });
       List<Op> marks = new ArrayList<>();
       ids.forEach(
           (id, node) -> {
-            if (commits.contains(node.createdZxid())
+            String survivor = survivors.get(node.createdZxid());
+            if (survivor != null && lacksPartition(id) && names(node, parts)) {
+              marks.add(Op.set(table.of(id), survivor, node.version()));
+            } else if (commits.contains(node.createdZxid())
                 && !names(node, parts)
                 && !isOfPartlyLost(node)) {
               marks.add(Op.set(table.of(id), node.text(), node.version()));
@@ -242,6 +253,11 @@ public final class DedupIds {
       }
     }
     return forgetting(tenure, lost);
+  }
+
+  private static boolean lacksPartition(String id) {
+    return TablePaths.ID_DIRECTORIES.stream()
+        .anyMatch(directory -> id.startsWith(directory + "/" + ANY_PARTITION + "_"));
   }
 
   /** Whether another part of the commit that wrote an id is lost. */

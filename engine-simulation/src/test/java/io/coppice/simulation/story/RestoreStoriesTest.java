@@ -658,6 +658,35 @@ class RestoreStoriesTest extends TwoReplicas {
         .contains("has lost a part since");
   }
 
+  /** Regression: the retry's only id had gone with the first part, so the other came twice. */
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void aRetryWithFewerPartitionsPassesOnlyIfAllAreLost(boolean inTransaction, boolean allLost) {
+    create();
+    world.everywhere(
+        "CREATE TABLE s (x Int32) ENGINE = ReplicatedMergeTree('/s', '{replica}') ORDER BY x");
+    a.sql(
+        "CREATE MATERIALIZED VIEW copy TO t AS SELECT x %% 2 * (now() < %d) AS p, x, x AS v FROM s"
+            .formatted(world.time().wallMillis() / 1000 + 100));
+    b.sql("SYSTEM STOP FETCHES t");
+    String insert = "INSERT INTO s VALUES (2), (3)";
+    assertThat(beginWriting(insert, inTransaction).join()).isTrue();
+    ruin(a, "0_0_0_0");
+    if (allLost) {
+      ruin(a, "1_0_0_0");
+    }
+    b.sql("SYSTEM START FETCHES t");
+    seconds(240);
+    if (allLost) {
+      assertThat(rows(a)).isEmpty();
+      a.sql(insert);
+      assertThat(rows(a)).containsExactly(2, 3);
+    } else {
+      refused(ErrorCode.DUPLICATE_DATA_PART, beginWriting(insert, inTransaction)::join);
+      assertThat(rows(a)).containsExactly(3);
+    }
+  }
+
   /** Regression: without a quorum, or with fewer partitions, the retry was acknowledged. */
   @ParameterizedTest
   @CsvSource({"false, 100", "false, 100000", "true, 100", "true, 100000"})
