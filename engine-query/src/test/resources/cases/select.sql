@@ -365,6 +365,16 @@ SELECT 1 ORDER BY -2;
 -- 2	0
 -- error 36
 
+-- case projection_with_keys_in_brackets: a tuple stays one key where no element is needed
+CREATE TABLE sums (a UInt8, b UInt8, PROJECTION p (SELECT sum(a) GROUP BY (a, b))) ENGINE = MergeTree ORDER BY ();
+INSERT INTO sums VALUES (1, 1), (1, 1), (5, 2);
+SELECT sum(a) FROM sums GROUP BY (a, b) ORDER BY 1 SETTINGS force_optimize_projection = 1;
+SELECT sum(a) FROM sums GROUP BY (a, b) HAVING b = 2;
+-- expect:
+-- 2
+-- 5
+-- 5
+
 -- case keys_in_brackets: the elements of a tuple in GROUP BY are keys
 SELECT a, b, count() FROM (SELECT number % 2 AS a, number > 2 AS b FROM numbers(4)) GROUP BY (a, b) ORDER BY (a, b);
 -- expect:

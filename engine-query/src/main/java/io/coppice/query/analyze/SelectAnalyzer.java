@@ -151,6 +151,7 @@ final class SelectAnalyzer {
           context.searches(subject -> joined.flatMap(plan -> SearchedIndex.of(plan, subject)));
       List<Expression> items = items();
       Limits limits = limits();
+      SelectClauses clauses = clauses(items);
       return new ResolvedSelect(
           Trees.withFillBounds(select, names::resolve),
           items,
@@ -160,15 +161,15 @@ final class SelectAnalyzer {
                   ? additional(from, select.from().orElseThrow())
                   : Optional.empty(),
               select.where().map(names::resolve).map(searches::bound)),
-          keys(items),
-          select.having().map(names::resolve).map(searches::bound),
-          order(items),
-          limitBy(items),
+          keys(items, clauses.all()),
+          clauses.having().map(searches::bound),
+          clauses.order(),
+          clauses.limitBy(),
           limits.limit(),
           limits.offset(),
           limits.by(),
           limits.byOffset(),
-          select.qualify().map(names::resolve).map(searches::bound));
+          clauses.qualify().map(searches::bound));
     }
   }
 
@@ -186,6 +187,15 @@ final class SelectAnalyzer {
           ErrorCode.EMPTY_LIST_OF_COLUMNS_PASSED, "SELECT names no column that there is");
     }
     return rawItems.stream().map(names::resolveItem).toList();
+  }
+
+  private SelectClauses clauses(List<Expression> items) {
+    return new SelectClauses(
+        items,
+        order(items),
+        select.having().map(names::resolve),
+        limitBy(items),
+        select.qualify().map(names::resolve));
   }
 
   private List<Expression> limitBy(List<Expression> items) {
@@ -234,18 +244,12 @@ final class SelectAnalyzer {
     Optional<Expression> where =
         PlanNode.Filter.both(
             PlanNode.Filter.both(sampled, randomPrewhere), condition(select.where(), "WHERE"));
-    SelectClauses clauses =
-        new SelectClauses(
-            items,
-            order(items),
-            select.having().map(names::resolve),
-            limitBy(items),
-            select.qualify().map(names::resolve));
+    SelectClauses clauses = clauses(items);
     boolean grouped =
         !select.groupBy().isEmpty()
             || select.groupByAll()
             || clauses.all().stream().anyMatch(AggregatePlan::in);
-    List<Expression> keys = grouped ? keys(items) : List.of();
+    List<Expression> keys = grouped ? keys(items, clauses.all()) : List.of();
     names.correlate(Optional.empty());
     if (!correlations.isEmpty()) {
       // The conditions that need no subquery leave fewer rows to join.
@@ -325,7 +329,7 @@ final class SelectAnalyzer {
         PlanNode.Filter.both(randomPrewhere, condition(select.where(), "WHERE"));
     Limits limits = limits();
     List<Expression> order = order(items);
-    List<Expression> keys = keys(items);
+    List<Expression> keys = keys(items, items);
     boolean aggregates = Stream.concat(items.stream(), order.stream()).anyMatch(AggregatePlan::in);
     if (select.having().isPresent()
         || select.qualify().isPresent()
@@ -537,27 +541,39 @@ final class SelectAnalyzer {
         : select.orderBy().stream().map(o -> positional(o.expression(), items)).toList();
   }
 
-  private List<Expression> keys(List<Expression> items) {
+  private List<Expression> keys(List<Expression> items, List<Expression> shown) {
     return select.groupByAll()
         ? items.stream()
             .filter(item -> !AggregatePlan.in(item) && !WindowAnalyzer.in(item))
             .toList()
         : select.groupBy().stream()
-            .flatMap(key -> flattened(positional(key, items), items))
+            .flatMap(key -> flattened(positional(key, items), shown))
             .toList();
   }
 
-  /** {@code GROUP BY (a, b)} has two keys, unless the tuple is selected or has subtotals. */
-  private Stream<Expression> flattened(Expression key, List<Expression> items) {
+  /**
+   * {@code GROUP BY (a, b)} has two keys if the query needs them apart and has no subtotals.
+   * Otherwise the tuple stays, because a projection may have it as its key.
+   */
+  private Stream<Expression> flattened(Expression key, List<Expression> shown) {
     return key instanceof FunctionCall call
             && call.name().equals("tuple")
             && !call.arguments().isEmpty()
             && call.arguments().stream().allMatch(Trees::hasColumns)
             && select.subtotals().isEmpty()
             && !select.withTotals()
-            && !items.contains(key)
+            && shown.stream().anyMatch(one -> usesElement(one, call))
         ? call.arguments().stream()
         : Stream.of(key);
+  }
+
+  private static boolean usesElement(Expression shown, FunctionCall tuple) {
+    if (shown.equals(tuple)
+        || (shown instanceof FunctionCall call && AggregatePlan.aggregates(call))) {
+      return false;
+    }
+    return tuple.arguments().contains(shown)
+        || shown.children().stream().anyMatch(child -> usesElement(child, tuple));
   }
 
   /** Replaces an integer by the item at that position; -1 is the last. Other expressions stay. */
