@@ -133,6 +133,19 @@ SELECT count() FROM twin;
 -- 2	13
 -- 3
 
+-- case copy_with_unclear_key: a temporary copy takes the keys too, and a key that is in doubt must be named
+CREATE TABLE stock (item UInt32, day Date) ENGINE = MergeTree ORDER BY (item, day);
+CREATE TEMPORARY TABLE latest AS stock ENGINE = ReplacingMergeTree;
+INSERT INTO latest VALUES (1, 1), (2, 1), (2, 1);
+SELECT count() FROM latest FINAL;
+CREATE TABLE shorter AS stock ENGINE = ReplacingMergeTree PRIMARY KEY item;
+CREATE TABLE old AS stock ENGINE = MergeTree(day, item, 8192);
+CREATE TABLE newer AS old ENGINE = ReplacingMergeTree;
+-- expect:
+-- 2
+-- error 36
+-- error 36
+
 -- case copy_with_own_clauses: a copy without ENGINE has the clauses that it names; they were ignored
 CREATE TABLE stock (item UInt32, day Date) ENGINE = ReplacingMergeTree ORDER BY item TTL day + 1 SETTINGS index_granularity = 7;
 CREATE TABLE wider AS stock ORDER BY (item, day) TTL day + 20000 SETTINGS min_bytes_for_wide_part = 1;

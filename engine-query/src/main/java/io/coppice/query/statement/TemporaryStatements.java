@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.ddl.DdlStatements;
 import io.coppice.engine.MemoryTable;
 import io.coppice.engine.TemporaryTable;
+import io.coppice.engine.view.NewDefinitions;
 import io.coppice.language.statement.AttachTable;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
@@ -129,13 +130,13 @@ final class TemporaryStatements {
     if (!create.columns().isEmpty()) {
       return plain;
     }
-    return create.source().orElse(null) instanceof CreateTable.Source.Like like
-        ? plain.with(
-            context.storage(like.table()).create().columns().stream()
-                .map(Column::withoutTtl)
-                .toList())
-        : plain.with(
-            new CatalogStatements(context)
-                .columns(((CreateTable.Source.Rows) create.source().orElseThrow()).body()));
+    if (create.source().orElse(null) instanceof CreateTable.Source.Like like) {
+      CreateTable other = context.storage(like.table()).create();
+      return NewDefinitions.withKeysOf(
+          other, create.with(other.columns().stream().map(Column::withoutTtl).toList()));
+    }
+    return plain.with(
+        new CatalogStatements(context)
+            .columns(((CreateTable.Source.Rows) create.source().orElseThrow()).body()));
   }
 }

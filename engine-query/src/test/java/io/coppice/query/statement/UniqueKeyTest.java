@@ -56,6 +56,13 @@ class UniqueKeyTest {
   }
 
   @Test
+  void holdsInACopyThatNamesASortingKey() throws IOException {
+    plain.update("CREATE TABLE sorted AS t ORDER BY (id, id % 2)");
+    plain.update("INSERT INTO sorted VALUES (1, 1)");
+    assertDuplicate(() -> plain.update("INSERT INTO sorted VALUES (1, 2)"));
+  }
+
+  @Test
   void holdsForEverySessionAndAfterARestart() throws IOException {
     standard.update("INSERT INTO t VALUES (1, 1), (2, 2)");
     close();

@@ -77,21 +77,37 @@ public final class NewDefinitions {
     return whole.with(settings);
   }
 
+  /** A temporary copy that has its columns, with the keys that its engine needs. */
+  public static CreateTable withKeysOf(CreateTable other, CreateTable create) {
+    return create.engine().isPresent() && needsKeys(create)
+        ? like(create, other)
+        : create.from(Optional.empty());
+  }
+
   private static CreateTable like(CreateTable create, CreateTable other) {
     boolean ownEngine = create.engine().isPresent();
     boolean ownKey = create.orderBy().isPresent() || create.primaryKey().isPresent();
     boolean takesKeys = !ownEngine || (!ownKey && needsKeys(create));
     CreateTable keys = takesKeys ? other : create;
-    CreateTable sorted = ownKey ? create : keys;
+    if (ownEngine && takesKeys && other.engine().filter(NewDefinitions::hasOldSyntax).isPresent()) {
+      throw lacksOrder(create, "the other table has its keys in the arguments of its engine");
+    }
+    // With its own engine or primary key the copy has a key that nobody has called unique.
+    boolean unique =
+        !ownEngine
+            && UniqueKey.holds(other)
+            && (create.primaryKey().isEmpty()
+                || create
+                    .primaryKey()
+                    .map(Expression::keyElements)
+                    .equals(other.primaryKey().map(Expression::keyElements)));
+    CreateTable sorted = ownKey && !unique ? create : keys;
     Map<String, Literal> settings = new LinkedHashMap<>(ownEngine ? Map.of() : other.settings());
     if (ownEngine || other.orderBy().isPresent() || other.primaryKey().isPresent()) {
       settings.putAll(create.settings());
     }
-    // With its own engine or key the copy has a key that nobody has called unique.
     List<CreateTable.Constraint> copied =
-        other.constraints().stream()
-            .filter(one -> !(ownEngine || ownKey) || !UniqueKey.isMark(one))
-            .toList();
+        other.constraints().stream().filter(one -> unique || !UniqueKey.isMark(one)).toList();
     return new CreateTable(
         create.attach(),
         create.orReplace(),
@@ -121,16 +137,40 @@ public final class NewDefinitions {
   private static CreateTable.SortingKey sortingKey(
       Expression primary, CreateTable create, CreateTable other) {
     List<Expression> prefix = primary.keyElements().stream().map(Expression::bare).toList();
-    return other
-        .orderBy()
-        .filter(any -> create.engine().isEmpty() || needsKeys(create))
-        .filter(
-            key ->
-                Collections.indexOfSubList(
-                        key.elements().stream().map(Expression::bare).toList(), prefix)
-                    == 0)
-        .orElseGet(
-            () -> new CreateTable.SortingKey(primary, Collections.nCopies(prefix.size(), false)));
+    CreateTable.SortingKey sorting =
+        other
+            .orderBy()
+            .filter(any -> create.engine().isEmpty() || needsKeys(create))
+            .filter(
+                key ->
+                    Collections.indexOfSubList(
+                            key.elements().stream().map(Expression::bare).toList(), prefix)
+                        == 0)
+            .orElseGet(
+                () ->
+                    new CreateTable.SortingKey(primary, Collections.nCopies(prefix.size(), false)));
+    if (create.engine().isPresent()
+        && !clones(create)
+        && sorting.elements().size() > prefix.size()) {
+      throw lacksOrder(
+          create,
+          "earlier releases combine rows by its PRIMARY KEY, and ClickHouse by the other table's longer key");
+    }
+    return sorting;
+  }
+
+  private static EngineException lacksOrder(CreateTable create, String why) {
+    return EngineException.of(
+        ErrorCode.BAD_ARGUMENTS, "table %s needs an ORDER BY, because %s", create.table(), why);
+  }
+
+  private static boolean clones(CreateTable create) {
+    return create.source().orElse(null) instanceof CreateTable.Source.Like like && like.withRows();
+  }
+
+  private static boolean hasOldSyntax(Definition engine) {
+    return MergingKind.ofEngine(engine.name()).isPresent()
+        && engine.arguments().stream().anyMatch(Literal.IntegerLiteral.class::isInstance);
   }
 
   /**
@@ -140,13 +180,9 @@ public final class NewDefinitions {
    */
   private static boolean needsKeys(CreateTable create) {
     Definition engine = create.engine().orElseThrow();
-    boolean clones =
-        create.source().orElse(null) instanceof CreateTable.Source.Like like && like.withRows();
-    boolean oldSyntax =
-        engine.arguments().stream().anyMatch(Literal.IntegerLiteral.class::isInstance);
-    return !oldSyntax
+    return !hasOldSyntax(engine)
         && MergingKind.ofEngine(engine.name())
-            .filter(kind -> clones || kind != MergingKind.PLAIN)
+            .filter(kind -> clones(create) || kind != MergingKind.PLAIN)
             .isPresent();
   }
 
