@@ -4,7 +4,6 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
-import io.coppice.rowformat.read.FormerTypes;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -49,7 +48,7 @@ interface LostNulls {
       public void inValue(Node.Leaf leaf) {
         if (former
             && !asked
-            && settings.formerTypes().filter(FormerTypes::storesDefaults).isEmpty()) {
+            && settings.formerTypes().filter(met -> met.storesDefault(leaf.path())).isEmpty()) {
           throw EngineException.of(
               ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
               "field %s is NULL, and is read in a type of earlier releases that holds no NULL; set"

@@ -1,13 +1,15 @@
 package io.coppice.rowformat.read;
 
 import io.coppice.language.type.DataType;
+import java.util.List;
+import java.util.function.Predicate;
 
 /** What inference has met in a query that may keep the types of earlier releases. Thread-safe. */
 public final class FormerTypes {
   private final boolean used;
   private volatile boolean differs;
   private volatile boolean readsPipe;
-  private volatile boolean storesDefaults;
+  private volatile Predicate<List<String>> indifferent = field -> false;
 
   public FormerTypes() {
     this(true);
@@ -35,13 +37,13 @@ public final class FormerTypes {
     return differs;
   }
 
-  public void markStoringDefaults() {
-    storesDefaults = true;
+  public void markStoringDefaults(Predicate<List<String>> fields) {
+    indifferent = fields;
   }
 
   /** Whether the statement stores the same for a NULL field as for the default of its type. */
-  public boolean storesDefaults() {
-    return storesDefaults;
+  public boolean storesDefault(List<String> fieldPath) {
+    return indifferent.test(fieldPath);
   }
 
   /** Whether the default of one type surely converts to that of another. */

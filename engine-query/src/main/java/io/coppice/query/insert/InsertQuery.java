@@ -74,9 +74,8 @@ public final class InsertQuery {
       }
       return QueryPlanner.of(context).planResult(query);
     }
-    if (storesDefaults(query, former.columns(), target)) {
-      met.markStoringDefaults();
-    }
+    Optional<CopiedFields> copied = CopiedFields.of(query, former.columns(), target);
+    copied.ifPresent(fields -> met.markStoringDefaults(fields::has));
     if (!met.differs()) {
       return former;
     }
@@ -89,7 +88,7 @@ public final class InsertQuery {
               former.columns(),
               presentColumns(context, query),
               context.surroundings().zone(),
-              met.storesDefaults(),
+              copied,
               !SKIPS_FIRST_ROW.matcher(query.text(0)).find())) {
         context.formats().note("INSERT", FORMER_NOTE);
         return former;
@@ -142,50 +141,6 @@ public final class InsertQuery {
                 select.qualify(),
                 select.offset())
             .allMatch(Optional::isEmpty);
-  }
-
-  /**
-   * Whether a query only copies the fields of groups into columns that would store a NULL as the
-   * same default.
-   */
-  private static boolean storesDefaults(
-      Query.Body query, List<OutputColumn> given, List<ColumnDefinition> target) {
-    if (!(query instanceof Select select)
-        || !copies(select)
-        || given.size() != target.size()
-        || select.distinct()
-        || select.groupByAll()
-        || !select.groupBy().isEmpty()
-        || select.limitBy().isPresent()
-        || (select.limit().isPresent() && (select.orderByAll() || !select.orderBy().isEmpty()))) {
-      return false;
-    }
-    for (int i = 0; i < given.size(); i++) {
-      DataType type = given.get(i).type();
-      boolean isField = given.get(i).name().contains(".") && !type.nullable();
-      if ((isField && target.get(i).expression().isPresent())
-          || ((isField || type.contains(DataType::isTuple))
-              && !keepsDefaults(type, target.get(i).type()))) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private static boolean keepsDefaults(DataType given, DataType target) {
-    DataType to = target.withoutLowCardinality();
-    return given.isContainer()
-        ? given.kind() == to.kind()
-            && given.children().size() == to.children().size()
-            && (!(given instanceof DataType.TupleType a && to instanceof DataType.TupleType b)
-                || IntStream.range(0, a.elements().size())
-                    .allMatch(
-                        i ->
-                            b.elements().get(i).name().isEmpty()
-                                || b.elements().get(i).name().equals(a.elements().get(i).name())))
-            && IntStream.range(0, to.children().size())
-                .allMatch(i -> keepsDefaults(given.children().get(i), to.children().get(i)))
-        : given.nullable() || (!to.holdsNull() && FormerTypes.sameDefault(given, to));
   }
 
   private static Rows planUntargeted(
@@ -274,7 +229,7 @@ public final class InsertQuery {
       List<OutputColumn> former,
       List<OutputColumn> present,
       ZoneId zone,
-      boolean storesDefaults,
+      Optional<CopiedFields> copied,
       boolean byNames) {
     if (present.size() != target.size()) {
       return false;
@@ -286,7 +241,7 @@ public final class InsertQuery {
     for (int i = 0; i < target.size(); i++) {
       DataType before = former.get(i).type();
       DataType now = present.get(i).type();
-      if (storesDefaults && isAlike(before, now)) {
+      if (copied.isPresent() && copied.get().hasAllOf(former.get(i)) && isAlike(before, now)) {
         continue; // at most a field has become Nullable
       }
       if (!before.equals(now) && needsWallTime(now, target.get(i).type(), zone)) {

@@ -144,6 +144,8 @@ class ParquetNullsTest extends FileStatements {
         "`g.x` String; g.x; ''; 7|; 7|0",
         "g Tuple(x Nullable(Int32)); *; ''; (7)|(NULL); (7)|(0)",
         "`g.x` Int32; g.x; WHERE g.x < 9; 7; 7|0",
+        "`g.x` Int32; g.x; WHERE g.1 < 9; 7; 7|0",
+        "`g.x` Int32; g.x; AS f WHERE f.g.x < 9; 7; 7|0",
         "`g.x` Int32; g.x; ORDER BY g.x LIMIT 1; 7; 0"
       })
   void anInsertSeesNoDefaultForANullGroupUnlessItAsks(
@@ -185,6 +187,17 @@ class ParquetNullsTest extends FileStatements {
         "CREATE TABLE u (other Tuple(x Int32)) ORDER BY ()",
         "INSERT INTO u SELECT * FROM file('DIR/a.parquet')");
     assertThat(rows("SELECT * FROM u")).isEqualTo("(7)|(0)");
+  }
+
+  /** Regression: a condition or an expression on another column made the copy fail. */
+  @ParameterizedTest
+  @ValueSource(strings = {"_file", "upper(_file)", "upper(_file) AS name"})
+  void soDoesACopyThatComputesWithOtherColumns(String item) throws IOException {
+    writeOptionalGroup();
+    run(
+        "CREATE TABLE t (name String, g Tuple(x Int32)) ORDER BY ()",
+        "INSERT INTO t SELECT " + item + ", g FROM file('DIR/a.parquet') WHERE _size > 0");
+    assertThat(rows("SELECT g FROM t")).isEqualTo("(7)|(0)");
   }
 
   @Test

@@ -1,0 +1,132 @@
+package io.coppice.query.insert;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.exec.OutputColumn;
+import io.coppice.rowformat.read.FormerTypes;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The fields of a file's groups that an INSERT at most copies, into columns that would store a NULL
+ * as the same default. Thread-safe.
+ */
+final class CopiedFields {
+  /** The names that the query computes with, each as by {@link #dotted}. */
+  private final List<String> operands;
+
+  private final Map<List<String>, Boolean> known = new ConcurrentHashMap<>();
+
+  private CopiedFields(Set<String> operands) {
+    this.operands = operands.stream().map(name -> dotted(List.of(name))).toList();
+  }
+
+  /** Empty if any field may matter. */
+  static Optional<CopiedFields> of(
+      Query.Body query, List<OutputColumn> given, List<ColumnDefinition> target) {
+    if (!(query instanceof Select select)
+        || !goesRowByRow(select)
+        || !storesDefaults(given, target)) {
+      return Optional.empty();
+    }
+    List<Expression> computed = new ArrayList<>(select.items());
+    computed.removeIf(
+        item -> item instanceof Expression.Asterisk || item instanceof Expression.Identifier);
+    select.prewhere().ifPresent(computed::add);
+    select.where().ifPresent(computed::add);
+    Set<String> operands = new HashSet<>();
+    computed.forEach(one -> one.collectNames(operands));
+    return computed.stream().allMatch(CopiedFields::namesItsOperands)
+        ? Optional.of(new CopiedFields(operands))
+        : Optional.empty();
+  }
+
+  /** Whether a field is one of these. */
+  boolean has(List<String> path) {
+    return known.computeIfAbsent(
+        path, field -> operands.stream().noneMatch(name -> mayHold(name, field)));
+  }
+
+  /** Whether all fields of a column of the query are. */
+  boolean hasAllOf(OutputColumn column) {
+    return operands.isEmpty()
+        || (column.type().contains(DataType::isTuple) && has(List.of(column.name())));
+  }
+
+  /** Only another column, or another field of the same group, surely does not hold a field. */
+  private static boolean mayHold(String name, List<String> field) {
+    String group = dotted(field.subList(0, field.size() - 1));
+    boolean sibling =
+        name.startsWith(group) && !name.endsWith(group) && !name.contains(dotted(field));
+    return name.contains(dotted(field.subList(0, 1))) && !sibling;
+  }
+
+  private static String dotted(List<String> path) {
+    return ("." + String.join(".", path) + ".").toLowerCase(Locale.ROOT);
+  }
+
+  private static boolean namesItsOperands(Expression expression) {
+    return !(expression instanceof Expression.Asterisk
+            || expression instanceof Expression.Columns
+            || expression instanceof Expression.Subquery
+            || expression instanceof Expression.Over)
+        && expression.children().stream().allMatch(CopiedFields::namesItsOperands);
+  }
+
+  private static boolean goesRowByRow(Select select) {
+    return select.from().orElse(null) instanceof Select.Source.Function source
+        && !source.call().name().equalsIgnoreCase("view")
+        && select.with().isEmpty()
+        && select.joins().isEmpty()
+        && !select.distinct()
+        && !select.groupByAll()
+        && select.groupBy().isEmpty()
+        && Stream.of(select.having(), select.qualify(), select.limitBy())
+            .allMatch(Optional::isEmpty)
+        && ((select.limit().isEmpty() && select.offset().isEmpty())
+            || (!select.orderByAll() && select.orderBy().isEmpty()));
+  }
+
+  private static boolean storesDefaults(List<OutputColumn> given, List<ColumnDefinition> target) {
+    if (given.size() != target.size()) {
+      return false;
+    }
+    for (int i = 0; i < given.size(); i++) {
+      DataType type = given.get(i).type();
+      boolean isField = given.get(i).name().contains(".") && !type.nullable();
+      if ((isField && target.get(i).expression().isPresent())
+          || ((isField || type.contains(DataType::isTuple))
+              && !keepsDefaults(type, target.get(i).type()))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean keepsDefaults(DataType given, DataType target) {
+    DataType to = target.withoutLowCardinality();
+    return given.isContainer()
+        ? given.kind() == to.kind()
+            && given.children().size() == to.children().size()
+            && (!(given instanceof DataType.TupleType a && to instanceof DataType.TupleType b)
+                || IntStream.range(0, a.elements().size())
+                    .allMatch(
+                        i ->
+                            b.elements().get(i).name().isEmpty()
+                                || b.elements().get(i).name().equals(a.elements().get(i).name())))
+            && IntStream.range(0, to.children().size())
+                .allMatch(i -> keepsDefaults(given.children().get(i), to.children().get(i)))
+        : given.nullable() || (!to.holdsNull() && FormerTypes.sameDefault(given, to));
+  }
+}
