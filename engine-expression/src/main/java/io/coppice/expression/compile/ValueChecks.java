@@ -34,7 +34,7 @@ public final class ValueChecks {
 
   private ValueChecks() {}
 
-  /** Its reason is the whole message, because nobody wrote the expression around a check. */
+  /** Its message leaves out the expressions around the check, because nobody wrote them. */
   private static final class Failure extends EngineException {
     private static final long serialVersionUID = 1L;
 
@@ -44,8 +44,23 @@ public final class ValueChecks {
 
     @Override
     public EngineException within(String context) {
-      return this;
+      return context.contains("'error " + code().number() + ": ")
+          ? this
+          : new Failure(code(), context + ": " + getMessage());
     }
+  }
+
+  /**
+   * The error of an expression, with its text and row unless a check has raised it. The code
+   * ARGUMENT_OUT_OF_BOUND keeps its row, which tells a sender that a retry cannot help.
+   */
+  public static EngineException located(EngineException error, String expression, String row) {
+    if (!(error instanceof Failure)) {
+      return error.within(expression + row);
+    }
+    return error.code() == ErrorCode.ARGUMENT_OUT_OF_BOUND && !row.isEmpty()
+        ? error.within("an argument" + row)
+        : error;
   }
 
   /** A UInt8 that is 0, or an error where a condition is true. */

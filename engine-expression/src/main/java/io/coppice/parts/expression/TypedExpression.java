@@ -11,6 +11,7 @@ import io.coppice.expression.compile.ConstantEquality;
 import io.coppice.expression.compile.DeclaredTypes;
 import io.coppice.expression.compile.FunctionRegistry;
 import io.coppice.expression.compile.ShortCircuit;
+import io.coppice.expression.compile.ValueChecks;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.BatchColumn;
@@ -238,7 +239,7 @@ public abstract sealed class TypedExpression {
       Heap.rethrowIfFull(e); // no row is at fault
       String shown =
           text.length() > MAX_SHOWN_CHARS ? text.substring(0, MAX_SHOWN_CHARS) + "…" : text;
-      throw e.within(shown + firstFailing(batch));
+      throw ValueChecks.located(e, shown, firstFailing(batch));
     }
   }
 

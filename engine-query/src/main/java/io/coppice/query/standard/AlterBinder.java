@@ -20,6 +20,7 @@ import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.analyze.QueryPlanner;
 import io.coppice.query.exec.Rows;
 import java.io.IOException;
@@ -59,11 +60,70 @@ final class AlterBinder {
   }
 
   Statement bind() {
+    alter.commands().forEach(this::requireIndependent);
+    alter.commands().forEach(this::requireChecked);
     return columns.rest(
         new Alter(
             alter.table(),
             alter.commands().stream().flatMap(one -> commands(one).stream()).toList(),
             alter.settings()));
+  }
+
+  /** Each command is bound to the table as it is before the statement. */
+  private void requireIndependent(Alter.Command command) {
+    for (Alter.Command other : alter.commands()) {
+      if (command instanceof Alter.Update
+          && !(other instanceof Alter.Update || other instanceof Alter.Delete)) {
+        throw Refusals.unsupported("UPDATE beside other commands than UPDATE and DELETE");
+      }
+      if (command instanceof Alter.AddColumn add && frees(other, add.column().name())) {
+        throw Refusals.unsupported("adding a column in the ALTER that drops or renames it");
+      }
+    }
+  }
+
+  private static boolean frees(Alter.Command command, String column) {
+    return command instanceof Alter.RenameColumn rename
+        ? rename.from().equalsIgnoreCase(column)
+        : command instanceof Alter.DropElement drop
+            && drop.element() == Alter.Element.COLUMN
+            && drop.name().equalsIgnoreCase(column);
+  }
+
+  /** Refuses the commands that would store values without a check of their constraints. */
+  private void requireChecked(Alter.Command command) {
+    if (command instanceof Alter.ClearElement clear && clear.element() == Alter.Element.COLUMN) {
+      if (isColumn(clear.name(), TargetTable::needsValue)
+          || RowChanges.isChecked(table, clear.name())) {
+        throw Refusals.unsupported("CLEAR COLUMN of a column with NOT NULL or a CHECK");
+      }
+    } else if (command instanceof Alter.MaterializeElement again
+        && again.element() == Alter.Element.COLUMN) {
+      if (isColumn(again.name(), one -> one.defaultKind() == DefaultKind.MATERIALIZED)
+          && RowChanges.isChecked(table, again.name())) {
+        throw Refusals.unsupported("MATERIALIZE COLUMN of a computed column with a CHECK");
+      }
+    } else if (command instanceof Alter.AttachPartition) {
+      requireChecksOf(table, List.of());
+    } else if (command instanceof Alter.ReplacePartition copy) {
+      requireChecksOf(table, TargetTable.of(binding.context(), copy.from()).checks());
+    } else if (command instanceof Alter.MovePartitionToTable move) {
+      requireChecksOf(TargetTable.of(binding.context(), move.to()), table.checks());
+    }
+  }
+
+  private boolean isColumn(String name, Predicate<ColumnDefinition> test) {
+    return table.columns().stream().filter(one -> one.name().equals(name)).anyMatch(test);
+  }
+
+  private static void requireChecksOf(TargetTable target, List<Expression> passed) {
+    if (!passed.stream()
+        .map(Expression::text)
+        .toList()
+        .containsAll(target.checks().stream().map(Expression::text).toList())) {
+      throw Refusals.unsupported(
+          "adding parts whose rows may violate a CHECK of table " + target.name().text());
+    }
   }
 
   private List<Alter.Command> commands(Alter.Command command) {
@@ -87,8 +147,15 @@ final class AlterBinder {
       return new Alter.AddConstraint(
           ofAllRows(columns.constraint(add.constraint())), add.ifNotExists());
     } else if (command instanceof Alter.ModifyQuery modify) {
+      BoundQuery query = new QueryBinder(binding).bind(modify.query(), new Scope());
       return new Alter.ModifyQuery(
-          new QueryBinder(binding).bind(modify.query(), new Scope()).result(binding));
+          table
+              .create()
+              .view()
+              .flatMap(CreateTable.Source.View::to)
+              .map(target -> rows.feeding(query, target))
+              .orElseGet(() -> rows.feeding(query, table.columns()))
+              .result(binding));
     } else if (command instanceof Alter.RenameColumn rename) {
       String from = table.spelled(rename.from());
       return new Alter.RenameColumn(
@@ -126,15 +193,16 @@ final class AlterBinder {
         && value
             .filter(
                 one ->
-                    ExpressionRewriter.any(
-                        one,
-                        part ->
-                            part instanceof FunctionCall call
-                                && !ExpressionCompiler.deterministic(call.name())))
+                    !ExpressionRewriter.freeNames(one).isEmpty()
+                        || ExpressionRewriter.any(
+                            one,
+                            part ->
+                                part instanceof FunctionCall call
+                                    && !ExpressionCompiler.deterministic(call.name())))
             .isPresent()
         && hasRow(new Literal.BoolLiteral(true))) {
       throw Refusals.unsupported(
-          "a new column whose default would differ at each read of the existing rows");
+          "a new column whose default uses other columns, or would differ at each read of the existing rows,");
     }
     length(written)
         .ifPresent(
@@ -237,10 +305,14 @@ final class AlterBinder {
     if (catalog
         .names()
         .flatMap(name -> catalog.require(name).create().view().stream())
+        .filter(
+            view ->
+                view.to().equals(Optional.of(table.name()))
+                    || QueryTables.of(view.body()).all().contains(table.name()))
         .map(CreateTable.Source.View::body)
-        .filter(query -> QueryTables.of(query).all().contains(table.name()))
         .anyMatch(query -> word.matcher(query.text(0)).find())) {
-      throw Refusals.unsupported("a new type for column " + column + ", which a view reads,");
+      throw Refusals.unsupported(
+          "a new type for column " + column + ", which a view reads or writes,");
     }
   }
 

@@ -86,7 +86,9 @@ final class ColumnBinder {
   /** The constraint of VARCHAR(n). */
   static Optional<CreateTable.Constraint> length(Column column) {
     return Optional.ofNullable(column.settings().get(StandardNodes.LENGTH))
-        .filter(any -> column.kind() == DefaultKind.DEFAULT)
+        .filter(
+            any ->
+                column.kind() == DefaultKind.DEFAULT || column.kind() == DefaultKind.MATERIALIZED)
         .map(
             most ->
                 new CreateTable.Constraint(

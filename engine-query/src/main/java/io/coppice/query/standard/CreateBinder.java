@@ -43,6 +43,7 @@ final class CreateBinder {
             create.sampleBy().stream(),
             create.orderBy().stream().map(CreateTable.SortingKey::expression),
             create.ttl().stream().map(CreateTable.TtlElement::expression),
+            create.columns().stream().flatMap(column -> column.ttl().stream()),
             create.engine().stream().flatMap(engine -> engine.arguments().stream()))
         .flatMap(expressions -> expressions)
         .forEach(key -> key.collectNames(names));
@@ -144,6 +145,18 @@ final class CreateBinder {
   private CreateTable.Source source(CreateTable.Source source, Map<String, DataType> types) {
     if (source instanceof CreateTable.Source.View view) {
       BoundQuery query = new QueryBinder(binding).bind(view.body(), new Scope());
+      RowChanges changes = new RowChanges(binding);
+      if (!types.isEmpty()) {
+        query =
+            changes.feeding(
+                query,
+                types.entrySet().stream()
+                    .map(one -> ColumnDefinition.of(one.getKey(), one.getValue()))
+                    .toList());
+      }
+      if (view.to().isPresent()) {
+        query = changes.feeding(query, view.to().get().in(binding.context().database()));
+      }
       return view.with(result(query, types), view.to());
     }
     if (!(source instanceof CreateTable.Source.Rows rows)) {

@@ -18,6 +18,7 @@ import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
+import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.scan.Scan;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 
 /** Binds INSERT, UPDATE and DELETE. Each value is converted to the type of its column. */
 final class RowChanges {
@@ -92,6 +94,38 @@ final class RowChanges {
             binding,
             (i, value) ->
                 binding.conversions.stored(value, columns.get(i).name(), columns.get(i).type()));
+  }
+
+  /** The query of a materialized view, with its values as its target stores them. */
+  BoundQuery feeding(BoundQuery query, TableName target) {
+    if (binding.context().find(target).isEmpty()) {
+      throw Refusals.unsupported(
+          "a materialized view whose target " + target.text() + " does not exist");
+    }
+    TargetTable table = TargetTable.of(binding.context(), target);
+    return feeding(
+        query,
+        table.inserted(
+            named(query.fields().stream().map(field -> table.column(field.name())).toList())));
+  }
+
+  /** As {@link #feeding(BoundQuery, TableName)}, for those of some columns that the query has. */
+  BoundQuery feeding(BoundQuery query, List<ColumnDefinition> columns) {
+    List<Optional<ColumnDefinition>> targets =
+        query.fields().stream()
+            .map(field -> Names.find(columns, ColumnDefinition::name, field.name()))
+            .toList();
+    BiFunction<Integer, Value, Value> store =
+        (i, value) ->
+            targets
+                .get(i)
+                .filter(column -> !column.type().bare().equals(value.type()))
+                .map(column -> binding.conversions.stored(value, column.name(), column.type()))
+                .orElse(value);
+    BoundQuery direct = query.converted(binding, store);
+    return query.plain() || direct.equals(query)
+        ? direct
+        : query.wrapped(binding).converted(binding, store);
   }
 
   /** The value that an expression or the word DEFAULT gives a column. */
@@ -160,6 +194,9 @@ final class RowChanges {
     Map<String, Value> values = new LinkedHashMap<>();
     for (CreateTable.Assignment set : update.assignments()) {
       ColumnDefinition column = table.column(set.column());
+      if (isDefault(set.expression()) && table.types().containsKey(table.spelled("default"))) {
+        throw Refusals.unsupported("DEFAULT as a value in a table that has a column of this name");
+      }
       if (values.put(column.name(), updated(expressions, set.expression(), column)) != null) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS, "UPDATE sets column %s twice", column.name());
@@ -185,6 +222,13 @@ final class RowChanges {
             .toList(),
         update.partition().map(this::partition),
         condition(table, update.where()));
+  }
+
+  /** Whether a CHECK uses a column, or one that is computed from it. */
+  static boolean isChecked(TargetTable table, String column) {
+    Set<String> changed = Set.of(column);
+    return table.checks().stream()
+        .anyMatch(check -> firstUsed(recomputed(table, check, changed), changed).isPresent());
   }
 
   /** Replaces the MATERIALIZED and ALIAS columns that follow some changed ones by their values. */

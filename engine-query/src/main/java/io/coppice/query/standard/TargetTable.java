@@ -7,6 +7,7 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.access.Right;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Insert;
@@ -63,6 +64,14 @@ record TargetTable(TableName name, CreateTable create, List<ColumnDefinition> co
     Map<String, DataType> types = new LinkedHashMap<>();
     columns.forEach(column -> types.put(column.name(), column.type()));
     return types;
+  }
+
+  /** The conditions of its CHECK constraints. */
+  List<Expression> checks() {
+    return create.constraints().stream()
+        .filter(one -> !one.assume())
+        .map(CreateTable.Constraint::expression)
+        .toList();
   }
 
   /** The columns that an INSERT lists. It must list those that are NOT NULL and have no default. */

@@ -100,6 +100,84 @@ class StandardWritesTest {
   }
 
   @Test
+  void aColumnNamedDefaultIsNotTakenForTheKeyword() throws IOException {
+    run("CREATE TABLE t (a INT, \"Default\" INT)", "INSERT INTO t VALUES (1, 7)");
+    assertFails("UPDATE t SET a = \"Default\"", "a column of this name");
+    run("UPDATE t SET a = \"Default\" + 1");
+    assertThat(numbers("SELECT a FROM t")).containsExactly(8);
+  }
+
+  @Test
+  void anAlterCannotGoRoundAConstraint() throws IOException {
+    run(
+        "CREATE TABLE t (a INT, n INT NOT NULL, s VARCHAR(2) MATERIALIZED CAST(a AS VARCHAR))",
+        "INSERT INTO t VALUES (1, 1)");
+    assertFails("INSERT INTO t VALUES (100, 1)", "length_of_s");
+    assertFails("UPDATE t SET a = 100", "length_of_s");
+    for (String commands :
+        List.of(
+            "CLEAR COLUMN a",
+            "CLEAR COLUMN n",
+            "MATERIALIZE COLUMN s",
+            "UPDATE n = -1 WHERE true, ADD CONSTRAINT c CHECK (n > 0)",
+            "DROP COLUMN n, ADD COLUMN n VARCHAR(2)",
+            "RENAME COLUMN n TO m, ADD COLUMN n INT NOT NULL",
+            "ADD COLUMN b INT DEFAULT a")) {
+      assertFails("ALTER TABLE t " + commands, "not supported with standard_sql");
+    }
+    run("UPDATE t SET n = 2", "ALTER TABLE t ADD CONSTRAINT small CHECK (n < 9)");
+    run(
+        "SYSTEM STOP MERGES t",
+        "ALTER TABLE t UPDATE n = -1 WHERE true SETTINGS mutations_sync = 0");
+    assertFails("ALTER TABLE t ADD CONSTRAINT c CHECK (n > 0)", "unfinished mutation");
+  }
+
+  @Test
+  void partsComeOnlyFromATableWithTheSameChecks() throws IOException {
+    run(
+        "CREATE TABLE t (a INT CHECK (a > 0))",
+        "CREATE TABLE twin AS t",
+        "CREATE TABLE loose (a INT)",
+        "INSERT INTO twin VALUES (1)",
+        "INSERT INTO loose VALUES (-1)",
+        "ALTER TABLE t ATTACH PARTITION tuple() FROM twin");
+    assertFails("ALTER TABLE t ATTACH PARTITION tuple() FROM loose", "may violate");
+    assertFails("ALTER TABLE loose MOVE PARTITION tuple() TO TABLE t", "may violate");
+    assertFails("ALTER TABLE t ATTACH PARTITION tuple()", "may violate");
+    assertThat(numbers("SELECT a FROM t")).containsExactly(1);
+  }
+
+  @Test
+  void aMaterializedViewStoresValuesAsAnInsertDoes() throws IOException {
+    run(
+        "CREATE TABLE source (n INT, d DECIMAL(9, 4))",
+        "CREATE TABLE t (n SMALLINT NOT NULL, d DECIMAL(3, 2))");
+    assertFails("CREATE MATERIALIZED VIEW v TO t AS SELECT d FROM source", "NOT NULL");
+    for (String definition :
+        List.of(
+            "CREATE MATERIALIZED VIEW v TO t AS SELECT n, d FROM source",
+            "ALTER TABLE v MODIFY QUERY SELECT sum(n) AS n, d FROM source GROUP BY d")) {
+      run(definition, "INSERT INTO source VALUES (1, 1.999)");
+      assertFails("INSERT INTO source VALUES (100000, 1)", "Int16");
+      // The sender of a Distributed table looks for the view and the row in these texts.
+      assertThatThrownBy(() -> run("INSERT INTO source VALUES (1, 10)"))
+          .hasMessageStartingWith("materialized view default.v: a number is out of");
+      assertFails(
+          "INSERT INTO t (n) SELECT length(substring('a', 1, -n)) FROM source", " in row 1 of ");
+    }
+    assertThat(numbers("SELECT CAST(d * 100 AS INT) FROM t")).containsExactly(200, 200);
+    assertFails("ALTER TABLE t ALTER COLUMN d SET DATA TYPE DECIMAL(9, 4)", "a view");
+    run("CREATE VIEW typed (n SMALLINT) AS SELECT n * 100000 AS n FROM source");
+    assertThatThrownBy(() -> numbers("SELECT n FROM typed")).hasMessageContaining("Int16");
+  }
+
+  @Test
+  void theTtlOfAColumnMakesItsDateNotNull() throws IOException {
+    run("CREATE TABLE t (d DATE, a INT TTL d + INTERVAL 1 DAY)");
+    assertFails("INSERT INTO t VALUES (NULL, 1)", "NOT NULL");
+  }
+
+  @Test
   void aKeyThatWouldNotHoldIsRefused() throws IOException {
     run("CREATE TABLE t (a INT)");
     assertFails("ALTER TABLE t ADD COLUMN id INT PRIMARY KEY", "PRIMARY KEY in ALTER");

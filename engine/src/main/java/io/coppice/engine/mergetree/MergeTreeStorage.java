@@ -371,7 +371,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     mutating.refuseAffected(commands);
     preflight.checkAlter(alteration, settings); // inserts went on during the first check
     if (QueryKeys.STANDARD_SQL.in(settings)) {
-      localInserts.addedChecks().checkAlter(commands);
+      localInserts.addedChecks().checkAlter(commands, mutating.hasUnfinished());
     }
 
     List<List<Alter.Command>> mutations = new ArrayList<>();

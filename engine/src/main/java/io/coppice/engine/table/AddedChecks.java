@@ -33,12 +33,23 @@ public final class AddedChecks {
     this.table = table;
   }
 
-  /** Throws if a row of the table violates a constraint that some commands add. */
-  public void checkAlter(List<Alter.Command> commands) throws IOException {
+  /**
+   * Throws if a row of the table violates a constraint that some commands add.
+   *
+   * @param mutating whether a mutation is unfinished, which would write rows without the check
+   */
+  public void checkAlter(List<Alter.Command> commands, boolean mutating) throws IOException {
     for (Alter.Command command : commands) {
       if (command instanceof Alter.AddConstraint add
           && !add.constraint().assume()
           && !isOfNewColumn(add.constraint(), commands)) {
+        if (mutating) {
+          throw EngineException.of(
+              ErrorCode.BAD_ARGUMENTS,
+              "table %s has an unfinished mutation, which may violate the new constraint %s; see system.mutations",
+              table.name().text(),
+              add.constraint().name());
+        }
         try (HeldTable rows = table.publisher().hold(true)) {
           require(add.constraint(), rows.scan(any -> true));
         }
