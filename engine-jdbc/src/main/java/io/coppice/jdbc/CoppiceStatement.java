@@ -39,6 +39,7 @@ class CoppiceStatement extends Unwrappable implements Statement {
   private volatile Cancellation cancellation = new Cancellation();
   private volatile boolean closed;
   private volatile CoppiceResultSet result;
+  private volatile ResultSet keys;
   private long updateCount = -1;
   private long maxRows;
   private int timeoutSeconds;
@@ -80,9 +81,18 @@ class CoppiceStatement extends Unwrappable implements Statement {
   }
 
   private void dropResult() throws SQLException {
+    dropKeys();
     CoppiceResultSet last = result;
     result = null;
     updateCount = -1;
+    if (last != null) {
+      last.close();
+    }
+  }
+
+  private void dropKeys() throws SQLException {
+    ResultSet last = keys;
+    keys = null;
     if (last != null) {
       last.close();
     }
@@ -255,7 +265,11 @@ class CoppiceStatement extends Unwrappable implements Statement {
   @Override
   public final ResultSet getGeneratedKeys() throws SQLException {
     requireOpen();
-    return connection.createStatement().unwrap(CoppiceStatement.class).show(List.of(), List.of());
+    dropKeys();
+    ResultSet none =
+        connection.createStatement().unwrap(CoppiceStatement.class).show(List.of(), List.of());
+    keys = none;
+    return none;
   }
 
   // Batches

@@ -153,6 +153,9 @@ class StandardCallsTest {
     insert.execute();
     assertThat(insert.getGeneratedKeys().next()).isFalse();
     assertThat(insert.getUpdateCount()).isEqualTo(1);
+    ResultSet keys = insert.getGeneratedKeys();
+    insert.close();
+    assertThat(keys.isClosed()).isTrue();
   }
 
   @Test
