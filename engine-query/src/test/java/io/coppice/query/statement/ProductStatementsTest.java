@@ -93,7 +93,7 @@ class ProductStatementsTest {
   @Test
   void anOverflowModeChangesNothingBelowItsLimitAndFailsAtIt() throws IOException {
     for (String name : SettingsRegistry.ofQueries().keySet()) {
-      if (SettingsRegistry.allowsPartialResult(name)) {
+      if (SettingsRegistry.ofQueries().get(name).group().equals("at-limit")) {
         run("SET " + name + " = 'break'");
       }
     }
