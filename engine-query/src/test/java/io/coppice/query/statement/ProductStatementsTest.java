@@ -93,7 +93,8 @@ class ProductStatementsTest {
   @Test
   void anOverflowModeChangesNothingBelowItsLimitAndFailsAtIt() throws IOException {
     for (String name : SettingsRegistry.ofQueries().keySet()) {
-      if (SettingsRegistry.ofQueries().get(name).group().equals("at-limit")) {
+      if (SettingsRegistry.ofQueries().get(name).group().equals("at-limit")
+          && name.contains("overflow_mode")) {
         run("SET " + name + " = 'break'");
       }
     }
@@ -206,7 +207,9 @@ class ProductStatementsTest {
     assertThat(tsv("SELECT peer, toTypeName(peer) FROM whole WHERE peer = 'north'"))
         .isEqualTo("north\tString");
     run("CREATE TABLE small (peer Nullable(String)) ENGINE = Memory");
-    fails(ErrorCode.BAD_ARGUMENTS, "ALTER TABLE small MODIFY COLUMN peer String");
+    run("INSERT INTO small VALUES (NULL)");
+    fails(ErrorCode.NOT_IMPLEMENTED, "ALTER TABLE small MODIFY COLUMN peer String");
+    run("TRUNCATE TABLE small", "ALTER TABLE small MODIFY COLUMN peer String");
     fails(ErrorCode.NOT_IMPLEMENTED, "ALTER TABLE calls MODIFY QUERY SELECT id FROM calls");
   }
 }
