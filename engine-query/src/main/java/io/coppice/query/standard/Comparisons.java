@@ -42,12 +42,22 @@ final class Comparisons {
       throw Refusals.unsupported(
           "a comparison of tuples that may hold NULL and are not written out");
     }
+    if (lacksUnit(left, right)) {
+      throw Refusals.types(function, left, right);
+    }
     Value a = adapted(left, right.type());
     Value b = adapted(right, left.type());
     Optional<DataType> type = comparedAs(a.type(), b.type());
     return type.isPresent()
         ? calls.test(function, conversions.to(a, type.get()), conversions.to(b, type.get()))
         : calls.test(function, a, b);
+  }
+
+  /** Whether a number meets an interval or a time, whose unit ClickHouse would give it. */
+  static boolean lacksUnit(Value left, Value right) {
+    List<DataType> types = List.of(left.type(), right.type());
+    return types.stream().anyMatch(DataType::isNumber)
+        && types.stream().anyMatch(one -> one.isInterval() || one.isTimeOrTime64());
   }
 
   /** A comparison of two rows, which decides by the first elements that differ. */
@@ -73,7 +83,7 @@ final class Comparisons {
   }
 
   /** A literal in the type of the other side, if that loses nothing. Indexes then apply. */
-  private Value adapted(Value value, DataType other) {
+  Value adapted(Value value, DataType other) {
     if (value.isNull()) {
       return conversions.to(
           value, other.canBecomeNullable() && other != PlainType.NOTHING ? other : PlainType.INT32);

@@ -257,6 +257,9 @@ final class Conversions {
 
   private Value text(Value value) {
     DataType from = value.type();
+    if (from.contains(DataType::isInterval)) {
+      throw Refusals.unsupported("an interval as a text");
+    }
     if (from.isDecimal()) {
       return calls.call("toDecimalString", value, Value.of(from.scale()));
     }

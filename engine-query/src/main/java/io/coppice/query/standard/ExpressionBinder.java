@@ -92,9 +92,27 @@ final class ExpressionBinder {
     }
   }
 
-  Value groupKey(Expression written) {
+  /** Says what an item has become as a key of GROUP BY ALL. */
+  void changeKey(Value ofRow, Value key) {
+    changedKeys.put(ofRow.sql(), key);
+  }
+
+  /**
+   * A computed key of grouping sets is marked. Otherwise an equal part of another expression's
+   * translation would be NULL in the sets without that key.
+   */
+  Value groupKey(Expression written, boolean ofSets) {
     Value ofRow = key(bind(written));
-    return groupKeys.computeIfAbsent(ofRow.sql(), any -> binding.conversions.grouped(ofRow));
+    boolean marked =
+        ofSets
+            && ofRow.sql() instanceof FunctionCall
+            && !ofRow.constant()
+            && ofRow.type() != PlainType.BOOL;
+    return groupKeys.computeIfAbsent(
+        ofRow.sql(),
+        any ->
+            binding.conversions.grouped(
+                marked ? calls.call("identity", ofRow).as(ofRow.type()) : ofRow));
   }
 
   boolean hasAggregates() {
@@ -336,7 +354,8 @@ final class ExpressionBinder {
     } else if (Aggregates.isAggregate(call.name())) {
       return aggregate(call, Optional.empty());
     } else if (call.name().equalsIgnoreCase("grouping")) {
-      Value[] keys = ofRows(() -> written.stream().map(this::groupKey).toArray(Value[]::new));
+      Value[] keys =
+          ofRows(() -> written.stream().map(key -> groupKey(key, false)).toArray(Value[]::new));
       return Calls.cast(
           "CAST",
           Value.of(Calls.known(PlainType.UINT64, "grouping", keys).sql(), PlainType.UINT64),
@@ -458,6 +477,10 @@ final class ExpressionBinder {
                 .comparedAs(value.type(), element.type())
                 .filter(type -> !type.equals(value.type()) || !type.equals(element.type()))
                 .isPresent()) {
+          throw Refusals.types(quantifier.name(), value, element);
+        }
+        if (Comparisons.lacksUnit(value, element)
+            || Types.isText(element.type()) && value.type().isTimeOrTime64()) {
           throw Refusals.types(quantifier.name(), value, element);
         }
         Expression test =

@@ -50,6 +50,16 @@ final class GroupBinder {
         };
   }
 
+  /** Whether a query has ROLLUP, CUBE or GROUPING SETS. */
+  static boolean hasSets(Select select) {
+    return select.subtotals().isPresent()
+        || select.groupBy().stream().anyMatch(GroupBinder::isSets);
+  }
+
+  private static boolean isSets(Expression element) {
+    return element instanceof FunctionCall call && call.name().matches("(?i)ROLLUP|CUBE");
+  }
+
   List<Expression> keys() {
     return keys;
   }
@@ -80,7 +90,7 @@ final class GroupBinder {
   }
 
   private void add(Expression element) {
-    if (element instanceof FunctionCall call && call.name().matches("(?i)ROLLUP|CUBE")) {
+    if (element instanceof FunctionCall call && isSets(call)) {
       List<List<Integer>> elements = call.arguments().stream().map(this::places).toList();
       subtotals = true;
       sets =

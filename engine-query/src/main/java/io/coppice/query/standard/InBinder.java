@@ -76,8 +76,10 @@ final class InBinder {
     Refusals.requireCount("the query behind IN", written.fields().size(), given.size());
     List<Value> row = new ArrayList<>();
     List<DataType> types = new ArrayList<>();
-    for (Value value : given) {
-      Value member = written.values().get(row.size());
+    for (Value left : given) {
+      Value right = written.values().get(row.size());
+      Value value = typed(left, right);
+      Value member = typed(right, left);
       DataType common = binding.conversions.common(List.of(value, member));
       boolean alike = value.type().isInteger() && member.type().isInteger();
       DataType type =
@@ -117,6 +119,11 @@ final class InBinder {
               .toList());
     }
     return filters ? found : withUnknown(subject, query, found);
+  }
+
+  /** A string literal in a type that keeps its fraction or its time of day, as in a comparison. */
+  private Value typed(Value value, Value other) {
+    return value.text().isPresent() ? comparisons.adapted(value, other.type()) : value;
   }
 
   private Value withUnknown(Value subject, BoundQuery query, Value found) {

@@ -8,6 +8,7 @@ import io.coppice.language.type.PlainType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /** Binds queries: their WITH and their set operations. */
 final class QueryBinder {
@@ -116,8 +117,35 @@ final class QueryBinder {
     };
   }
 
+  /** Whether the type of a column could make different numbers of two exact operands equal. */
+  private static boolean rounds(List<Value> column, DataType common) {
+    int digits = common == PlainType.FLOAT64 ? 15 : 6;
+    List<DataType> exact = column.stream().map(Value::type).filter(Types::isExact).toList();
+    return common.isFloat()
+        && exact.size() > 1
+        && exact.stream().anyMatch(one -> Types.wholeDigits(one) + one.scale() > digits);
+  }
+
+  /** The operator that applies last, of two sides that have their own types. */
+  private BoundQuery inPairs(List<BoundQuery> operands, List<Query.Operator> operators) {
+    int count = operators.size();
+    int last =
+        IntStream.range(0, count)
+            .filter(i -> !operators.get(i).name().startsWith("INTERSECT"))
+            .max()
+            .orElse(count - 1);
+    return union(
+        List.of(
+            union(operands.subList(0, last + 1), operators.subList(0, last)),
+            union(operands.subList(last + 1, count + 1), operators.subList(last + 1, count))),
+        List.of(operators.get(last)));
+  }
+
   /** All operands get the same types. ClickHouse and the standard agree on the precedence. */
   private BoundQuery union(List<BoundQuery> operands, List<Query.Operator> operators) {
+    if (operators.isEmpty()) {
+      return operands.get(0);
+    }
     List<Field> first = operands.get(0).fields();
     operands.forEach(
         one ->
@@ -128,6 +156,10 @@ final class QueryBinder {
       int place = fields.size();
       List<Value> column = operands.stream().map(one -> one.fields().get(place).value()).toList();
       DataType common = binding.conversions.common(column, Types.WORKING_DIGITS);
+      if (rounds(column, common)
+          && !operators.stream().allMatch(Query.Operator.UNION_ALL::equals)) {
+        return inPairs(operands, operators);
+      }
       DataType type =
           Types.nullable(
               common == PlainType.NOTHING ? PlainType.INT32 : common,

@@ -54,7 +54,12 @@ final class SelectBinder {
 
     GroupBinder groups =
         new GroupBinder(
-            select, key -> expressions.groupKey(position(key).map(items::get).orElse(key)).sql());
+            select,
+            key ->
+                expressions
+                    .groupKey(
+                        position(key).map(items::get).orElse(key), GroupBinder.hasSets(select))
+                    .sql());
     boolean subtotals = groups.subtotals().isPresent();
     expressions.afterGrouping(
         !groups.keys().isEmpty() && !subtotals && !select.withTotals(), subtotals);
@@ -108,7 +113,9 @@ final class SelectBinder {
                         new Select.LimitBy(
                             expressions.plain(by.limit()),
                             by.offset().map(expressions::plain),
-                            by.by().stream().map(this::sortKey).toList())),
+                            by.by().stream()
+                                .map(key -> binding.conversions.grouped(sortKey(key)).sql())
+                                .toList())),
             select.limit().map(expressions::plain),
             select.offset().map(expressions::plain),
             select.withTies(),
@@ -129,8 +136,14 @@ final class SelectBinder {
   }
 
   private Value item(Expression written) {
-    Value value = binding.conversions.selected(expressions.bind(written));
-    return select.distinct() || select.groupByAll() ? binding.conversions.grouped(value) : value;
+    Value bound = expressions.bind(written);
+    Value checked = binding.conversions.selected(bound);
+    Value item =
+        select.distinct() || select.groupByAll() ? binding.conversions.grouped(checked) : checked;
+    if (select.groupByAll() && !item.equals(bound)) {
+      expressions.changeKey(bound, item);
+    }
+    return item;
   }
 
   private Optional<Expression> condition(Optional<Expression> written) {
@@ -154,7 +167,7 @@ final class SelectBinder {
   }
 
   /** A plain name means a column of the result before one of a table. */
-  private Expression sortKey(Expression written) {
+  private Value sortKey(Expression written) {
     List<Value> named =
         written.bare() instanceof Identifier name && name.parts().size() == 1
             ? Names.matching(fields, Field::name, name.name()).stream()
@@ -173,7 +186,7 @@ final class SelectBinder {
             .map(place -> fields.get(place).value())
             .or(() -> named.stream().findFirst())
             .orElseGet(() -> expressions.bind(written));
-    return expressions.key(binding.conversions.exact(value)).sql();
+    return expressions.key(binding.conversions.exact(value));
   }
 
   private Select.OrderElement order(Select.OrderElement element) {
@@ -181,7 +194,7 @@ final class SelectBinder {
       throw Refusals.unsupported("INTERPOLATE");
     }
     return new Select.OrderElement(
-        sortKey(element.expression()),
+        sortKey(element.expression()).sql(),
         element.descending(),
         element.nullsFirst(),
         element.collation(),

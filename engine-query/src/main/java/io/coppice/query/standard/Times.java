@@ -10,6 +10,7 @@ import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -235,13 +236,43 @@ final class Times {
             : left.type().isDateTime()
                 ? Calls.cast("CAST", left, new DataType.DateTime64Type(0, Types.zone(left.type())))
                 : left;
-    Value result = calls.call(function, start, interval);
+    Value result = start;
+    for (Value step : interval.type().isTuple() ? steps(interval) : List.of(interval)) {
+      result = calls.call(function, result, step);
+    }
     return date && wholeDays
         ? Calls.known(
             PlainType.DATE32,
             "toDate32",
             between(result, "1900-01-01 00:00:00", "2299-12-31 23:59:59"))
         : between(result, "0001-01-01 00:00:00", "9999-12-31 23:59:59");
+  }
+
+  /**
+   * The parts of an interval. All months come first and at once, since each step may cut a day off.
+   */
+  private List<Value> steps(Value tuple) {
+    List<Value> months = new ArrayList<>();
+    List<Value> steps = new ArrayList<>();
+    for (int i = 1; i <= tuple.type().children().size(); i++) {
+      Value part = calls.call("tupleElement", tuple, Value.of(i));
+      int factor =
+          switch (((DataType.IntervalType) part.type()).unit()) {
+            case YEAR -> 12;
+            case QUARTER -> 3;
+            case MONTH -> 1;
+            default -> 0;
+          };
+      if (factor == 0) {
+        steps.add(part);
+      } else {
+        months.add(calls.call("multiply", calls.call("toInt64", part), Value.of(factor)));
+      }
+    }
+    months.stream()
+        .reduce((a, b) -> calls.call("plus", a, b))
+        .ifPresent(sum -> steps.add(0, calls.call("toIntervalMonth", sum)));
+    return steps;
   }
 
   /** The same time, which is an error outside its bounds. toYear would wrap at 65536. */
