@@ -444,6 +444,13 @@ public final class FormatKeys {
               "Headers are guessed from the first file alone, strings of later files are parsed as its numbers, a directory id=007 and Parquet's TIME give numbers, and NaN and 15.03.2024 give strings. It is on in a stored view that does not name it. An INSERT keeps such types unless it is set to 0.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
+  public static final SettingKey<Boolean> COPPICE_REQUIRE_VALUES =
+      KEYS.flag(
+              "coppice_require_values",
+              false,
+              "A missing field is an error if its column has no DEFAULT, holds no NULL and is no container. It is on for an INSERT under standard_sql.")
+          .with(SettingKey.Trait.OWN);
+
   public static final SettingKey<Long> OUTPUT_FORMAT_PARQUET_DATA_PAGE_SIZE =
       KEYS.count(
           "output_format_parquet_data_page_size",

@@ -167,7 +167,7 @@ public abstract class ValueParser {
       if (string) {
         if (in.word("null")) {
           in.position += 4;
-          defaults.append(vector, row);
+          jsonNull(vector, row);
           return;
         }
         require(
@@ -189,7 +189,7 @@ public abstract class ValueParser {
       }
       int size = in.position - from;
       if (size == 4 && matches(in.bytes, from, "null")) {
-        defaults.append(vector, row);
+        jsonNull(vector, row);
       } else if (type == PlainType.BOOL || in.bytes[from] < 'a' || in.bytes[from] > 'z') {
         leaf.bare(in.bytes, from, in.position, vector, row);
       } else if (size == 4 && matches(in.bytes, from, "true")) {
@@ -200,6 +200,17 @@ public abstract class ValueParser {
         in.position = from;
         throw in.error("expected a value of type " + type.text());
       }
+    }
+
+    private void jsonNull(FieldVector vector, int row) {
+      if (settings.is(FormatSetting.REQUIRE_VALUES)
+          && !settings.is(FormatSetting.NULL_AS_DEFAULT)) {
+        throw EngineException.of(
+            ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+            "null is no value of type %s",
+            type.text());
+      }
+      defaults.append(vector, row);
     }
 
     private void bool(byte[] digit, FieldVector vector, int row) {

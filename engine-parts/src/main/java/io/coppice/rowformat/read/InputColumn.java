@@ -12,6 +12,7 @@ import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /** Which columns of a table an input may have. */
 final class InputColumn {
@@ -88,6 +89,7 @@ final class InputColumn {
     if (options.skipUnknown()) {
       InputNames.requireAny(matched, givable, hint);
     }
+    requireValues(table, options, name -> !matched.contains(name));
     InputNames.report(matched, givable).ifPresent(report -> options.settings().note(input, report));
     return matched;
   }
@@ -124,6 +126,28 @@ final class InputColumn {
       throw ArrowMapping.unwritable(name, column.get().type());
     }
     return column;
+  }
+
+  /**
+   * Under {@code coppice_require_values}, refuses to store a type's default for a missing field.
+   */
+  static void requireValues(
+      TableDefinition table, BatchReader.Options options, Predicate<String> missing) {
+    if (!options.settings().is(FormatSetting.REQUIRE_VALUES)) {
+      return;
+    }
+    for (ColumnDefinition column : ordinary(table, options)) {
+      if (column.expression().isEmpty()
+          && !column.type().holdsNull()
+          && column.type().bare().canBecomeNullable()
+          && missing.test(column.name())) {
+        throw EngineException.of(
+            ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+            "the input has no value for column %s, which is NOT NULL; %s = 0 stores the default of its type",
+            column.name(),
+            FormatSetting.REQUIRE_VALUES.text());
+      }
+    }
   }
 
   /** The error for a name that is no column's. */

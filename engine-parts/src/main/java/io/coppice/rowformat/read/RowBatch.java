@@ -16,6 +16,7 @@ import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -147,6 +148,13 @@ final class RowBatch {
     }
     boolean done = false;
     try {
+      InputColumn.requireValues(
+          table,
+          options,
+          name ->
+              rows > 0
+                  && IntStream.range(0, missing.length)
+                      .noneMatch(i -> missing[i].isEmpty() && columns.get(i).name().equals(name)));
       Map<String, BitSet> lacking = new LinkedHashMap<>();
       if (expressions) {
         for (int i = 0; i < missing.length; i++) {

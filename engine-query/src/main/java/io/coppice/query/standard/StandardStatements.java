@@ -124,6 +124,7 @@ public final class StandardStatements {
     if (named instanceof Insert insert && insert.source() instanceof Insert.Source.Data) {
       // A query with this setting would not use indexes for a condition that has a CAST.
       all.putIfAbsent(FormatKeys.INPUT_FORMAT_NULL_AS_DEFAULT.name(), OFF);
+      all.putIfAbsent(FormatKeys.COPPICE_REQUIRE_VALUES.name(), ON);
     }
     // The types of files are found twice, and must be the same.
     all.putIfAbsent(FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name(), OFF);

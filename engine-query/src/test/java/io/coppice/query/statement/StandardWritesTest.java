@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.language.parse.Script;
@@ -57,6 +58,12 @@ class StandardWritesTest {
 
   private void assertFails(String statement, String message) {
     assertThatThrownBy(() -> run(statement), statement).hasMessageContaining(message);
+  }
+
+  private void fails(ErrorCode code, String statement) {
+    assertThatThrownBy(() -> run(statement), statement)
+        .isInstanceOfSatisfying(
+            EngineException.class, e -> assertThat(e.code()).as(statement).isEqualTo(code));
   }
 
   private Session user(String... grants) throws IOException {
@@ -284,6 +291,46 @@ class StandardWritesTest {
       }
     }
     assertThat(numbers("SELECT a FROM t")).containsExactly(1);
+  }
+
+  /** Regression: a NOT NULL column got 0 for these. */
+  @Test
+  void dataInAFormatNeedsAValueForANotNullColumn() throws IOException {
+    run("CREATE TABLE t (a INT NOT NULL, b INT, s VARCHAR(3) NOT NULL DEFAULT 'x')");
+    for (String data :
+        List.of(
+            "CSV ,2,y",
+            "JSONCompactEachRowWithNames [\"b\"] [2]",
+            "JSONEachRow {\"a\": 1} {\"b\": 2}",
+            "JSONEachRow {\"a\": null}",
+            "JSONEachRow {\"a\": 1, \"s\": null}",
+            "JSONCompactEachRow [null, 2, \"y\"]")) {
+      for (int async = 0; async < 2; async++) {
+        fails(
+            ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+            "INSERT INTO t SETTINGS async_insert = " + async + " FORMAT " + data);
+      }
+    }
+    for (String format :
+        List.of(
+            "Parquet", "Arrow", "ArrowStream", "Native", "RowBinaryWithNamesAndTypes", "JSON")) {
+      String file = "'" + directory.resolve(format).toString().replace('\\', '/') + "'";
+      new Session(engine)
+          .update(
+              "INSERT INTO FUNCTION file("
+                  + file
+                  + ", "
+                  + format
+                  + ") SELECT toNullable(toInt32(2)) AS b");
+      fails(
+          ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+          "INSERT INTO t FROM INFILE " + file + " FORMAT " + format);
+    }
+    run(
+        "INSERT INTO t FORMAT CSV 1,,",
+        "INSERT INTO t FORMAT JSONEachRow {\"a\": 2, \"b\": null}",
+        "INSERT INTO t SETTINGS coppice_require_values = 0 FORMAT CSV ,,");
+    assertThat(numbers("SELECT a FROM t ORDER BY a")).containsExactly(0, 1, 2);
   }
 
   @Test
