@@ -114,8 +114,9 @@ class StreamedAnswersTest {
           .getOutputStream()
           .write(request.formatted(progress, connection).getBytes(StandardCharsets.UTF_8));
       String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      assertThat(answer.substring(answer.length() - 50))
-          .endsWith("__exception__\r\n" + (answer.contains("chunked") ? "\r\n" : ""));
+      assertThat(answer.substring(answer.length() - 50)).endsWith("__exception__\r\n\r\n");
+      assertThat(answer.substring(0, answer.indexOf("\r\n\r\n")))
+          .containsOnlyOnce("Transfer-Encoding: chunked");
     }
   }
 

@@ -8,6 +8,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
+import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.ConnectionMetaData;
@@ -86,14 +87,17 @@ final class HeldBody extends OutputStream {
    * before the lost error for the whole result.
    */
   void endChunk() throws IOException {
-    ConnectionMetaData peer = response.getRequest().getConnectionMetaData();
-    if (peer.getHttpVersion() == HttpVersion.HTTP_1_1
-        && peer.isPersistent()) { // else it has no chunks
+    if (hasChunks()) {
+      ConnectionMetaData peer = response.getRequest().getConnectionMetaData();
       try (Blocker.Callback sent = Blocker.callback()) {
         peer.getConnection().getEndPoint().write(sent, ByteBuffer.wrap(new byte[] {'\r', '\n'}));
         sent.block();
       }
     }
+  }
+
+  private boolean hasChunks() {
+    return response.getRequest().getConnectionMetaData().getHttpVersion() == HttpVersion.HTTP_1_1;
   }
 
   /** Whether more can follow the bytes that were sent. If not, all further bytes are dropped. */
@@ -106,6 +110,10 @@ final class HeldBody extends OutputStream {
     if (!response.isCommitted()) {
       RowStream.tag(response);
       beforeSending.run();
+      if (hasChunks()) {
+        // For "Connection: close" Jetty would use none, and a cut would look like the end.
+        response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
+      }
     }
     try {
       Content.Sink.write(response, false, bytes);
