@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The statements that change one table in place: ALTER, DELETE, UPDATE, TRUNCATE and OPTIMIZE. */
 final class TableStatements {
@@ -132,13 +133,16 @@ final class TableStatements {
       throw EngineException.of(
           ErrorCode.UNKNOWN_DATABASE, "Database %s does not exist", all.database());
     }
-    return engine.storages().stream()
-        .filter(
-            one ->
-                one.table().isPresent()
-                    || one instanceof MemoryTable
-                    || one instanceof DistributedTable)
-        .map(Storage::name)
+    Stream<TableName> open =
+        engine.storages().stream()
+            .filter(
+                one ->
+                    one.table().isPresent()
+                        || one instanceof MemoryTable
+                        || one instanceof DistributedTable)
+            .map(Storage::name);
+    // A table that did not open would keep its rows, so its error comes first.
+    return Stream.concat(engine.unservedTables().keySet().stream(), open)
         .filter(name -> name.database().equals(Optional.of(all.database())))
         .filter(name -> all.like().map(like -> matches(name.table(), like)).orElse(true))
         .map(name -> new TruncateTable(name, true, false, all.settings()))

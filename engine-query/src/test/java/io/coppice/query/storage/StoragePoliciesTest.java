@@ -295,6 +295,9 @@ class StoragePoliciesTest {
   private static String whyUnserved(TieredWorld world) {
     world.restart();
     assertThat(world.engine.unserved()).hasSize(1);
+    assertThatThrownBy(() -> world.sql("TRUNCATE ALL TABLES FROM default"))
+        .as("a table that did not open is not skipped")
+        .hasMessageContaining(world.engine.unserved().get(0).reason());
     return world.engine.unserved().get(0).reason();
   }
 
