@@ -104,6 +104,8 @@ final class LargeStatements {
   static List<String> ofAggregates() {
     return AggregateFunctions.declarations().stream()
         .map(function -> SampleColumns.call(function.signatures().get(0)).sql())
+        // Which values are drawn depends on threads and spills.
+        .map(call -> call.startsWith("groupArraySample") ? "length(" + call + ")" : call)
         .flatMap(
             call ->
                 Stream.of("", " GROUP BY intDiv(id, 4)")
