@@ -15,6 +15,13 @@ SELECT deltaSumTimestamp(1, 'noon');
 -- error 407
 -- error 43
 
+-- case overlapping_rises: a state within another keeps its rises, and no projection changes the sum
+SELECT deltaSumTimestampMerge(s) FROM (SELECT deltaSumTimestampState(number % 7, number) AS s FROM numbers(30) GROUP BY number IN (0, 29));
+CREATE TABLE p (g UInt8, v UInt64, t UInt64, PROJECTION q (SELECT g, deltaSumTimestamp(v, t) GROUP BY g)) ENGINE = MergeTree ORDER BY t;
+-- expect:
+-- 25
+-- error 48
+
 -- case states_of_rises_and_lines: the bytes are those that 26.7 gives
 SELECT hex(deltaSumTimestampState(toFloat32(number * 3 + 1), toDateTime(number + 7))) FROM numbers(5);
 SELECT hex(simpleLinearRegressionState(number, number * 2 + 1) AS s), finalizeAggregation(s) FROM numbers(3);
@@ -82,6 +89,7 @@ SELECT count(), any(_sample_factor) FROM visits SAMPLE 64 WHERE site = 7;
 SELECT min(who) FROM visits SAMPLE 64 OFFSET 256;
 SELECT count() FROM visits SAMPLE 20000;
 SELECT count() FROM visits SAMPLE 0;
+SELECT count() FROM visits SAMPLE 0 OFFSET 0.5;
 -- expect:
 -- 0
 -- 64	8
@@ -90,6 +98,7 @@ SELECT count() FROM visits SAMPLE 0;
 -- 32768
 -- 512
 -- 512
+-- 0
 
 -- case truncate_all: the tables of one database, but not what its views write elsewhere
 CREATE DATABASE d;
@@ -151,6 +160,8 @@ CREATE WORKLOAD all;
 CREATE WORKLOAD second;
 CREATE WORKLOAD orphan IN missing;
 CREATE WORKLOAD odd IN all SETTINGS colour = 1;
+CREATE WORKLOAD odd IN all SETTINGS weight = 'heavy';
+CREATE WORKLOAD IF NOT EXISTS slow IN all SETTINGS max_speed = '10Mi';
 CREATE OR REPLACE WORKLOAD all IN slow;
 DROP WORKLOAD all;
 CREATE RESOURCE cpu (WORKER THREAD);
@@ -159,6 +170,7 @@ DROP WORKLOAD IF EXISTS slow;
 SELECT name FROM system.workloads;
 -- expect:
 -- all	CREATE WORKLOAD slow IN `all` SETTINGS priority = -1, max_requests = 2
+-- error 36
 -- error 36
 -- error 36
 -- error 36
@@ -179,7 +191,7 @@ EXPLAIN PIPELINE graph = 1 SELECT 1;
 -- 1
 -- error 115
 
--- case checks_of_definitions: what protects no rows passes, and what ClickHouse refuses does not
+-- case checks_of_definitions: what protects no rows passes
 CREATE TABLE t (n UInt8) ENGINE = MergeTree ORDER BY n SETTINGS index_granularity = 64;
 INSERT INTO t VALUES (1);
 ALTER TABLE t MODIFY SETTING index_granularity = 64;
@@ -187,14 +199,15 @@ ALTER TABLE t MATERIALIZE INDEX IF EXISTS missing SETTINGS mutations_sync = 1;
 ALTER TABLE t MODIFY SETTING index_granularity = 32;
 ALTER TABLE t ADD PROJECTION p (SELECT n, count() GROUP BY n, n);
 CREATE TABLE twice (n UInt8, PROJECTION p (SELECT n, count() GROUP BY n, n)) ENGINE = MergeTree ORDER BY n;
+INSERT INTO twice VALUES (2), (2);
+SELECT n, count() FROM twice GROUP BY n;
 CREATE TABLE m (a Nullable(String), b Nullable(String)) ENGINE = Memory;
 ALTER TABLE m MODIFY COLUMN a String;
 INSERT INTO m VALUES ('', NULL);
 ALTER TABLE m MODIFY COLUMN b String;
 -- expect:
 -- error 472
--- error 36
--- error 36
+-- 2	2
 -- error 48
 
 -- case no_stand_ins: system columns show the values that there are

@@ -180,8 +180,14 @@ public final class AggregateFunctions {
   /** Whether states of a type may give another result than the function itself, beyond rounding. */
   public static boolean lossy(DataType states) {
     return states instanceof AggregateType type
-        && type.function().startsWith("avgWeighted")
-        && !type.arguments().get(1).bare().isFloat();
+        && (mergesLossily(type)
+            || (type.function().startsWith("avgWeighted")
+                && !type.arguments().get(1).bare().isFloat()));
+  }
+
+  /** Whether merging states of a type in two steps may give another result than in one. */
+  public static boolean mergesLossily(DataType states) {
+    return states instanceof AggregateType type && type.function().startsWith("deltaSumTimestamp");
   }
 
   /** The function that turns the states of a type, its only argument, into results. */

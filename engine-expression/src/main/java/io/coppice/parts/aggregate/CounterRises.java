@@ -126,17 +126,26 @@ final class CounterRises extends Aggregator {
     return whole;
   }
 
-  /** Of a span that overlaps the whole, only the last value is known to come later. */
+  /**
+   * Where a span overlaps the whole, the order of their rows is lost. The sum then follows the rows
+   * of one and the ends of the other. Neither way gives too much, so the larger sum is taken.
+   */
   private void extend(long[] whole, long[] all, int at) {
-    if (compare(all[at + FIRST_TIME], whole[LAST_TIME], time) >= 0) {
+    boolean follows = compare(all[at + FIRST_TIME], whole[LAST_TIME], time) >= 0;
+    boolean endsLater = follows || compare(all[at + LAST_TIME], whole[LAST_TIME], time) > 0;
+    long last = endsLater ? all[at + LAST] : whole[LAST];
+    if (follows) {
       whole[SUM] = withRise(withRise(whole[SUM], whole[LAST], all[at + FIRST]), 0, all[at + SUM]);
-    } else if (compare(all[at + LAST_TIME], whole[LAST_TIME], time) > 0) {
-      whole[SUM] = withRise(whole[SUM], whole[LAST], all[at + LAST]);
     } else {
-      return;
+      long byWhole = withRise(whole[SUM], whole[LAST], last);
+      long bySpan =
+          withRise(withRise(all[at + SUM], whole[FIRST], all[at + FIRST]), all[at + LAST], last);
+      whole[SUM] = compare(byWhole, bySpan, type()) < 0 ? bySpan : byWhole;
     }
-    whole[LAST] = all[at + LAST];
-    whole[LAST_TIME] = all[at + LAST_TIME];
+    if (endsLater) {
+      whole[LAST] = last;
+      whole[LAST_TIME] = all[at + LAST_TIME];
+    }
   }
 
   /** A sum with the step between two values, if that goes up. */

@@ -221,8 +221,11 @@ final class ProjectionCompiler {
     if (AggregateFunctions.lossy(type)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
-          "%s: its states would drop fractions; convert the weight by toFloat64",
-          call.text());
+          "%s: its states would %s",
+          call.text(),
+          AggregateFunctions.mergesLossily(type)
+              ? "miss resets where their times overlap"
+              : "drop fractions; convert the weight by toFloat64");
     }
     String name = ProjectionNames.of(written);
     states.add(new Projection.State(name, call, function, arguments));

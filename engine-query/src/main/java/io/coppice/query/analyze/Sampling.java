@@ -46,8 +46,12 @@ record Sampling(Select.Ratio ratio, Optional<Select.Ratio> offset, Expression ke
         countsRows(sample.ratio()) || sample.offset().filter(Sampling::countsRows).isPresent()
             ? rowCount.getAsLong()
             : 0;
+    // Behind an offset, 0 is an empty slice.
+    boolean isOff =
+        sample.ratio().numerator().signum() == 0
+            && sample.offset().stream().allMatch(offset -> offset.numerator().signum() == 0);
     return new Sampling(
-        sample.ratio().numerator().signum() == 0 ? WHOLE : fraction(sample.ratio(), rows),
+        isOff ? WHOLE : fraction(sample.ratio(), rows),
         sample.offset().map(offset -> fraction(offset, rows)),
         key.get());
   }

@@ -49,6 +49,7 @@ public record PartialAggregate(
       DataType stateType = AggregateFunctions.withParameters(state, parameters, types).type();
       if (!ArrowMapping.readable(stateType)
           || name.equals(base) && AggregateFunctions.lossy(stateType)
+          || AggregateFunctions.mergesLossily(stateType)
           || name.matches("(var|stddev).*") && types.get(0).bare() == PlainType.FLOAT32
           || !AggregateFunctions.withParameters(merge, parameters, List.of(stateType))
               .type()

@@ -8,7 +8,6 @@ import io.coppice.engine.disks.Disks;
 import io.coppice.engine.disks.MoveRules;
 import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.language.expression.Expression;
-import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.TableKeys;
@@ -16,8 +15,6 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Drop;
 import io.coppice.language.statement.Insert;
-import io.coppice.language.statement.Query;
-import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
@@ -58,7 +55,6 @@ final class Safeguards {
         .forEach(key -> key.collectNames(keys));
     if (!create.ifNotExists() || table(create.name()).isEmpty()) {
       checkRollUps(create.ttl(), keys);
-      create.projections().forEach(projection -> checkKeys(projection, create));
     }
     checkMoves(create.ttl(), () -> context.engine().storagePolicy(create.settings()));
     context.engine().storagePolicy(create.settings()); // refuses one that is unknown
@@ -70,9 +66,6 @@ final class Safeguards {
 
   void check(Alter alter) {
     for (Alter.Command command : alter.commands()) {
-      if (command instanceof Alter.AddProjection add) {
-        table(alter.table()).ifPresent(table -> checkKeys(add.projection(), table.create()));
-      }
       if (command instanceof Alter.ModifyTtl modify) {
         table(alter.table())
             .ifPresent(
@@ -82,23 +75,6 @@ final class Safeguards {
         table(alter.table())
             .ifPresent(table -> checkMoves(modify.elements(), () -> policyAfter(table, alter)));
       }
-    }
-  }
-
-  /** ClickHouse would refuse the definition, so it could not be a replica of the table. */
-  private void checkKeys(CreateTable.Projection projection, CreateTable table) {
-    if (projection.select().contains("GROUP BY")
-        && projection.indexType().isEmpty()
-        && Parser.statement(projection.select()) instanceof Query query
-        && query.body() instanceof Select select
-        && Set.copyOf(select.groupBy()).size() < select.groupBy().size()
-        && !TableKeys.ALLOW_SUSPICIOUS_INDICES.in(table.settings())
-        && !TableKeys.ALLOW_SUSPICIOUS_INDICES.in(context.settings())) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS,
-          "projection %s has a key twice; set %s = 1 to allow it",
-          projection.name(),
-          TableKeys.ALLOW_SUSPICIOUS_INDICES);
     }
   }
 

@@ -96,6 +96,16 @@ class ShardPushdownTest {
         .isEqualTo(rows(query.replace("@", "(SELECT * FROM t UNION ALL SELECT * FROM t)")));
   }
 
+  /** The states of the shards overlap in time, so their merge missed rises. */
+  @Test
+  void theRisesOfACounterAreSummedFromTheRowsOfAllShards() throws IOException {
+    String time = "(k * 2 + _shard_num - 1)";
+    String arguments = "(" + time + " % 7, " + time + ")";
+    assertThat(rows("SELECT deltaSumTimestamp" + arguments + " FROM d")).containsExactly("34");
+    assertThat(rows("SELECT finalizeAggregation(deltaSumTimestampState" + arguments + ") FROM d"))
+        .containsExactly("34");
+  }
+
   @Test
   void layersSendTheSelectOfTheFlatForm() throws IOException {
     for (String query : SENT.keySet()) {

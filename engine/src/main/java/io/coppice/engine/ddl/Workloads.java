@@ -34,6 +34,9 @@ public final class Workloads {
               + "|bytes_(inflight|per_second)|burst_(bytes|cpu_seconds|queries)|queries_per_second"
               + "|waiting_queries|concurrent_(queries|threads(_ratio_to_cores)?))");
 
+  /** A number, or a text with a size. ClickHouse cannot read a definition with another value. */
+  private static final Pattern NUMBER = Pattern.compile("-?\\d[\\d.e+-]*|'\\d+([kKMGT]i?)?'");
+
   private final TableRegistry tables;
   private final EngineResources resources;
 
@@ -72,6 +75,8 @@ public final class Workloads {
             (setting, value) -> {
               require(
                   SETTINGS.matcher(setting).matches(), name, "has the unknown setting " + setting);
+              require(
+                  NUMBER.matcher(value.text()).matches(), name, "needs a number for " + setting);
               require(
                   !setting.matches("weight|max_.*") || !value.text().startsWith("-"),
                   name,
