@@ -224,3 +224,8 @@ SHOW CREATE TABLE system.one;
 -- 1	1	[('a','UInt8')]
 -- application/json; charset=UTF-8
 -- CREATE TABLE system.one\n(\n    `dummy` UInt8\n)\nENGINE = SystemOne
+
+-- case line_lost_in_rounding: a slope that rounding has destroyed is NaN, where 26.7 gives -0.05
+SELECT simpleLinearRegression(1700000000 + number, 2 * number) FROM numbers(10);
+-- expect:
+-- (nan,nan)

@@ -232,7 +232,8 @@ final class FloatFolds extends BlockAggregator {
 
   private double slope(int at) {
     double spread = sums[at + 3] * sums[at] - sums[at + 1] * sums[at + 1];
-    return spread == 0
+    // ClickHouse's state has only raw sums. Below this share their difference is rounding error.
+    return spread <= 1e-13 * sums[at + 3] * sums[at]
         ? Double.NaN
         : (sums[at + 4] * sums[at] - sums[at + 1] * sums[at + 2]) / spread;
   }
