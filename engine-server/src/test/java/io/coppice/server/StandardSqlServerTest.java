@@ -7,6 +7,7 @@ import io.coppice.protocol.ClientInfo;
 import io.coppice.protocol.Endpoint;
 import io.coppice.protocol.NativeClient;
 import io.coppice.protocol.QueryPacket;
+import io.coppice.protocol.RemoteInsert;
 import io.coppice.protocol.Timeouts;
 import io.coppice.query.Session;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
+import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -77,6 +79,42 @@ class StandardSqlServerTest {
   }
 
   @Test
+  void notNullHoldsForBlocksAndThroughADistributedTable() throws IOException {
+    cluster.admin(
+        "SET standard_sql = 1",
+        "CREATE TABLE filled (s VARCHAR NOT NULL, n INT)",
+        "CREATE TABLE front AS filled ENGINE = Distributed(c, default, filled)",
+        "CREATE USER bo SETTINGS standard_sql = 1, prefer_localhost_replica = 0",
+        "GRANT INSERT ON default.* TO bo");
+    for (String table : List.of("filled", "front")) {
+      for (int async = 0; async < 2; async++) {
+        String insert = "INSERT INTO " + table + " SETTINGS async_insert = " + async + " FORMAT ";
+        for (String data : List.of("TSV \\N\t1\n", "JSONEachRow {\"n\": 1}")) {
+          assertThatThrownBy(() -> cluster.client().sql(insert + data, ON), insert + data)
+              .hasMessageContaining("CANNOT_INSERT_NULL");
+        }
+        try (BufferAllocator allocator = new RootAllocator();
+            NativeClient client =
+                NativeClient.connect(
+                    new Endpoint("127.0.0.1", cluster.port, "", "bo", "", Optional.empty()),
+                    Timeouts.DEFAULT,
+                    allocator);
+            VectorSchemaRoot block =
+                NativeSql.block(client, "SELECT CAST(NULL AS VARCHAR) AS s, 1 AS n");
+            RemoteInsert rows = client.insert(QueryPacket.of(insert + "Native"))) {
+          assertThatThrownBy(
+                  () -> {
+                    rows.write(block);
+                    rows.finish();
+                  },
+                  insert)
+              .hasMessageContaining("NULL");
+        }
+      }
+    }
+  }
+
+  @Test
   void hostsAndShardsGetTheTranslation() {
     Session session =
         cluster.admin(
@@ -107,8 +145,10 @@ class StandardSqlServerTest {
     Session session =
         cluster.admin(
             "SET standard_sql = 1",
-            "CREATE TABLE r (id INT, s VARCHAR(3)) ENGINE = ReplicatedMergeTree('/standard/r', 'a') ORDER BY id",
-            "INSERT INTO r VALUES (1, 'a')");
+            "CREATE TABLE r (id INT, s VARCHAR(3)) ENGINE = ReplicatedMergeTree('/standard/r', 'a') ORDER BY id");
+    assertThatThrownBy(() -> OneHostCluster.run(session, "ALTER TABLE r ADD COLUMN n INT NOT NULL"))
+        .hasMessageContaining("other servers");
+    OneHostCluster.run(session, "INSERT INTO r VALUES (1, 'a')");
     for (String change :
         List.of(
             "UPDATE r SET s = 'b'",

@@ -157,6 +157,10 @@ public abstract class ValueParser {
       if (in.peek() == '"') {
         in.jsonString();
         if (in.scratchSize() == 0 && !string && !whole) {
+          if (settings.is(FormatSetting.REQUIRE_VALUES)) {
+            in.position -= 2; // the error shows the quotes
+            throw in.error("expected a value of type " + type.text());
+          }
           defaults.append(vector, row);
         } else {
           leaf.text(in.scratch(), 0, in.scratchSize(), vector, row);
@@ -203,13 +207,7 @@ public abstract class ValueParser {
     }
 
     private void jsonNull(FieldVector vector, int row) {
-      if (settings.is(FormatSetting.REQUIRE_VALUES)
-          && !settings.is(FormatSetting.NULL_AS_DEFAULT)) {
-        throw EngineException.of(
-            ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-            "null is no value of type %s",
-            type.text());
-      }
+      refuseNull(settings, type);
       defaults.append(vector, row);
     }
 
@@ -652,6 +650,16 @@ public abstract class ValueParser {
           defaults.get(i).append(children.get(i), row);
         }
       }
+    }
+  }
+
+  /** Under {@code coppice_require_values}, refuses a format's NULL for a type that holds none. */
+  public static void refuseNull(FormatSettings settings, DataType type) {
+    if (settings.is(FormatSetting.REQUIRE_VALUES) && !settings.is(FormatSetting.NULL_AS_DEFAULT)) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+          "null is no value of type %s",
+          type.text());
     }
   }
 }

@@ -100,6 +100,7 @@ abstract class RowReader implements BatchReader {
       if (options.settings().is(FormatSetting.NULL_AS_DEFAULT)) {
         return false;
       }
+      ValueParser.refuseNull(options.settings(), type);
     }
     parser.plain(inner, vector, row);
     return true;

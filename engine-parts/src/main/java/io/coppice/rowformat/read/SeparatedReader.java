@@ -797,8 +797,11 @@ public final class SeparatedReader implements BatchReader {
     boolean isNull =
         !fields.quoted
             && size == nullText.length
-            && Arrays.equals(bytes, from, from + size, nullText, 0, nullText.length)
-            && (slot.nullable() || nullAsDefault);
+            && Arrays.equals(bytes, from, from + size, nullText, 0, nullText.length);
+    if (isNull && !slot.nullable() && !nullAsDefault) {
+      ValueParser.refuseNull(options.settings(), slot.bare());
+      isNull = false;
+    }
     boolean empty =
         size == 0
             && (!fields.quoted

@@ -128,6 +128,11 @@ final class Aggregates {
           case "listagg/1" -> joined(call, value, Value.of(""));
           case "string_agg/1" -> joined(call, value, Value.of(","));
           case "listagg/2", "string_agg/2" -> joined(call, value, arguments.get(1));
+          // The parser writes DISTINCT with ORDER BY as this function of a tuple.
+          case "groupuniqarray/1" ->
+              value.type().isTuple()
+                  ? apply(call, "groupUniqArray", List.of(), List.of(conversions.grouped(value)))
+                  : null;
           case "array_agg/1" -> collected(call, value);
           default -> null;
         });

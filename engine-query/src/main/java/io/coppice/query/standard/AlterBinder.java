@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.table.AddedChecks;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -62,11 +63,15 @@ final class AlterBinder {
   Statement bind() {
     alter.commands().forEach(this::requireIndependent);
     alter.commands().forEach(this::requireChecked);
-    return columns.rest(
-        new Alter(
-            alter.table(),
-            alter.commands().stream().flatMap(one -> commands(one).stream()).toList(),
-            alter.settings()));
+    Alter bound =
+        (Alter)
+            columns.rest(
+                new Alter(
+                    alter.table(),
+                    alter.commands().stream().flatMap(one -> commands(one).stream()).toList(),
+                    alter.settings()));
+    MergedChecks.checkAlter(table.create(), bound.commands());
+    return bound;
   }
 
   /** Each command is bound to the table as it is before the statement. */
@@ -102,6 +107,11 @@ final class AlterBinder {
       if (isColumn(again.name(), one -> one.defaultKind() == DefaultKind.MATERIALIZED)
           && RowChanges.isChecked(table, again.name())) {
         throw Refusals.unsupported("MATERIALIZE COLUMN of a computed column with a CHECK");
+      }
+    } else if (command instanceof Alter.DetachPartition) {
+      if (!table.checks().isEmpty() || UniqueKey.holds(table.create())) {
+        throw Refusals.unsupported(
+            "detaching parts that a CHECK, a VARCHAR(n) or a unique key would keep from being attached again");
       }
     } else if (command instanceof Alter.AttachPartition) {
       requireChecksOf(table, List.of());
@@ -184,16 +194,21 @@ final class AlterBinder {
       return commands;
     }
     Optional<Expression> value = column.defaults().flatMap(Column.Default::expression);
-    if (value.isEmpty()
-        && column.type().filter(DataType::canBecomeNullable).isPresent()
-        && hasRow(new Literal.BoolLiteral(true))) {
-      throw Refusals.notNull(column.name());
+    if (value.isEmpty() && column.type().filter(DataType::canBecomeNullable).isPresent()) {
+      if (hasRow(new Literal.BoolLiteral(true))) {
+        throw Refusals.notNull(column.name());
+      }
+      if (!local || table.create().engineName().startsWith("Replicated")) {
+        throw Refusals.unsupported(
+            "a new NOT NULL column without a default, where other servers may have rows,");
+      }
     }
-    if (column.kind() == DefaultKind.DEFAULT
+    if ((column.kind() == DefaultKind.DEFAULT || column.kind() == DefaultKind.MATERIALIZED)
         && value
             .filter(
                 one ->
-                    !ExpressionRewriter.freeNames(one).isEmpty()
+                    (column.kind() == DefaultKind.DEFAULT
+                            && !ExpressionRewriter.freeNames(one).isEmpty())
                         || ExpressionRewriter.any(
                             one,
                             part ->

@@ -82,8 +82,13 @@ final class Comparisons {
     return result;
   }
 
+  /** A string literal in a type that keeps its fraction or its time of day. Other values stay. */
+  Value typed(Value value, DataType other) {
+    return value.text().isPresent() ? adapted(value, other) : value;
+  }
+
   /** A literal in the type of the other side, if that loses nothing. Indexes then apply. */
-  Value adapted(Value value, DataType other) {
+  private Value adapted(Value value, DataType other) {
     if (value.isNull()) {
       return conversions.to(
           value, other.canBecomeNullable() && other != PlainType.NOTHING ? other : PlainType.INT32);

@@ -2,7 +2,9 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -11,6 +13,7 @@ import java.math.RoundingMode;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
 /**
  * CAST, assignment and the conversion to a common type. A number is rounded to its new scale, and a
@@ -88,9 +91,34 @@ final class Conversions {
 
   /** A value for GROUP BY, DISTINCT or a set operation, which would tell -0 from 0. */
   Value grouped(Value value) {
-    return value.type().isFloat()
-        ? Calls.cast("CAST", calls.call("plus", value, Value.of(0.0)), value.type())
+    return value.type().contains(DataType::isFloat) && !value.type().isAggregate()
+        ? Calls.cast("CAST", withPositiveZeros(value), value.type())
         : value;
+  }
+
+  private Value withPositiveZeros(Value value) {
+    DataType type = value.type();
+    if (type.isFloat()) {
+      return calls.call("plus", value, Value.of(0.0));
+    } else if (type.isArray()) {
+      Identifier element = Identifier.of("element'");
+      Value body = grouped(Value.of(element, type.children().get(0)));
+      Expression lambda = new Expression.Lambda(List.of(element.name()), body.sql());
+      return calls.call("arrayMap", Value.constant(lambda, body.actual()), value);
+    } else if (type.isMap()) {
+      return calls.call(
+          "mapFromArrays",
+          grouped(calls.call("mapKeys", value)),
+          grouped(calls.call("mapValues", value)));
+    } else if (type.isTuple() && !value.nullable()) {
+      return calls.call(
+          "tuple",
+          IntStream.rangeClosed(1, type.children().size())
+              .mapToObj(i -> grouped(calls.call("tupleElement", value, Value.of(i))))
+              .toList());
+    }
+    throw Refusals.unsupported(
+        "grouping values of " + value.actual().text() + ", which may hold -0,");
   }
 
   /** The same decimal, which is an error if it has more digits than its type. */

@@ -3,6 +3,7 @@ package io.coppice.query.standard;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.table.UniqueKey;
+import io.coppice.engine.view.NewDefinitions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.Column;
@@ -55,6 +56,17 @@ final class CreateBinder {
   }
 
   CreateTable bind() {
+    CreateTable bound = translated();
+    MergedChecks.checkCreate(
+        bound.source().orElse(null) instanceof CreateTable.Source.Like like
+                && binding.context().find(like.table()).isPresent()
+                && (bound.engineName().endsWith("MergeTree") || !bound.ttl().isEmpty())
+            ? NewDefinitions.like(bound, TargetTable.of(binding.context(), like.table()).create())
+            : bound);
+    return bound;
+  }
+
+  private CreateTable translated() {
     if (create.attach()) {
       throw Refusals.unsupported("ATTACH with a definition");
     }

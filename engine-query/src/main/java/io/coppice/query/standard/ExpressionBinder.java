@@ -83,7 +83,7 @@ final class ExpressionBinder {
     changedKeys = new HashMap<>();
     groupKeys.forEach(
         (ofRow, key) -> {
-          if (subtotals || key.type().isFloat()) {
+          if (subtotals || !key.sql().equals(ofRow)) {
             changedKeys.put(ofRow, subtotals ? key.orNull() : key);
           }
         });

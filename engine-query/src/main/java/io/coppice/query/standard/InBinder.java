@@ -78,8 +78,8 @@ final class InBinder {
     List<DataType> types = new ArrayList<>();
     for (Value left : given) {
       Value right = written.values().get(row.size());
-      Value value = typed(left, right);
-      Value member = typed(right, left);
+      Value value = comparisons.typed(left, right.type());
+      Value member = comparisons.typed(right, left.type());
       DataType common = binding.conversions.common(List.of(value, member));
       boolean alike = value.type().isInteger() && member.type().isInteger();
       DataType type =
@@ -119,11 +119,6 @@ final class InBinder {
               .toList());
     }
     return filters ? found : withUnknown(subject, query, found);
-  }
-
-  /** A string literal in a type that keeps its fraction or its time of day, as in a comparison. */
-  private Value typed(Value value, Value other) {
-    return value.text().isPresent() ? comparisons.adapted(value, other.type()) : value;
   }
 
   private Value withUnknown(Value subject, BoundQuery query, Value found) {

@@ -154,7 +154,10 @@ final class QueryBinder {
     List<Field> fields = new ArrayList<>();
     for (Field field : first) {
       int place = fields.size();
-      List<Value> column = operands.stream().map(one -> one.fields().get(place).value()).toList();
+      List<Value> given = operands.stream().map(one -> one.fields().get(place).value()).toList();
+      DataType others = binding.conversions.common(given, Types.WORKING_DIGITS);
+      List<Value> column =
+          given.stream().map(one -> binding.comparisons.typed(one, others)).toList();
       DataType common = binding.conversions.common(column, Types.WORKING_DIGITS);
       if (rounds(column, common)
           && !operators.stream().allMatch(Query.Operator.UNION_ALL::equals)) {

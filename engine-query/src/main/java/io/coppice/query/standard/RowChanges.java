@@ -212,8 +212,7 @@ final class RowChanges {
         firstUsed(check, values.keySet())
             .ifPresent(
                 first ->
-                    checked.put(
-                        first, checked(constraint.name(), check, values, checked.get(first))));
+                    checked.put(first, checked(constraint, check, values, checked.get(first))));
       }
     }
     return new Alter.Update(
@@ -268,7 +267,7 @@ final class RowChanges {
    * ClickHouse checks a constraint only for inserts, so a new value checks it as it is computed.
    */
   private Value checked(
-      String constraint, Expression check, Map<String, Value> values, Value value) {
+      CreateTable.Constraint constraint, Expression check, Map<String, Value> values, Value value) {
     Expression holds =
         ExpressionRewriter.replaceNames(
             check, name -> values.containsKey(name.name()) ? values.get(name.name()).sql() : name);
@@ -279,7 +278,7 @@ final class RowChanges {
         Calls.check(
             late(Value.of(AddedChecks.violated(holds), PlainType.UINT8)),
             ErrorCode.VIOLATED_CONSTRAINT,
-            "constraint " + constraint + " is violated");
+            AddedChecks.reason(constraint));
 
     return binding.calls.after(passed, value);
   }

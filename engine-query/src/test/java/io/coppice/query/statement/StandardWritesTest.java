@@ -8,20 +8,24 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.function.JavaFunction;
 import io.coppice.language.parse.Script;
 import io.coppice.query.Session;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -300,6 +304,9 @@ class StandardWritesTest {
     for (String data :
         List.of(
             "CSV ,2,y",
+            "CSV 1,2,\\N",
+            "TSV 1\t2\t\\N\n",
+            "JSONStringsEachRow {\"a\": \"1\", \"s\": \"ᴺᵁᴸᴸ\"}",
             "JSONCompactEachRowWithNames [\"b\"] [2]",
             "JSONEachRow {\"a\": 1} {\"b\": 2}",
             "JSONEachRow {\"a\": null}",
@@ -326,11 +333,134 @@ class StandardWritesTest {
           ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
           "INSERT INTO t FROM INFILE " + file + " FORMAT " + format);
     }
+    assertFails("INSERT INTO t FORMAT JSONEachRow {\"a\": \"\"}", "expected a value");
     run(
         "INSERT INTO t FORMAT CSV 1,,",
         "INSERT INTO t FORMAT JSONEachRow {\"a\": 2, \"b\": null}",
         "INSERT INTO t SETTINGS coppice_require_values = 0 FORMAT CSV ,,");
     assertThat(numbers("SELECT a FROM t ORDER BY a")).containsExactly(0, 1, 2);
+  }
+
+  /** Runs a statement whose function meanwhile(x) lets another session alter a table. */
+  private void runBeside(String statement, String alter) throws Exception {
+    Session other = new Session(engine);
+    other.update("SET standard_sql = 1");
+    AtomicBoolean done = new AtomicBoolean();
+    Runnable altering =
+        () -> {
+          try {
+            other.update(alter);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        };
+    AutoCloseable function =
+        JavaFunction.of(
+                "meanwhile",
+                (Integer x) -> {
+                  if (!done.getAndSet(true)) {
+                    CompletableFuture.runAsync(altering).join();
+                  }
+                  return x;
+                })
+            .deterministic()
+            .register();
+    try (function) {
+      run(statement);
+    }
+  }
+
+  /** Regression: the mutation stored values that the new constraint forbids. */
+  @Test
+  void anUpdateCannotMissAConstraintThatComesMeanwhile() throws IOException {
+    run("CREATE TABLE one (n INT NOT NULL)", "INSERT INTO one VALUES (1)");
+    for (String update : List.of("UPDATE t SET", "ALTER TABLE t UPDATE")) {
+      run(
+          "CREATE OR REPLACE TABLE t (a INT, b INT, s VARCHAR(9))",
+          "INSERT INTO t VALUES (1, 1, '')");
+      String where = " WHERE b = (SELECT meanwhile(n) FROM one)";
+      assertThatThrownBy(
+              () ->
+                  runBeside(
+                      update + " a = -1" + where, "ALTER TABLE t ADD CONSTRAINT c CHECK (a > 0)"),
+              update)
+          .hasMessageContaining("constraint c ");
+      assertThatThrownBy(
+              () ->
+                  runBeside(
+                      update + " s = 'abc'" + where,
+                      "ALTER TABLE t ALTER COLUMN s SET DATA TYPE VARCHAR(2)"),
+              update)
+          .hasMessageContaining("length_of_s");
+      run(
+          update + " a = a + 1, s = s || 'ë' WHERE true",
+          update + " a = 5 WHERE a = 2",
+          update + " b = 2 WHERE true");
+      assertThat(numbers("SELECT a FROM t WHERE s = 'ë'")).containsExactly(5);
+    }
+  }
+
+  /** Regression: the row got 0, or could be neither read nor merged. */
+  @Test
+  void aNewColumnNeedsAValueInTheRowsOfARunningInsert() throws IOException {
+    run("CREATE TABLE one (n INT NOT NULL)", "INSERT INTO one VALUES (0)");
+    for (String column : List.of("NOT NULL", "MATERIALIZED 1 / a")) {
+      run("CREATE OR REPLACE TABLE t (a INT)");
+      assertThatThrownBy(
+              () ->
+                  runBeside(
+                      "INSERT INTO t SELECT meanwhile(n) FROM one",
+                      "ALTER TABLE t ADD COLUMN z INT " + column),
+              column)
+          .hasMessageContaining("column z");
+      assertThat(numbers("SELECT z FROM t")).isEmpty();
+    }
+  }
+
+  @Test
+  void aNewComputedColumnNeedsOneValueInEachRow() throws IOException {
+    run("CREATE TABLE t (a INT)", "INSERT INTO t VALUES (0), (NULL)");
+    assertFails("ALTER TABLE t ADD COLUMN z INT MATERIALIZED 1 / a", "division by zero");
+    assertFails("ALTER TABLE t ADD COLUMN z INT NOT NULL MATERIALIZED a", "NULL");
+    assertFails("ALTER TABLE t ADD COLUMN z BIGINT MATERIALIZED rand()", "at each read");
+    run("ALTER TABLE t ADD COLUMN z INT MATERIALIZED a + 1", "OPTIMIZE TABLE t FINAL");
+    assertThat(numbers("SELECT max(z) FROM t")).containsExactly(1);
+  }
+
+  @Test
+  void aCheckOfWhatMergesComputeIsRefused() throws IOException {
+    run(
+        "CREATE TABLE t (k INT NOT NULL, d DATE NOT NULL, a INT NOT NULL CHECK (a > 0)) ORDER BY k",
+        "CREATE TABLE copied AS system.one ENGINE = SummingMergeTree ORDER BY dummy",
+        "CREATE TABLE sums (k INT CHECK (k > 0), a INT, b INT CHECK (b > 0), s VARCHAR(3)) ENGINE = SummingMergeTree(a) ORDER BY k",
+        "CREATE TABLE latest (k INT, a INT CHECK (a > 0), b INT) ENGINE = CoalescingMergeTree ORDER BY k",
+        "ALTER TABLE t ADD COLUMN s VARCHAR(3) TTL d + INTERVAL 1 DAY",
+        "ALTER TABLE t MODIFY TTL d + INTERVAL 1 DAY");
+    for (String statement :
+        List.of(
+            "CREATE TABLE u AS t ENGINE = SummingMergeTree ORDER BY k",
+            "CREATE TABLE u (k INT, a SimpleAggregateFunction(sum, Int64) CHECK (a < 9)) ENGINE = AggregatingMergeTree ORDER BY k",
+            "CREATE TABLE u (Path String, Value DOUBLE CHECK (Value < 9)) ENGINE = GraphiteMergeTree('g') ORDER BY Path",
+            "ALTER TABLE sums ADD CONSTRAINT c CHECK (A < 9)",
+            "ALTER TABLE latest ADD CONSTRAINT c CHECK (a < b)",
+            "ALTER TABLE t MODIFY COLUMN a INT TTL d + INTERVAL 1 DAY",
+            "ALTER TABLE t MODIFY TTL d + INTERVAL 1 DAY GROUP BY k SET a = min(-a)")) {
+      assertFails(statement, "a merge or a TTL computes");
+    }
+  }
+
+  @Test
+  void onlyPartsThatCanComeBackAreDetached() throws IOException {
+    for (String column : List.of("INT PRIMARY KEY", "INT CHECK (a > 0)", "VARCHAR(3)")) {
+      run("CREATE OR REPLACE TABLE t (a " + column + ")");
+      assertFails("ALTER TABLE t DETACH PARTITION tuple()", "attached again");
+    }
+    run(
+        "CREATE TABLE u (a INT)",
+        "INSERT INTO u VALUES (1)",
+        "ALTER TABLE u DETACH PARTITION tuple()",
+        "ALTER TABLE u ATTACH PARTITION tuple()");
+    assertThat(numbers("SELECT a FROM u")).containsExactly(1);
   }
 
   @Test

@@ -406,7 +406,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
           Optional<Mutation> mutation = Optional.empty();
           while (mutation.isEmpty()) {
             boolean alone = changed.wanted() && waits && mutating.tryToFinish();
-            mutation = storeMutation(commands, alone, changed);
+            mutation = storeMutation(commands, settings, alone, changed);
           }
           follow(mutation.get(), waits, TableMutations.Stored.ALONE);
         });
@@ -414,13 +414,20 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
 
   /** Stores a mutation of rows; empty if it is to be alone, and another has come between. */
   private Optional<Mutation> storeMutation(
-      List<Alter.Command> commands, boolean alone, ChangedRows changed) throws IOException {
+      List<Alter.Command> commands,
+      Map<String, Literal> settings,
+      boolean alone,
+      ChangedRows changed)
+      throws IOException {
     table.commits().writeLock().lock();
     try {
       if (alone && mutating.hasUnfinished()) {
         return Optional.empty();
       }
       RowRules.check(table.definition(), commands); // an ALTER may have come between
+      if (QueryKeys.STANDARD_SQL.in(settings)) {
+        localInserts.addedChecks().checkMutation(commands);
+      }
       changed.find(table, commands);
       return Optional.of(store(create(), List.of(commands), Map.of()).get(0));
     } finally {

@@ -7,27 +7,33 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.set.PartSetSettings;
+import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
- * The CHECK constraints that ALTERs with {@code standard_sql} have added to an open table. They
- * hold for its earlier rows too, and for those of inserts that had begun before. The caller has the
- * lock of the table's commits: the exclusive one for an ALTER, and any for an insert.
+ * The CHECK constraints and the columns that ALTERs with {@code standard_sql} have added to an open
+ * table. They hold for its earlier rows too, and for those of inserts that had begun before. The
+ * caller has the lock of the table's commits: the exclusive one for an ALTER, and any for an
+ * insert.
  */
 public final class AddedChecks {
   private final TableState table;
   private final Set<String> names = new HashSet<>();
+  private final Set<String> columns = new HashSet<>();
 
   public AddedChecks(TableState table) {
     this.table = table;
@@ -54,8 +60,80 @@ public final class AddedChecks {
           require(add.constraint(), rows.scan(any -> true));
         }
         names.add(add.constraint().name());
+      } else if (command instanceof Alter.AddColumn add
+          && table.definition().column(add.column().name()).isEmpty()) {
+        checkColumn(add.column());
       }
     }
+  }
+
+  private void checkColumn(Column column) throws IOException {
+    if (column.defaults().isEmpty()
+        && column.type().filter(DataType::canBecomeNullable).isPresent()) {
+      try (HeldTable rows = table.publisher().hold(true)) {
+        if (hasRow(rows.scan(any -> true), Literal.IntegerLiteral.of(1))) {
+          throw lacksValue(column.name());
+        }
+      }
+    }
+    columns.add(column.name());
+  }
+
+  private EngineException lacksValue(String column) {
+    return EngineException.of(
+        ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+        "a row of table %s has no value for the new column %s, which is NOT NULL",
+        table.name().text(),
+        column);
+  }
+
+  /** Throws if an UPDATE was translated before a constraint of its columns was added. */
+  public void checkMutation(List<Alter.Command> commands) {
+    for (CreateTable.Constraint constraint : table.create().constraints()) {
+      if (names.contains(constraint.name())
+          && !constraint.assume()
+          && commands.stream()
+              .anyMatch(one -> one instanceof Alter.Update update && misses(update, constraint))) {
+        throw EngineException.of(
+            ErrorCode.SERIALIZATION_ERROR,
+            "table %s got the new constraint %s during the statement; run it again",
+            table.name().text(),
+            constraint.name());
+      }
+    }
+  }
+
+  private boolean misses(Alter.Update update, CreateTable.Constraint constraint) {
+    String reason = reason(constraint);
+    Predicate<Expression> checks =
+        part -> part instanceof Literal.StringLiteral text && text.value().endsWith(reason);
+    return update.assignments().stream()
+            .anyMatch(set -> follows(constraint.expression(), set.column()))
+        && update.assignments().stream()
+            .noneMatch(set -> ExpressionRewriter.any(set.expression(), checks));
+  }
+
+  /** Whether an UPDATE of a column changes the value of an expression. */
+  private boolean follows(Expression expression, String column) {
+    return ExpressionRewriter.freeNames(expression).stream()
+        .anyMatch(
+            name ->
+                (name.name() + ".").startsWith(column + ".")
+                    || table
+                        .definition()
+                        .column(name.name())
+                        .filter(
+                            one ->
+                                one.defaultKind() == Column.DefaultKind.MATERIALIZED
+                                    || one.defaultKind() == Column.DefaultKind.ALIAS)
+                        .flatMap(ColumnDefinition::expression)
+                        .filter(computed -> follows(computed, column))
+                        .isPresent());
+  }
+
+  /** The error text in a translated UPDATE, which also shows that it checks this constraint. */
+  public static String reason(CreateTable.Constraint constraint) {
+    return "constraint " + constraint.name() + " is violated: " + constraint.expression().text();
   }
 
   /** No row has such a column yet. The translation checks its default. */
@@ -76,31 +154,53 @@ public final class AddedChecks {
       if (names.contains(constraint.name())
           && !constraint.assume()
           && !begun.entry().create().constraints().contains(constraint)) {
-        LoadedPart part =
-            LoadedPart.open(
-                table.directory().beside(directory).within(directory),
-                name.text(),
-                PartSetSettings.of(table.definition()).hints(),
-                table.allocator());
-        require(constraint, Scan.of(part).table(table.definition()));
+        require(constraint, Scan.of(open(directory, name)).table(table.definition()));
+      }
+    }
+    for (ColumnDefinition column : table.definition().columns()) {
+      if (columns.contains(column.name())
+          && column.stored()
+          && begun.definition().column(column.name()).isEmpty()) {
+        LoadedPart part = open(directory, name);
+        if (column.expression().isPresent()) {
+          new ConversionCheck(part, table.allocator())
+              .computed(table.definition(), column, column.type());
+        } else if (column.type().canBecomeNullable() && !part.holds(column.name())) {
+          throw lacksValue(column.name());
+        }
       }
     }
   }
 
+  private LoadedPart open(String directory, PartName name) throws IOException {
+    return LoadedPart.open(
+        table.directory().beside(directory).within(directory),
+        name.text(),
+        PartSetSettings.of(table.definition()).hints(),
+        table.allocator());
+  }
+
   private void require(CreateTable.Constraint constraint, Scan rows) throws IOException {
+    if (hasRow(rows, violated(constraint.expression()))) {
+      throw violation(table.name(), constraint);
+    }
+  }
+
+  private boolean hasRow(Scan rows, Expression condition) throws IOException {
     Surroundings here = Surroundings.on(table.resources().config().time()).among(table.objects());
     try (BatchStream found =
         rows.usingColumnCache(false)
             .usingConditionCache(false)
             .in(here)
             .columns()
-            .where(violated(constraint.expression()))
+            .where(condition)
             .open(table.allocator())) {
       while (found.next()) {
         if (found.batch().getRowCount() > 0) {
-          throw violation(table.name(), constraint);
+          return true;
         }
       }
+      return false;
     }
   }
 

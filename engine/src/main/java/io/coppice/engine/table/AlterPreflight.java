@@ -12,6 +12,7 @@ import io.coppice.expression.convert.ValueLoss;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.type.DataType;
@@ -161,6 +162,9 @@ public final class AlterPreflight {
           withRows(snapshot).stream().filter(part -> !checked.contains(part.name())).toList();
       for (Part part : parts) {
         requireFollows(part, alteration, after);
+        if (QueryKeys.STANDARD_SQL.in(settings) && !part.name().patch()) {
+          requireDefaults(seen(part, concerning(alteration.mutation(), part), after), after, after);
+        }
         if (Replication.of(alteration.create()) && !part.name().patch()) {
           requireUnwrappedDefaults(part, concerning(alteration.mutation(), part), after, settings);
         }
@@ -217,6 +221,12 @@ public final class AlterPreflight {
     }
     LoadedPart seen = seen(part, commands, after);
     requireComputable(seen, commands, checking);
+    requireDefaults(seen, after, checking);
+  }
+
+  /** Computes the new defaults for a part that lacks their columns. */
+  private void requireDefaults(LoadedPart seen, TableDefinition after, TableDefinition checking)
+      throws IOException {
     for (ColumnDefinition column : after.storedColumns()) {
       if (column.expression().isPresent()
           && !seen.holds(column.name())

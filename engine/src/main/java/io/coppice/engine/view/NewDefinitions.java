@@ -84,7 +84,8 @@ public final class NewDefinitions {
         : create.from(Optional.empty());
   }
 
-  private static CreateTable like(CreateTable create, CreateTable other) {
+  /** A copy with what it takes from the table behind its AS. */
+  public static CreateTable like(CreateTable create, CreateTable other) {
     boolean ownEngine = create.engine().isPresent();
     boolean ownKey = create.orderBy().isPresent() || create.primaryKey().isPresent();
     boolean takesKeys = !ownEngine || (!ownKey && needsKeys(create));
