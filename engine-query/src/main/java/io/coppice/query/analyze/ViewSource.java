@@ -77,7 +77,7 @@ final class ViewSource extends QuerySource {
     }
     if (lacksNulls(plan)
         || (analysis.inferredSourceCount() > inferredBefore
-            && plan.columns().stream().anyMatch(this::isRetyped))
+            && (plan.columns().stream().anyMatch(this::isRetyped) || countsFormerTypes()))
         || !plan.types().keySet().containsAll(types().keySet())) {
       return Optional.empty();
     }
@@ -100,6 +100,12 @@ final class ViewSource extends QuerySource {
                         : Expression.Identifier.of(column.name()))
             .toList(),
         inside.compiler(plan.types()));
+  }
+
+  /** Only under the view's settings does a count read a field whose type holds no NULL. */
+  private boolean countsFormerTypes() {
+    return FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.in(query.context().settings())
+        && query.body().text(0).matches("(?is).*\\bcount\\([^*)].*");
   }
 
   private boolean isRetyped(OutputColumn column) {

@@ -15,6 +15,7 @@ import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.SharedStates;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.text.FormatSetting;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.QueryConstants;
 import io.coppice.query.exec.AddedCounts;
@@ -192,7 +193,7 @@ public final class AggregatePlan {
         new GroupRows.Aggregate(
             name,
             function,
-            function.name().equals("count") && !Effects.hasSideEffect(call)
+            function.name().equals("count") && !Effects.hasSideEffect(call) && !readsFormerTypes()
                 ? counted(arguments)
                 : arguments));
     written.add(
@@ -217,6 +218,12 @@ public final class AggregatePlan {
     }
     arguments.set(0, FunctionCall.of("toString", arguments.get(0)));
     return new FunctionCall(call.name(), parameters, arguments, false);
+  }
+
+  /** In those types, only reading a field of a file shows whether it is NULL. */
+  private boolean readsFormerTypes() {
+    return context.formats().is(FormatSetting.FORMER_INFERENCE)
+        || context.formats().formerTypes().filter(met -> met.isUsed() && met.differs()).isPresent();
   }
 
   /** The arguments that count has to read: none if its argument is never NULL. */

@@ -1,10 +1,13 @@
 package io.coppice.query.insert;
 
 import io.coppice.language.expression.Expression;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.analyze.ObjectCalls;
+import io.coppice.query.context.Context;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.rowformat.read.FormerTypes;
 import java.util.ArrayList;
@@ -34,20 +37,24 @@ final class CopiedFields {
 
   /** Empty if any field may matter. */
   static Optional<CopiedFields> of(
-      Query.Body query, List<OutputColumn> given, List<ColumnDefinition> target) {
+      Context context, Query.Body query, List<OutputColumn> given, List<ColumnDefinition> target) {
     if (!(query instanceof Select select)
         || !goesRowByRow(select)
+        || dependsOnOrder(context, select)
         || !storesDefaults(given, target)) {
       return Optional.empty();
     }
     List<Expression> computed = new ArrayList<>(select.items());
+    select.orderBy().forEach(order -> computed.add(order.expression()));
     computed.removeIf(
         item -> item instanceof Expression.Asterisk || item instanceof Expression.Identifier);
     select.prewhere().ifPresent(computed::add);
     select.where().ifPresent(computed::add);
+    computed.removeIf(item -> onlyRenames(item, select, given, target));
     Set<String> operands = new HashSet<>();
     computed.forEach(one -> one.collectNames(operands));
-    return computed.stream().allMatch(CopiedFields::namesItsOperands)
+    ObjectCalls calls = new ObjectCalls(context, false);
+    return computed.stream().allMatch(one -> namesItsOperands(one, calls))
         ? Optional.of(new CopiedFields(operands))
         : Optional.empty();
   }
@@ -76,26 +83,70 @@ final class CopiedFields {
     return ("." + String.join(".", path) + ".").toLowerCase(Locale.ROOT);
   }
 
-  private static boolean namesItsOperands(Expression expression) {
+  private static boolean namesItsOperands(Expression expression, ObjectCalls calls) {
+    if (expression instanceof Expression.FunctionCall call
+        && calls
+            .expanded(call)
+            .filter(body -> !names(call).containsAll(names(body)) || !namesItsOperands(body, calls))
+            .isPresent()) {
+      return false;
+    }
     return !(expression instanceof Expression.Asterisk
             || expression instanceof Expression.Columns
             || expression instanceof Expression.Subquery
             || expression instanceof Expression.Over)
-        && expression.children().stream().allMatch(CopiedFields::namesItsOperands);
+        && expression.children().stream().allMatch(one -> namesItsOperands(one, calls));
+  }
+
+  private static Set<String> names(Expression expression) {
+    Set<String> names = new HashSet<>();
+    expression.collectNames(names);
+    return names;
+  }
+
+  /** Whether an item copies under an alias that nothing else uses. */
+  private static boolean onlyRenames(
+      Expression item, Select select, List<OutputColumn> given, List<ColumnDefinition> target) {
+    return item instanceof Expression.Aliased named
+        && named.inner() instanceof Expression.Identifier
+        && select.items().contains(item)
+        && Stream.of(
+                select.items().stream().filter(one -> !one.equals(item)),
+                select.prewhere().stream(),
+                select.where().stream(),
+                select.orderBy().stream().map(Select.OrderElement::expression))
+            .flatMap(all -> all)
+            .flatMap(one -> names(one).stream())
+            .noneMatch(name -> dotted(List.of(name)).contains(dotted(List.of(named.alias()))))
+        && IntStream.range(0, given.size())
+            .filter(i -> given.get(i).name().equals(named.alias()))
+            .allMatch(
+                i ->
+                    target.get(i).expression().isEmpty()
+                        && keepsDefaults(given.get(i).type(), target.get(i).type()));
   }
 
   private static boolean goesRowByRow(Select select) {
     return select.from().orElse(null) instanceof Select.Source.Function source
-        && !source.call().name().equalsIgnoreCase("view")
+        && source.call().name().matches("(?i)file|s3|url|format")
         && select.with().isEmpty()
         && select.joins().isEmpty()
         && !select.distinct()
         && !select.groupByAll()
         && select.groupBy().isEmpty()
         && Stream.of(select.having(), select.qualify(), select.limitBy())
-            .allMatch(Optional::isEmpty)
-        && ((select.limit().isEmpty() && select.offset().isEmpty())
-            || (!select.orderByAll() && select.orderBy().isEmpty()));
+            .allMatch(Optional::isEmpty);
+  }
+
+  /** Whether ORDER BY decides which rows there are. */
+  private static boolean dependsOnOrder(Context context, Select select) {
+    return (select.orderByAll() || !select.orderBy().isEmpty())
+        && (select.limit().isPresent()
+            || select.offset().isPresent()
+            || select.orderBy().stream().anyMatch(order -> order.fill().isPresent())
+            || Stream.of(context.settings(), select.settings())
+                .anyMatch(
+                    stated -> QueryKeys.LIMIT.in(stated) > 0 || QueryKeys.OFFSET.in(stated) > 0));
   }
 
   private static boolean storesDefaults(List<OutputColumn> given, List<ColumnDefinition> target) {

@@ -74,7 +74,7 @@ public final class InsertQuery {
       }
       return QueryPlanner.of(context).planResult(query);
     }
-    Optional<CopiedFields> copied = CopiedFields.of(query, former.columns(), target);
+    Optional<CopiedFields> copied = CopiedFields.of(context, query, former.columns(), target);
     copied.ifPresent(fields -> met.markStoringDefaults(fields::has));
     if (!met.differs()) {
       return former;

@@ -146,6 +146,11 @@ class ParquetNullsTest extends FileStatements {
         "`g.x` Int32; g.x; WHERE g.x < 9; 7; 7|0",
         "`g.x` Int32; g.x; WHERE g.1 < 9; 7; 7|0",
         "`g.x` Int32; g.x; AS f WHERE f.g.x < 9; 7; 7|0",
+        "n UInt64; count(g.x); ''; 1; 2",
+        "v Nullable(Int32); g.x AS v; ''; 7|\\N; 7|0",
+        "v Int32; g.x AS v; WHERE v < 9; 7; 7|0",
+        "v Int64; v; ORDER BY (g.x + 1 AS v); 8|0; 1|8",
+        "`g.x` Int32; g.x; ORDER BY g.x WITH FILL STEP 4; 7|0; 0|4|7",
         "`g.x` Int32; g.x; ORDER BY g.x LIMIT 1; 7; 0"
       })
   void anInsertSeesNoDefaultForANullGroupUnlessItAsks(
@@ -160,6 +165,38 @@ class ParquetNullsTest extends FileStatements {
     assertThat(rows("SELECT * FROM t")).isEqualTo(withNull);
     run("TRUNCATE TABLE t", insert + " SETTINGS input_format_null_as_default = 1");
     assertThat(rows("SELECT * FROM t")).isEqualTo(withDefault);
+  }
+
+  /** Regression: these passed for plain copies, or did not read the field. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "INSERT INTO t SELECT added(1) AS v FROM file('DIR/a.parquet')",
+        "INSERT INTO t SELECT v FROM merge('^sums$')",
+        "INSERT INTO t SELECT g.x AS v FROM file('DIR/a.parquet') ORDER BY g.x SETTINGS limit = 1",
+        "INSERT INTO t SELECT count(x) FROM (SELECT g.x AS x FROM file('DIR/a.parquet'))",
+        "INSERT INTO t SELECT count(g.x) OVER () FROM file('DIR/a.parquet')",
+        "CREATE TABLE u ORDER BY () AS SELECT count(g.x) FROM file('DIR/a.parquet')",
+        "SELECT * FROM counts"
+      })
+  void neitherDoesAStatementThatComputesIndirectly(String statement) throws IOException {
+    writeOptionalGroup();
+    run(
+        "CREATE TABLE t (v Int64) ORDER BY ()",
+        "CREATE FUNCTION added AS (n) -> n + g.x",
+        "CREATE VIEW sums (v Int64) AS SELECT g.x + 1 AS v FROM file('DIR/a.parquet')",
+        "CREATE VIEW counts (v UInt64) AS SELECT count(g.x) AS v FROM file('DIR/a.parquet')");
+    refuses(ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN, statement);
+  }
+
+  /** Regression: an alias made the copy fail. */
+  @Test
+  void aCopyOfANullGroupMayRenameItsField() throws IOException {
+    writeOptionalGroup();
+    run(
+        "CREATE TABLE t (x Int32) ORDER BY ()",
+        "INSERT INTO t SELECT g.x AS x FROM file('DIR/a.parquet')");
+    assertThat(rows("SELECT * FROM t")).isEqualTo("7|0");
   }
 
   @Test
