@@ -100,7 +100,7 @@ final class LostParts {
     if (quorums.required(part) > 0) {
       requireNobodyHas(others.stream().filter(Peer::active).toList(), part, ops);
       ops.addAll(quorums.ending(part));
-      ops.addAll(DedupIds.forgetting(tenure, part));
+      ops.addAll(DedupIds.forgettingAbandoned(tenure, part));
       ops.add(Op.create(Quorums.failure(paths, part), ""));
       if (tenure.multi(ops) instanceof Refused) {
         return false;

@@ -140,7 +140,8 @@ public final class Recovery {
         Replica.partNames(tenure.session().children(replica.paths().quorumFailed()))) {
       if (active(part)) {
         tenure.multi(
-            DedupIds.forgetting(tenure, part)); // a server deletes only the id that the entry names
+            DedupIds.forgettingAbandoned(
+                tenure, part)); // a server deletes only the id that the entry names
       }
       detach(part, "noquorum");
       if (registry.registered().contains(part)) {

@@ -190,7 +190,18 @@ public final class DedupIds {
    * for one request, the oldest are forgotten here and now.
    */
   public static List<Op> forgetting(Tenure tenure, PartName range) {
-    Found found = find(tenure.session(), origins(tenure, range));
+    return forgetting(tenure, find(tenure.session(), origins(tenure, range), id -> true));
+  }
+
+  /**
+   * The same for a part that no statement has dropped. {@link ClaimZnodes} stay: they name block 0,
+   * but guard the rows of other parts too.
+   */
+  public static List<Op> forgettingAbandoned(Tenure tenure, PartName part) {
+    return forgetting(tenure, find(tenure.session(), origins(tenure, part), id -> !isClaim(id)));
+  }
+
+  private static List<Op> forgetting(Tenure tenure, Found found) {
     List<List<Op>> pieces = tenure.pieces(found.deletions());
     int done = 0;
     while (pieces.size() > 1
@@ -210,10 +221,10 @@ public final class DedupIds {
   }
 
   /**
-   * As {@link #forgetting}, for a part that is lost. The ids of other parts of the same commit are
-   * first written again, so that their version tells a retry of the loss. Nothing else changes an
-   * id. An id without a partition may be the only one that a retry has, so it then names one of
-   * those other parts, and stays as long as that does.
+   * As {@link #forgettingAbandoned}, for a part that is lost. The ids of other parts of the same
+   * commit are first written again, so that their version tells a retry of the loss: twice within
+   * its group, and else once. Nothing else changes an id. The lost part's id may be the only one
+   * that a retry has, so it then names another part of the group, and stays as long as that does.
    */
   public static List<Op> forgettingLost(Tenure tenure, PartName lost) {
     Coordinator session = tenure.session();
@@ -221,43 +232,70 @@ public final class DedupIds {
     for (TablePaths table : origins.stream().map(MovedParts.Origin::table).distinct().toList()) {
       List<MovedParts.Origin> parts =
           origins.stream().filter(one -> one.table().equals(table)).toList();
-      Map<String, Znode> ids = Znodes.data(session, table.root(), list(session, table, id -> true));
-      Set<Long> commits =
-          ids.values().stream()
-              .filter(id -> names(id, parts))
-              .map(Znode::createdZxid)
-              .collect(Collectors.toSet());
-      Map<Long, String> survivors = new TreeMap<>();
-      ids.forEach(
-          (id, node) -> {
-            if (lacksPartition(id) && !names(node, parts)) {
-              survivors.put(node.createdZxid(), node.text());
-            }
-          });
-      List<Op> marks = new ArrayList<>();
-      ids.forEach(
-          (id, node) -> {
-            String survivor = survivors.get(node.createdZxid());
-            if (survivor != null && lacksPartition(id) && names(node, parts)) {
-              marks.add(Op.set(table.of(id), survivor, node.version()));
-            } else if (commits.contains(node.createdZxid())
-                && !names(node, parts)
-                && !isOfPartlyLost(node)) {
-              marks.add(Op.set(table.of(id), node.text(), node.version()));
-            }
-          });
+      List<String> listed =
+          list(session, table, id -> true).stream().filter(id -> !isClaim(id)).toList();
+      List<Op> marks = marks(table, Znodes.data(session, table.root(), listed), parts);
       for (List<Op> piece : tenure.pieces(marks)) {
         if (!(tenure.multi(piece) instanceof Committed)) {
           throw Znodes.overtaken("mark the deduplication ids beside the lost part " + lost);
         }
       }
     }
-    return forgetting(tenure, lost);
+    return forgettingAbandoned(tenure, lost);
   }
 
-  private static boolean lacksPartition(String id) {
-    return TablePaths.ID_DIRECTORIES.stream()
-        .anyMatch(directory -> id.startsWith(directory + "/" + ANY_PARTITION + "_"));
+  private static List<Op> marks(
+      TablePaths table, Map<String, Znode> ids, List<MovedParts.Origin> lost) {
+    Set<Group> struck = new HashSet<>();
+    Map<Group, String> survivors = new LinkedHashMap<>();
+    ids.forEach(
+        (id, node) -> {
+          if (names(node, lost)) {
+            struck.add(Group.of(id, node));
+          } else {
+            survivors.put(Group.of(id, node), node.text());
+          }
+        });
+    Set<Long> commits = struck.stream().map(Group::zxid).collect(Collectors.toSet());
+    List<Op> marks = new ArrayList<>();
+    List<Op> renames = new ArrayList<>();
+    ids.forEach(
+        (id, node) -> {
+          Group group = Group.of(id, node);
+          if (commits.contains(group.zxid()) && survivors.containsKey(group)) {
+            int version = node.version();
+            while (version < (struck.contains(group) ? 2 : 1)) {
+              marks.add(Op.set(table.of(id), node.text(), version++));
+            }
+            if (names(node, lost)) {
+              renames.add(Op.set(table.of(id), survivors.get(group), version));
+            }
+          }
+        });
+    marks.addAll(renames); // last, so that an interrupted call finds the same groups again
+    return marks;
+  }
+
+  /**
+   * The parts among which a retry may divide rows in another way: those of one commit, and for a
+   * transaction those whose ids have the same partition.
+   */
+  private record Group(long zxid, String partition) {
+    static Group of(String id, Znode node) {
+      boolean ofTransaction =
+          !BlockNote.holderIn(node.text()).equals(BlockNote.partIn(node.text()));
+      return new Group(
+          node.createdZxid(), ofTransaction ? TablePaths.name(id).split("_", 2)[0] : "");
+    }
+  }
+
+  private static boolean isClaim(String id) {
+    return id.startsWith(TablePaths.CLAIMS + "/") || ClaimZnodes.isSizes(id);
+  }
+
+  /** Whether a part of an id's group is lost. */
+  static boolean isOfPartlyLostGroup(Znode id) {
+    return id.version() > 1;
   }
 
   /** Whether another part of the commit that wrote an id is lost. */
@@ -269,7 +307,7 @@ public final class DedupIds {
   public static void forgetMoved(Coordinator session, TablePaths table) {
     List<MovedParts.Origin> origins = MovedParts.all(session, table);
     for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
-      Found found = find(session, origins);
+      Found found = find(session, origins, id -> true);
       if (found.deletions().isEmpty()) {
         return;
       }
@@ -285,7 +323,7 @@ public final class DedupIds {
 
   /** Whether an id still names one of these parts. */
   static boolean anyLeft(Coordinator session, List<MovedParts.Origin> origins) {
-    return !find(session, origins).deletions().isEmpty();
+    return !find(session, origins, id -> true).deletions().isEmpty();
   }
 
   /**
@@ -304,7 +342,8 @@ public final class DedupIds {
     }
   }
 
-  private static Found find(Coordinator session, List<MovedParts.Origin> origins) {
+  private static Found find(
+      Coordinator session, List<MovedParts.Origin> origins, Predicate<String> wanted) {
     Map<TablePaths, List<MovedParts.Origin>> tables = new LinkedHashMap<>();
     origins.forEach(one -> tables.computeIfAbsent(one.table(), any -> new ArrayList<>()).add(one));
     Map<TablePaths, Integer> versions = new LinkedHashMap<>();
@@ -319,7 +358,7 @@ public final class DedupIds {
           Znodes.data(session, table.root(), list(session, table, parts))
               .forEach(
                   (id, node) -> {
-                    if (names(node, parts)) {
+                    if (wanted.test(id) && names(node, parts)) {
                       zxids.put(table.of(id), node.createdZxid());
                     }
                   });

@@ -15,7 +15,6 @@ import io.coppice.replicated.replica.LostPartCount;
 import io.coppice.replicated.replica.Quorums;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReservedNumbers;
-import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
 import io.coppice.replicated.replica.Znodes;
@@ -430,7 +429,7 @@ public final class InsertCommit {
       for (String id : ids) {
         Optional<Znode> node = next.next();
         node.ifPresent(one -> texts.put(id, one.text()));
-        node.filter(DedupIds::isOfPartlyLost).ifPresent(one -> notePartlyLost(id, one.text()));
+        node.filter(DedupIds::isOfPartlyLost).ifPresent(this::notePartlyLost);
       }
       if (texts.keySet().stream().anyMatch(ClaimZnodes::isSizes)) {
         throw new Unfit(SplitClaim.Kind.SIZES.refusal());
@@ -438,7 +437,7 @@ public final class InsertCommit {
       // A server that gives a part up deletes only the id that its entry names.
       for (PartName part : partsIn(texts)) {
         if (failed.contains(part.text())) {
-          tenure.multi(DedupIds.forgetting(tenure, part));
+          tenure.multi(DedupIds.forgettingAbandoned(tenure, part));
           texts.values().removeIf(text -> BlockNote.partIn(text).equals(part.text()));
         }
       }
@@ -457,10 +456,9 @@ public final class InsertCommit {
    * A retry may have fewer parts than the attempt that wrote an id, so it may miss no other id.
    * Only a transaction also commits parts together that a retry adds one by one.
    */
-  private void notePartlyLost(String id, String text) {
+  private void notePartlyLost(Znode id) {
     partlyLost = true;
-    boolean ofTransaction = !BlockNote.holderIn(text).equals(BlockNote.partIn(text));
-    if (!ofTransaction || TablePaths.name(id).startsWith(DedupIds.ANY_PARTITION + "_")) {
+    if (DedupIds.isOfPartlyLostGroup(id)) {
       refuseIfPartlyLost();
     }
   }

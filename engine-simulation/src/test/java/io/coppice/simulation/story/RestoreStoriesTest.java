@@ -687,6 +687,34 @@ class RestoreStoriesTest extends TwoReplicas {
     }
   }
 
+  /** Regression: the retry doubled the second block, or was acknowledged without it. */
+  @ParameterizedTest
+  @CsvSource({
+    "false, 0, ''",
+    "true, 0, ''",
+    "false, 0, DISTINCT",
+    "false, 1, DISTINCT",
+    "true, 0, DISTINCT",
+    "true, 1, DISTINCT"
+  })
+  void aRetryWithFewerBlocksFailsIfOneIsLost(boolean inTransaction, int lost, String unordered) {
+    create();
+    world.everywhere("SYSTEM STOP MERGES t");
+    b.sql("SYSTEM STOP FETCHES t");
+    String insert =
+        "INSERT INTO t SELECT %s 0, number, 0 FROM numbers(2) SETTINGS insert_deduplication_token = 'a'"
+            .formatted(unordered);
+    String inTwo =
+        insert + ", max_block_size = 1, max_insert_block_size = 1, min_insert_block_size_rows = 1";
+    assertThat(beginWriting(inTwo, inTransaction).join()).isTrue();
+    ruin(a, "0_%d_%d_0".formatted(lost, lost));
+    b.sql("SYSTEM START FETCHES t");
+    seconds(240);
+    assertThat(rows(a)).containsExactly(1 - lost);
+    refused(ErrorCode.DUPLICATE_DATA_PART, beginWriting(insert, inTransaction)::join);
+    assertThat(rows(a)).containsExactly(1 - lost);
+  }
+
   /** Regression: without a quorum, or with fewer partitions, the retry was acknowledged. */
   @ParameterizedTest
   @CsvSource({"false, 100", "false, 100000", "true, 100", "true, 100000"})
