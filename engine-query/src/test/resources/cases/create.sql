@@ -146,6 +146,17 @@ CREATE TABLE newer AS old ENGINE = ReplacingMergeTree;
 -- error 36
 -- error 36
 
+-- case copy_that_kept_one_row: a temporary copy with its own columns, and a copy of a table without a key
+CREATE TABLE stock (item UInt32) ENGINE = MergeTree ORDER BY item;
+CREATE TEMPORARY TABLE latest (item UInt64) ENGINE = ReplacingMergeTree AS stock;
+INSERT INTO latest VALUES (1), (2), (2);
+SELECT count() FROM latest FINAL;
+CREATE TABLE held AS stock ENGINE = Memory;
+CREATE TABLE kept AS held ENGINE = ReplacingMergeTree;
+-- expect:
+-- 2
+-- error 36
+
 -- case copy_with_own_clauses: a copy without ENGINE has the clauses that it names; they were ignored
 CREATE TABLE stock (item UInt32, day Date) ENGINE = ReplacingMergeTree ORDER BY item TTL day + 1 SETTINGS index_granularity = 7;
 CREATE TABLE wider AS stock ORDER BY (item, day) TTL day + 20000 SETTINGS min_bytes_for_wide_part = 1;

@@ -21,6 +21,7 @@ import io.coppice.query.settings.Settings;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** The statements that create, empty and drop the temporary tables of a session. */
 final class TemporaryStatements {
@@ -127,13 +128,16 @@ final class TemporaryStatements {
 
   private CreateTable withColumns(CreateTable create) throws IOException {
     CreateTable plain = create.from(Optional.empty());
+    if (create.source().orElse(null) instanceof CreateTable.Source.Like like) {
+      Supplier<CreateTable> other = () -> context.storage(like.table()).create();
+      return NewDefinitions.withKeysOf(
+          other,
+          create.columns().isEmpty()
+              ? create.with(other.get().columns().stream().map(Column::withoutTtl).toList())
+              : create);
+    }
     if (!create.columns().isEmpty()) {
       return plain;
-    }
-    if (create.source().orElse(null) instanceof CreateTable.Source.Like like) {
-      CreateTable other = context.storage(like.table()).create();
-      return NewDefinitions.withKeysOf(
-          other, create.with(other.columns().stream().map(Column::withoutTtl).toList()));
     }
     return plain.with(
         new CatalogStatements(context)

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Completes a CREATE TABLE with the defaults that ClickHouse writes into the table's file.
@@ -78,9 +79,9 @@ public final class NewDefinitions {
   }
 
   /** A temporary copy that has its columns, with the keys that its engine needs. */
-  public static CreateTable withKeysOf(CreateTable other, CreateTable create) {
+  public static CreateTable withKeysOf(Supplier<CreateTable> other, CreateTable create) {
     return create.engine().isPresent() && needsKeys(create)
-        ? like(create, other)
+        ? like(create, other.get())
         : create.from(Optional.empty());
   }
 
@@ -92,6 +93,13 @@ public final class NewDefinitions {
     CreateTable keys = takesKeys ? other : create;
     if (ownEngine && takesKeys && other.engine().filter(NewDefinitions::hasOldSyntax).isPresent()) {
       throw lacksOrder(create, "the other table has its keys in the arguments of its engine");
+    }
+    if (ownEngine
+        && takesKeys
+        && !clones(create)
+        && other.orderBy().isEmpty()
+        && other.primaryKey().isEmpty()) {
+      throw lacksOrder(create, "the other table has no key, and all rows would be combined");
     }
     // With its own engine or primary key the copy has a key that nobody has called unique.
     boolean unique =
