@@ -247,6 +247,10 @@ class HttpInterfaceTest {
         .contains("log_comment")
         .doesNotContain("hunter2");
     assertThat(
+            client.sql("SELECT Settings FROM system.processes SETTINGS SQL_password = 'hunter2'"))
+        .contains("SQL_password")
+        .doesNotContain("hunter2");
+    assertThat(
             client.sql("SELECT query FROM system.processes WHERE 1 OR 'a' = 'ftp://a:hunter2@b'"))
         .contains("[HIDDEN]")
         .doesNotContain("hunter2");

@@ -263,7 +263,8 @@ public final class ProcessList {
               .set("memory_usage", memoryBytes);
       Map<String, String> texts = new TreeMap<>();
       settings.forEach(
-          (name, value) -> texts.put(name, cut(Secrets.mask(SettingType.text(value)))));
+          (name, value) ->
+              texts.put(name, cut(Secrets.maskSetting(name, SettingType.text(value)))));
       row.texts("Settings", texts);
       client.ifPresent(sender -> sender.addTo(row));
       return origin.initialId().equals(origin.id())

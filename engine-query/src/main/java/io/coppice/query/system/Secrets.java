@@ -118,6 +118,11 @@ public final class Secrets {
     return SecretArguments.mask(text);
   }
 
+  /** The value of a setting, whose name may say that it is a secret. */
+  static String maskSetting(String name, String value) {
+    return KEY.matcher(name.toLowerCase(Locale.ROOT)).matches() ? "[HIDDEN]" : mask(value);
+  }
+
   /** Whether a token is a string: in quotes, which may be escaped, or between tags like $x$. */
   static boolean isString(String token) {
     return token.length() > 1
