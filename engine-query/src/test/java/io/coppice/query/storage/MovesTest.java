@@ -9,6 +9,8 @@ import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.engine.storage.Volume;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.scan.BatchStream;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
 import io.coppice.query.fixture.TieredWorld;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -39,6 +41,36 @@ class MovesTest {
       assertThat(world.sql("SELECT *, _disk_name FROM t ORDER BY 1"))
           .isEqualTo("1 a slow\n2 b default");
       world.refuses(ErrorCode.NOT_IMPLEMENTED, "DELETE FROM t WHERE _disk_name = 'default'");
+    }
+  }
+
+  @Test
+  void soItDoesUnderFinalBesideAProjectionAndInATransaction() throws IOException {
+    try (TieredWorld world = new TieredWorld(SEED)) {
+      world.sql(
+          "CREATE TABLE t (k Int8, v Int8, PROJECTION p (SELECT * ORDER BY v)) ENGINE = ReplacingMergeTree ORDER BY k"
+              + " SETTINGS storage_policy = 'tiers', index_granularity = 1, deduplicate_merge_projection_mode = 'rebuild',"
+              + " lightweight_mutation_projection_mode = 'rebuild'",
+          "INSERT INTO t VALUES (1, 9), (2, 8), (3, 7)",
+          "INSERT INTO t VALUES (2, 6)");
+      String cached = "SELECT sum(k) FROM t WHERE _disk_name = 'slow' OR v = 0";
+      assertThat(world.sql(cached)).isEqualTo("0");
+      world.sql("ALTER TABLE t MOVE PART 'all_1_1_1' TO DISK 'slow'");
+      assertThat(world.sql(cached)).isEqualTo("6");
+      assertThat(world.sql("SELECT _disk_name FROM t WHERE v = 7")).isEqualTo("slow");
+      assertThat(world.sql("SELECT k FROM t FINAL WHERE _disk_name = 'slow' ORDER BY k"))
+          .isEqualTo("1\n3");
+      Session session = new Session(world.engine);
+      session.update("BEGIN TRANSACTION");
+      session.update("INSERT INTO t VALUES (4, 4)");
+      session.update("DELETE FROM t WHERE k = 1");
+      assertThat(
+              Texts.tsv(
+                  session,
+                  world.engine.allocator(),
+                  "SELECT _disk_name FROM t WHERE k > 2 ORDER BY k"))
+          .isEqualTo("slow\ndefault");
+      session.update("ROLLBACK");
     }
   }
 

@@ -380,8 +380,14 @@ public final class TableDisks {
     return spread() ? of(part.name().text(), part.loaded()) : home;
   }
 
+  /** The directory of a transaction's part does not have the part's name yet. */
   public Member of(LoadedPart part) {
-    return spread() ? of(part.name(), Optional.of(part)) : home;
+    if (!spread()) {
+      return home;
+    }
+    String[] path = part.disk().describe("").split("[/\\\\]", -1);
+    String directory = path[path.length - 1];
+    return of(directory.startsWith("tmp") ? directory : part.name(), Optional.of(part));
   }
 
   private Member of(String name, Optional<LoadedPart> part) {
