@@ -47,11 +47,15 @@ public record RestoreReservation(String table, String replica, int nodeVersion) 
       return found;
     }
     Iterator<Optional<Znode>> nodes =
-        session.read(tables.stream().map(table -> Read.data(table + SUFFIX)).toList()).iterator();
+        session.read(tables.stream().map(RestoreReservation::reading).toList()).iterator();
     for (String table : tables) {
       nodes.next().ifPresent(node -> found.put(table, parse(table, node)));
     }
     return found;
+  }
+
+  static Read reading(String table) {
+    return Read.data(table + SUFFIX);
   }
 
   private static RestoreReservation parse(String table, Znode node) {

@@ -58,6 +58,17 @@ public final class TransactionGuards {
     return links(tenure.session(), tenure.paths());
   }
 
+  /** Whether a table has links, and whether a restore of its partners has yet to fill it. */
+  public record Ties(boolean linked, boolean reserved) {}
+
+  /** Reads the reservation first, because it goes after the links are written. 1 RTT. */
+  public static Ties ties(Coordinator session, TablePaths table) {
+    List<Optional<Znode>> nodes =
+        session.read(
+            List.of(RestoreReservation.reading(table.root()), Read.children(table.of(LINKS))));
+    return new Ties(!pathsOf(Znodes.names(nodes.get(1))).isEmpty(), nodes.get(0).isPresent());
+  }
+
   /** The links of each of some tables, by its path. 1 RTT. */
   public static Map<String, List<String>> links(Coordinator session, Collection<String> tables) {
     Iterator<Optional<Znode>> nodes =

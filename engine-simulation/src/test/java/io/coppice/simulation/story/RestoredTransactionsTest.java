@@ -491,8 +491,10 @@ class RestoredTransactionsTest extends TwoTables {
     endsWith(0, 1);
   }
 
-  @Test
-  void replicasThatAreCreatedDuringARestoreWaitForItsEnd() {
+  /** Regression: if the first table had caught up, the second showed no rows beside it. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 30})
+  void replicasThatAreCreatedDuringARestoreWaitForItsEnd(int pauseSeconds) {
     commit(a, 1);
     world.settle();
     world.loseZnodes();
@@ -500,6 +502,7 @@ class RestoredTransactionsTest extends TwoTables {
     restore(a, "t");
     SimReplica c = world.add("c");
     c.sql(table("t"));
+    seconds(pauseSeconds);
     c.sql(table("u"));
     staysBehind(c);
     b.sql("DROP TABLE t SYNC");

@@ -75,9 +75,12 @@ public final class ReplicatedFactory extends MergeTreeFactory {
     SharedTables.checkBucket(entry, replication, context.resources().disks());
     Replication.Place place = replication.place(entry);
     try {
-      if (TransactionGuards.links(place.ensemble().session(), place.paths()).isEmpty()) {
+      TransactionGuards.Ties ties =
+          TransactionGuards.ties(place.ensemble().session(), place.paths());
+      if (!ties.linked()) {
         context.resources().pendingTransactions().created(replication.key(entry));
-      } else {
+      }
+      if (ties.linked() || ties.reserved()) {
         context.resources().pendingTransactions().joined(replication.key(entry));
       }
     } catch (IOException e) {
