@@ -38,7 +38,6 @@ class GoldenScriptTest {
   private static final Map<String, String> NOT_SERVED =
       Map.ofEntries(
           Map.entry("d_map_buckets_wide", "maps in buckets are not written"),
-          Map.entry("b_lc_single_dict_wide", "one dictionary a part is not written"),
           Map.entry("e_codec_(alp|zxc_wide)", "codecs ALP and ZXC"));
 
   /** Cases with equal rows and parts whose files have other bytes, and why. */

@@ -184,7 +184,7 @@ class PackedPartsTest {
     int cuts = 0;
     for (boolean cut = true; cut; cuts++) {
       SimDisk disk = late.disk();
-      disk.crashAt(disk.operations() + 3L * cuts);
+      disk.crashAt(disk.operations() + cuts);
       cut = world.runUntil(Duration.ofMinutes(2), disk::crashed);
       late.crash();
       late.start();
