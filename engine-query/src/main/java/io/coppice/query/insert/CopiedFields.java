@@ -1,6 +1,7 @@
 package io.coppice.query.insert;
 
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
@@ -29,10 +30,14 @@ final class CopiedFields {
   /** The names that the query computes with, each as by {@link #dotted}. */
   private final List<String> operands;
 
+  /** The names that it sorts by, likewise. The order can decide which row a table keeps. */
+  private final List<String> sortKeys;
+
   private final Map<List<String>, Boolean> known = new ConcurrentHashMap<>();
 
-  private CopiedFields(Set<String> operands) {
+  private CopiedFields(Set<String> operands, Set<String> sortKeys) {
     this.operands = operands.stream().map(name -> dotted(List.of(name))).toList();
+    this.sortKeys = sortKeys.stream().map(name -> dotted(List.of(name))).toList();
   }
 
   /** Empty if any field may matter. */
@@ -45,9 +50,9 @@ final class CopiedFields {
       return Optional.empty();
     }
     List<Expression> computed = new ArrayList<>(select.items());
+    computed.removeIf(item -> item instanceof Expression.Asterisk);
     select.orderBy().forEach(order -> computed.add(order.expression()));
-    computed.removeIf(
-        item -> item instanceof Expression.Asterisk || item instanceof Expression.Identifier);
+    computed.removeIf(item -> item instanceof Expression.Identifier);
     select.prewhere().ifPresent(computed::add);
     select.where().ifPresent(computed::add);
     computed.removeIf(item -> onlyRenames(item, select, given, target));
@@ -55,20 +60,43 @@ final class CopiedFields {
     computed.forEach(one -> one.collectNames(operands));
     ObjectCalls calls = new ObjectCalls(context, false);
     return computed.stream().allMatch(one -> namesItsOperands(one, calls))
-        ? Optional.of(new CopiedFields(operands))
+        ? Optional.of(new CopiedFields(operands, sortKeys(select, given)))
         : Optional.empty();
   }
 
   /** Whether a field is one of these. */
   boolean has(List<String> path) {
     return known.computeIfAbsent(
-        path, field -> operands.stream().noneMatch(name -> mayHold(name, field)));
+        path,
+        field ->
+            Stream.concat(operands.stream(), sortKeys.stream())
+                .noneMatch(name -> mayHold(name, field)));
   }
 
   /** Whether all fields of a column of the query are. */
   boolean hasAllOf(OutputColumn column) {
     return operands.isEmpty()
         || (column.type().contains(DataType::isTuple) && has(List.of(column.name())));
+  }
+
+  private static Set<String> sortKeys(Select select, List<OutputColumn> given) {
+    Set<String> keys = new HashSet<>();
+    if (select.orderByAll()) {
+      given.forEach(column -> keys.add(column.name()));
+    }
+    for (Select.OrderElement order : select.orderBy()) {
+      order.expression().collectNames(keys);
+      if (order.expression() instanceof Literal.IntegerLiteral position) {
+        int place = position.value().intValue();
+        keys.add(given.get(Math.floorMod(place > 0 ? place - 1 : place, given.size())).name());
+      }
+    }
+    for (Expression item : select.items()) {
+      if (item instanceof Expression.Aliased named && keys.contains(named.alias())) {
+        item.collectNames(keys);
+      }
+    }
+    return keys;
   }
 
   /** Only another column, or another field of the same group, surely does not hold a field. */

@@ -151,6 +151,11 @@ class ParquetNullsTest extends FileStatements {
         "v Int32; g.x AS v; WHERE v < 9; 7; 7|0",
         "v Int64; v; ORDER BY (g.x + 1 AS v); 8|0; 1|8",
         "`g.x` Int32; g.x; ORDER BY g.x WITH FILL STEP 4; 7|0; 0|4|7",
+        "`g.x` Int32; g.x; ORDER BY g.x; 7|0; 0|7",
+        "`g.x` Int32; g.x; ORDER BY g; 7|0; 0|7",
+        "`g.x` Int32; g.x; ORDER BY 1; 7|0; 0|7",
+        "v Int32; g.x AS v; ORDER BY -1; 7|0; 0|7",
+        "v Int32; g.x AS v; ORDER BY ALL; 7|0; 0|7",
         "`g.x` Int32; g.x; ORDER BY g.x LIMIT 1; 7; 0"
       })
   void anInsertSeesNoDefaultForANullGroupUnlessItAsks(
@@ -189,6 +194,18 @@ class ParquetNullsTest extends FileStatements {
     refuses(ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN, statement);
   }
 
+  /** Regression: the NULL was sorted as 0, so the other row replaced it. */
+  @ParameterizedTest
+  @ValueSource(strings = {"_file", "1", "-2"})
+  void aCopyMaySortOnlyByOtherColumns(String other) throws IOException {
+    writeOptionalGroup();
+    run("CREATE TABLE t (name String, x Int32) ENGINE = ReplacingMergeTree ORDER BY name");
+    String insert = "INSERT INTO t SELECT _file, g.x FROM file('DIR/a.parquet') ORDER BY ";
+    refuses(ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN, insert + "g.x");
+    run(insert + other);
+    assertThat(rows("SELECT x FROM t FINAL")).isEqualTo("0");
+  }
+
   /** Regression: an alias made the copy fail. */
   @Test
   void aCopyOfANullGroupMayRenameItsField() throws IOException {
@@ -224,6 +241,9 @@ class ParquetNullsTest extends FileStatements {
         "CREATE TABLE u (other Tuple(x Int32)) ORDER BY ()",
         "INSERT INTO u SELECT * FROM file('DIR/a.parquet')");
     assertThat(rows("SELECT * FROM u")).isEqualTo("(7)|(0)");
+    refuses(
+        ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+        "INSERT INTO u SELECT * FROM file('DIR/a.parquet') ORDER BY ALL");
   }
 
   /** Regression: a condition or an expression on another column made the copy fail. */
