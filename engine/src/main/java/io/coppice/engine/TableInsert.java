@@ -533,6 +533,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     // The first block of an earlier attempt was committed first.
     List<PartIds> sought = new ArrayList<>(ids(parts));
     parts.forEach(part -> sought.add(PartIds.ofToken(part.partition(), token.orElseThrow(), 0)));
+    sought.add(InsertIds.firstInAnyPartition(token.orElseThrow()));
     EarlierAttempts earlier = commit.earlier(sought);
     if (earlier.hasRows() && (views().isPresent() || earlier.byFormerIds())) {
       throw BlockIdentity.unordered();

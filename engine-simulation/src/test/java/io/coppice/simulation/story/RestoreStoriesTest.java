@@ -715,6 +715,25 @@ class RestoreStoriesTest extends TwoReplicas {
     assertThat(rows(a)).containsExactly(1 - lost);
   }
 
+  /** Regression: only the first block of the retry was dropped. */
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void aRetryWithMoreBlocksFailsIfItsPartitionsMayVary(boolean inTransaction, boolean plain) {
+    a.sql(
+        "CREATE TABLE t (x Int32, p UInt8 DEFAULT now() < 0) ENGINE = %s PARTITION BY p ORDER BY x SETTINGS non_replicated_deduplication_window = 10"
+            .formatted(plain ? "MergeTree" : "ReplicatedMergeTree('/t', '{replica}')"));
+    String insert =
+        "INSERT INTO t (x) SELECT DISTINCT number FROM numbers(2) SETTINGS insert_deduplication_token = 'a'";
+    String inTwo =
+        insert + ", max_block_size = 1, max_insert_block_size = 1, min_insert_block_size_rows = 1";
+    refused(ErrorCode.BAD_ARGUMENTS, () -> TwoTables.commit(a, List.of(insert, inTwo)));
+    assertThat(beginWriting(insert, inTransaction).join()).isTrue();
+    assertThat(refused(ErrorCode.BAD_ARGUMENTS, beginWriting(inTwo, inTransaction)::join))
+        .contains("could lose or double rows");
+    assertThat(beginWriting(insert, inTransaction).join()).isTrue();
+    assertThat(rows(a)).containsExactly(0, 1);
+  }
+
   /** Regression: without a quorum, or with fewer partitions, the retry was acknowledged. */
   @ParameterizedTest
   @CsvSource({"false, 100", "false, 100000", "true, 100", "true, 100000"})

@@ -158,6 +158,11 @@ public final class InsertIds {
         partition, partition.equals(DedupIds.ANY_PARTITION) ? token + PLACE + 0 : token, 0);
   }
 
+  /** The id of a token's first block, if a retry may put its rows into other partitions. */
+  public static PartIds firstInAnyPartition(String token) {
+    return PartIds.of(first(DedupIds.ANY_PARTITION, token));
+  }
+
   private static String fixedPartition(PartIdentity part) {
     return part.block().moves() ? DedupIds.ANY_PARTITION : part.partition();
   }

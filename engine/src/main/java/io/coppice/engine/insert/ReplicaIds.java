@@ -114,12 +114,17 @@ public final class ReplicaIds {
 
   /** Asks the coordinator for the ids of some parts. 1 RTT. */
   public EarlierAttempts earlier(Tenure tenure, List<PartIds> parts) {
+    return earlier(tenure, parts, Map.of());
+  }
+
+  /** The same beside the ids that a transaction has staged, with their texts. */
+  public EarlierAttempts earlier(Tenure tenure, List<PartIds> parts, Map<String, String> staged) {
     List<String> paths =
         parts.stream()
             .flatMap(part -> of(part, Optional.empty()).all().stream())
             .distinct()
             .toList();
-    Map<String, String> known = new HashMap<>();
+    Map<String, String> known = new HashMap<>(staged);
     Znodes.data(tenure.session(), tenure.paths().root(), paths)
         .forEach((path, node) -> known.put(path, node.text()));
     boolean former = parts.stream().anyMatch(part -> find(part.former(), known).isPresent());

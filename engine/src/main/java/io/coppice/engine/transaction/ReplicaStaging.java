@@ -28,6 +28,7 @@ import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,7 +69,24 @@ public final class ReplicaStaging implements TableInsert.Commit {
 
   @Override
   public EarlierAttempts earlier(List<PartIds> parts) {
-    return alone.earlier(parts);
+    if (!scope.isNamed()) {
+      return alone.earlier(parts);
+    }
+    ReplicaIds znodes = new ReplicaIds(replica, asked.version(), false);
+    List<DedupIds.Ids> sought =
+        parts.stream().map(part -> znodes.of(part, Optional.empty())).toList();
+    Map<String, String> staged =
+        scope
+            .transaction()
+            .write(
+                all -> {
+                  Map<String, String> found = new HashMap<>();
+                  for (DedupIds.Ids ids : sought) {
+                    found.putAll(all.replica(table).ids.find(ids));
+                  }
+                  return found;
+                });
+    return storage.protocol().tenures().during(tenure -> znodes.earlier(tenure, parts, staged));
   }
 
   /** For each part, the texts of the ids that the table has. */
