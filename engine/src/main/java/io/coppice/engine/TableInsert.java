@@ -119,6 +119,9 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       return EarlierAttempts.UNKNOWN;
     }
 
+    /** Notes that the rows of a token are one block, which is gathered and skips {@link #run}. */
+    default void noteOnlyBlock(String token, long rows) {}
+
     /** Whether a retry may come to a release that feeds views with whole blocks. */
     default boolean besideEarlierRelease() {
       return false;
@@ -285,7 +288,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     try {
       return commit.finishWithIds(
           builder,
-          Optional.<CatalogLock.Step<PartIds>>of(() -> ids(builder.pendingIdentities()).get(0))
+          Optional.<CatalogLock.Step<PartIds>>of(this::identifyGathered)
               .filter(any -> deduplicated),
           this::finishAlone);
     } finally {
@@ -293,6 +296,11 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
         closeBuilder();
       }
     }
+  }
+
+  private PartIds identifyGathered() throws IOException {
+    sizedToken(sourceHolders).ifPresent(text -> commit.noteOnlyBlock(text, builder.rowCount()));
+    return ids(builder.pendingIdentities()).get(0);
   }
 
   private InsertResult finishAlone() throws IOException {

@@ -734,6 +734,21 @@ class RestoreStoriesTest extends TwoReplicas {
     assertThat(rows(a)).containsExactly(0, 1);
   }
 
+  /** Regression: the transaction saw a row twice, and its failed COMMIT blocked the token. */
+  @Test
+  void aRetryOfAGatheredInsertWithMoreBlocksFailsAtItsStatement() {
+    create();
+    String insert =
+        "INSERT INTO t SELECT 0, number, 0 FROM numbers(2) SETTINGS insert_deduplication_token = 'a'";
+    String inTwo =
+        insert + ", max_block_size = 1, max_insert_block_size = 1, min_insert_block_size_rows = 1";
+    String check = "SELECT throwIf(count() > 2) FROM t";
+    refused(
+        ErrorCode.DUPLICATE_DATA_PART, () -> TwoTables.commit(a, List.of(insert, inTwo, check)));
+    TwoTables.commit(a, List.of(insert, insert, check));
+    endsWith(0, 1);
+  }
+
   /** Regression: without a quorum, or with fewer partitions, the retry was acknowledged. */
   @ParameterizedTest
   @CsvSource({"false, 100", "false, 100000", "true, 100", "true, 100000"})

@@ -16,6 +16,7 @@ import io.coppice.engine.replicated.ReplicaWaits;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.sent.BlockSizes;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.insert.ClaimZnodes;
@@ -87,6 +88,17 @@ public final class ReplicaStaging implements TableInsert.Commit {
                   return found;
                 });
     return storage.protocol().tenures().during(tenure -> znodes.earlier(tenure, parts, staged));
+  }
+
+  @Override
+  public void noteOnlyBlock(String token, long rows) {
+    scope
+        .transaction()
+        .write(
+            all -> {
+              all.replica(table).noteSplit(BlockSizes.ofOne(token, rows));
+              return null;
+            });
   }
 
   /** For each part, the texts of the ids that the table has. */

@@ -89,12 +89,15 @@ final class ReplicaWrites {
    * none.
    */
   void claim(List<SplitClaim> ofInsert, ClaimZnodes znodes) {
-    for (SplitClaim claim : ofInsert) {
-      claim.check(splits.computeIfAbsent(claim.id(), any -> claim).note());
-    }
+    ofInsert.forEach(this::noteSplit);
     if (!znodes.isEmpty()) {
       claims.add(znodes);
     }
+  }
+
+  /** Throws if an earlier insert of the transaction has split the token's rows in another way. */
+  void noteSplit(SplitClaim claim) {
+    claim.check(splits.computeIfAbsent(claim.id(), any -> claim).note());
   }
 
   /** Takes the quorum of another table, which is useless while this table's parts are missing. */
