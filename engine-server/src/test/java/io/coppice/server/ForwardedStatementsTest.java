@@ -141,6 +141,9 @@ class ForwardedStatementsTest {
                   "SELECT s FROM cluster(c, default.t) SETTINGS additional_table_filters = {'t':"
                       + " '0'}"))
           .containsExactly("default");
+      String aliased = "SELECT s FROM cluster(c, default.t) f SETTINGS additional_table_filters = ";
+      assertThat(values(admin, aliased + "{'f': 'empty(s)'}")).isEmpty();
+      assertThat(values(admin, aliased + "{'f': 'notEmpty(s)'}")).containsExactly("default");
     }
   }
 

@@ -35,15 +35,21 @@ public final class TableFilters {
 
   /** The condition for what a FROM names, which the setting knows by its name or its alias. */
   public static Optional<Expression> of(Context context, Select.Source source) {
-    if (isEmpty(context) || !(source instanceof Select.Source.Table table)) {
+    if (isEmpty(context)) {
       return Optional.empty();
     }
-    TableName name = table.name().in(context.database());
-    String database = name.database().orElseThrow();
     Set<String> names = new HashSet<>(source.alias().stream().toList());
-    names.add(database + "." + name.table());
-    if (database.equals(context.database())) {
-      names.add(name.table());
+    if (source instanceof Select.Source.Table table) {
+      TableName name = table.name().in(context.database());
+      String database = name.database().orElseThrow();
+      names.add(database + "." + name.table());
+      if (database.equals(context.database())) {
+        names.add(name.table());
+      }
+    } else if (source instanceof Select.Source.Function function) {
+      names.add("_table_function." + function.call().name());
+    } else {
+      return Optional.empty(); // the tables inside a subquery have their own filters
     }
     return condition(context, names);
   }

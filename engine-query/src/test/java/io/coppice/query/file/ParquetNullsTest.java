@@ -206,6 +206,23 @@ class ParquetNullsTest extends FileStatements {
     assertThat(rows("SELECT x FROM t FINAL")).isEqualTo("0");
   }
 
+  /** Regression: the filter of a table function was ignored. */
+  @ParameterizedTest
+  @ValueSource(strings = {"f", "_table_function.file"})
+  void aTableFilterAppliesToAFileAndSeesNoDefault(String key) throws IOException {
+    writeOptionalGroup();
+    String select = "SELECT g.x FROM file('DIR/a.parquet') AS f";
+    String filter = "additional_table_filters = {'" + key + "': 'g.x < 9'}";
+    String filtered = select + " SETTINGS " + filter;
+    assertThat(rows(filtered)).isEqualTo("7");
+    run("CREATE TABLE t (`g.x` Int32) ORDER BY ()", "CREATE VIEW v AS " + filtered);
+    assertThat(rows("SELECT * FROM v")).isEqualTo("7");
+    refuses(ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN, "INSERT INTO t " + filtered);
+    run("SET " + filter);
+    refuses(ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN, "INSERT INTO t " + select);
+    assertThat(rows("SELECT g.x FROM numbers(2) n, file('DIR/a.parquet') f")).isEqualTo("7|7");
+  }
+
   /** Regression: an alias made the copy fail. */
   @Test
   void aCopyOfANullGroupMayRenameItsField() throws IOException {
