@@ -40,14 +40,9 @@ public final class TableFilters {
     }
     Set<String> names = new HashSet<>(source.alias().stream().toList());
     if (source instanceof Select.Source.Table table) {
-      TableName name = table.name().in(context.database());
-      String database = name.database().orElseThrow();
-      names.add(database + "." + name.table());
-      if (database.equals(context.database())) {
-        names.add(name.table());
-      }
+      names.addAll(keys(context, table.name()));
     } else if (source instanceof Select.Source.Function function) {
-      names.add("_table_function." + function.call().name());
+      names.addAll(keysOfCall(context, function.call().name()));
     } else {
       return Optional.empty(); // the tables inside a subquery have their own filters
     }
@@ -87,6 +82,22 @@ public final class TableFilters {
         KnownColumns.scope(context.under(without(context)))
             .withVariables(List.copyOf(rows.types().keySet()));
     return found.map(condition -> unhiding.expression(condition, scope));
+  }
+
+  private static List<String> keys(Context context, TableName name) {
+    String database = name.database().orElse(context.database());
+    String full = database + "." + name.table();
+    return database.equals(context.database()) ? List.of(full, name.table()) : List.of(full);
+  }
+
+  /** The keys for a table function in any letter case, or for a view with parameters. */
+  private static List<String> keysOfCall(Context context, String name) {
+    return TableFunctionRules.hasRule(name)
+        ? entries(context).stream()
+            .map(Map.Entry::getKey)
+            .filter(("_table_function." + name)::equalsIgnoreCase)
+            .toList()
+        : keys(context, EngineObjects.name(name, context.database()));
   }
 
   private static Optional<Expression> condition(Context context, Set<String> names) {

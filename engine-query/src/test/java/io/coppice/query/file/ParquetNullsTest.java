@@ -223,6 +223,26 @@ class ParquetNullsTest extends FileStatements {
     assertThat(rows("SELECT g.x FROM numbers(2) n, file('DIR/a.parquet') f")).isEqualTo("7|7");
   }
 
+  /** Regression: these filters were ignored. */
+  @ParameterizedTest
+  @CsvSource({
+    "upTo(n = 3), upTo, 2",
+    "upTo(n = 3), default.upTo, 2",
+    "default.upTo(n = 3), upTo, 2",
+    "upTo(n = 3), other.upTo, 0|1|2",
+    "NUMBERS(3), _table_function.numbers, 2",
+    "numbers(3), numbers, 0|1|2"
+  })
+  void aTableFilterKnowsACallByItsName(String call, String key, String expected)
+      throws IOException {
+    String select =
+        "SELECT number FROM %s SETTINGS additional_table_filters = {'%s': 'number > 1'}"
+            .formatted(call, key);
+    run("CREATE VIEW upTo AS SELECT number FROM numbers({n:UInt8})", "CREATE VIEW v AS " + select);
+    assertThat(rows(select)).isEqualTo(expected);
+    assertThat(rows("SELECT * FROM v")).isEqualTo(expected);
+  }
+
   /** Regression: an alias made the copy fail. */
   @Test
   void aCopyOfANullGroupMayRenameItsField() throws IOException {
