@@ -223,6 +223,15 @@ public final class ClaimZnodes {
     return ops;
   }
 
+  /** Refuses several blocks if a transaction has staged the id of only the first one. */
+  public void checkStaged(Set<String> ids) {
+    for (BlockPaths blocks : sized.values()) {
+      if (ids.contains(blocks.first()) && blocks.later().stream().noneMatch(ids::contains)) {
+        throw SplitClaim.Kind.SIZES.refusal();
+      }
+    }
+  }
+
   private void checkSingleBlock(Set<String> found) {
     sized.keySet().removeAll(found);
     // Earlier releases store several blocks without a claim.

@@ -745,6 +745,8 @@ class RestoreStoriesTest extends TwoReplicas {
     String check = "SELECT throwIf(count() > 2) FROM t";
     refused(
         ErrorCode.DUPLICATE_DATA_PART, () -> TwoTables.commit(a, List.of(insert, inTwo, check)));
+    String grown = inTwo.replace("numbers(2)", "numbers(3)");
+    refused(ErrorCode.DUPLICATE_DATA_PART, () -> TwoTables.commit(a, List.of(insert, grown)));
     TwoTables.commit(a, List.of(insert, insert, check));
     endsWith(0, 1);
   }

@@ -89,6 +89,9 @@ final class ReplicaWrites {
    * none.
    */
   void claim(List<SplitClaim> ofInsert, ClaimZnodes znodes) {
+    if (!ofInsert.stream().map(SplitClaim::id).allMatch(splits::containsKey)) {
+      znodes.checkStaged(ids.suffixes().keySet());
+    }
     ofInsert.forEach(this::noteSplit);
     if (!znodes.isEmpty()) {
       claims.add(znodes);
