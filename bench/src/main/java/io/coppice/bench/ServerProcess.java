@@ -158,6 +158,10 @@ final class ServerProcess implements AutoCloseable {
     }
   }
 
+  public ProcessHandle handle() {
+    return process.toHandle();
+  }
+
   /** Processor time that the server has taken so far. */
   Duration cpu() {
     return process.info().totalCpuDuration().orElse(Duration.ZERO);
