@@ -1,6 +1,7 @@
 package io.coppice.parts.scan;
 
 import io.coppice.base.bytes.ByteReader;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
@@ -195,6 +196,41 @@ final class PartPruning implements Pruning {
             .map(all -> FilterSimplifier.simplify(new Predicate.Not(all), binder))
             .map(failing -> new KeyCondition(failing, primarySpace, binder))
             .filter(KeyCondition::byRanges);
+  }
+
+  /** See {@link Scan#partitionTest}. */
+  static java.util.function.Predicate<LoadedPart> ofPartitions(
+      TableDefinition table, Expression condition, BufferAllocator allocator) {
+    if (table.partitionKey().isEmpty()) {
+      return any -> true;
+    }
+    Map<String, DataType> types = new LinkedHashMap<>(Scan.virtualColumns(table));
+    table.columns().forEach(column -> types.put(column.name(), column.type()));
+    try {
+      PartPruning pruning =
+          new PartPruning(
+              condition,
+              table.with(table.columns(), List.of()),
+              types,
+              new MarkCache(0),
+              new Asking(false, false),
+              allocator);
+      return pruning::partitionMayHold;
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return any -> true; // whoever evaluates the condition reports what is wrong with it
+    }
+  }
+
+  private boolean partitionMayHold(LoadedPart part) {
+    if (filter.partition.unknown() || part.rowCount() == 0) {
+      return true;
+    }
+    try (Reading reading = new Reading(part)) {
+      return partitionMatches(filter, reading);
+    } catch (IOException | EngineException e) {
+      return true; // whoever reads the part reports what is wrong with it
+    }
   }
 
   /** The columns, and the subcolumns that a condition names as if they were columns too. */

@@ -37,6 +37,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
@@ -267,6 +268,16 @@ public final class Scan {
    */
   public static Map<String, DataType> virtualColumns(TableDefinition definition) {
     return new VirtualColumns(definition, "").types();
+  }
+
+  /**
+   * Tells from one part whether any row of its partition can fulfil a condition, under the default
+   * settings. It says yes where the condition or the part cannot be judged.
+   */
+  @Internal
+  public static Predicate<LoadedPart> partitionTest(
+      TableDefinition table, Expression condition, BufferAllocator allocator) {
+    return PartPruning.ofPartitions(table, condition, allocator);
   }
 
   /** The columns wanted, in that order. */

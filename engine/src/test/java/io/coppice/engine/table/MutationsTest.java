@@ -16,6 +16,7 @@ import io.coppice.engine.PartEvent;
 import io.coppice.engine.PartInfo;
 import io.coppice.engine.Table;
 import io.coppice.engine.background.BackgroundTask;
+import io.coppice.language.parse.Parser;
 import io.coppice.parts.inspect.PartInspector;
 import io.coppice.parts.scan.BatchStream;
 import java.io.IOException;
@@ -32,6 +33,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Mutations of tables: one after another, many at once, failing, killed, beside merges. */
 class MutationsTest {
@@ -101,6 +104,38 @@ class MutationsTest {
 
   private MutationInfo mutation(String id) {
     return table.mutations().stream().filter(m -> m.id().equals(id)).findFirst().orElseThrow();
+  }
+
+  private void createPartitioned() throws IOException {
+    table =
+        engine.createTable(
+            "CREATE TABLE p (a Int64, b Int64) ENGINE = MergeTree PARTITION BY intDiv(a, 10) ORDER BY a");
+    insert(5, 20);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          DELETE WHERE a = 12 AND b = 0                                    | 1
+          DELETE WHERE a = 1                                               | 0
+          DELETE WHERE a = 12 OR b = 0                                     | 012
+          DELETE WHERE a = rand()                                          | 012
+          DELETE WHERE intDiv(a, 10) != 1                                  | 02
+          DELETE IN PARTITION 2 WHERE b = 0, UPDATE b = 1 WHERE a = 7      | 02
+          DELETE WHERE a = 12, MATERIALIZE COLUMN b                        | 012
+          """)
+  void commandsTouchThePartitionsThatTheirConditionsAllow(String commands, String partitions)
+      throws IOException {
+    createPartitioned();
+    MutationPartitions reach =
+        new MutationPartitions(
+            table.definition(), Parser.alterCommands(commands), engine.allocator());
+    assertThat(table.storage().state().partSet().active())
+        .filteredOn(part -> reach.mayTouch(part.name(), part.loaded().orElseThrow()))
+        .extracting(part -> part.name().partition())
+        .containsExactly(partitions.split(""));
   }
 
   @Test
