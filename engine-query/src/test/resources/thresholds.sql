@@ -86,3 +86,12 @@ SELECT id, e, s FROM t LEFT ARRAY JOIN a AS e
 SELECT id, few, s FROM r FINAL
 SELECT low, count(), sum(few) FROM r FINAL WHERE id > 50 AND s != 'third' GROUP BY low
 SELECT k, total, finalizeAggregation(last) FROM states FINAL
+
+-- Many partitions. The table is dropped, because the names of its parts depend on the thresholds.
+CREATE TABLE daily (day UInt8, v UInt32) ENGINE = MergeTree PARTITION BY day ORDER BY ()
+INSERT INTO daily SELECT number % 12, number FROM numbers(36)
+ALTER TABLE daily UPDATE v = 0 WHERE day IN (3, 4) AND v > 10
+SELECT day, v FROM daily
+TRUNCATE TABLE daily
+SELECT count() FROM daily
+DROP TABLE daily

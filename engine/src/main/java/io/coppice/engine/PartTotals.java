@@ -1,11 +1,7 @@
 package io.coppice.engine;
 
 import io.coppice.base.check.Internal;
-import io.coppice.parts.scan.LoadedPart;
-import io.coppice.parts.set.Part;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
+import io.coppice.parts.set.PartSet;
 
 /**
  * Sums over a table's active parts.
@@ -15,17 +11,8 @@ import java.util.Map;
  */
 public record PartTotals(int parts, int mostParts, long rows, long sizeBytes) {
   @Internal
-  public static PartTotals of(List<Part> active) {
-    Map<String, Integer> byPartition = new HashMap<>();
-    int most = 0;
-    long rows = 0;
-    long bytes = 0;
-    for (Part part : active) {
-      most = Math.max(most, byPartition.merge(part.name().partition(), 1, Integer::sum));
-      LoadedPart loaded = part.loaded().orElse(null);
-      rows += loaded == null || part.name().patch() ? 0 : loaded.rowCount();
-      bytes += loaded == null ? 0 : loaded.sizeBytes();
-    }
-    return new PartTotals(active.size(), most, rows, bytes);
+  public static PartTotals of(PartSet.Totals totals) {
+    return new PartTotals(
+        totals.parts(), totals.mostInPartition(), totals.rowCount(), totals.sizeBytes());
   }
 }

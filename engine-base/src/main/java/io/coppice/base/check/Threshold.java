@@ -312,6 +312,15 @@ public enum Threshold {
   /** The rows of a partition of groups are put together in batches of this size. */
   SPILL_BATCH_ROWS(8192, 2, 32),
 
+  // Parts
+
+  /** The list of active parts is kept in chunks of at most so many. */
+  PART_LIST_CHUNK(512, 2, 8),
+  /** More parts are dropped by a list, which ClickHouse would not know after a crash. */
+  COVERED_PARTS(128, 2, 16),
+  /** A mutation that would spare fewer parts renames them all, as ClickHouse does. */
+  MUTATION_SPARED_PARTS(16, 1, 4),
+
   // Merges and FINAL
 
   /** A merge orders about so many rows at once. */

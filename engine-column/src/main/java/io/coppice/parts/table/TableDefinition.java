@@ -19,7 +19,6 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -106,7 +105,7 @@ public record TableDefinition(
   }
 
   public TableDefinition {
-    columns = List.copyOf(columns);
+    columns = ColumnList.of(name, columns);
     engineArguments = List.copyOf(engineArguments);
     sortingKey = List.copyOf(sortingKey);
     descending = List.copyOf(descending);
@@ -115,13 +114,6 @@ public record TableDefinition(
     projections = List.copyOf(projections);
     ttl = List.copyOf(ttl);
     constraints = List.copyOf(constraints);
-    Set<String> names = new HashSet<>();
-    for (ColumnDefinition column : columns) {
-      if (!names.add(column.name())) {
-        throw EngineException.of(
-            ErrorCode.ILLEGAL_COLUMN, "table %s: column %s appears twice", name, column.name());
-      }
-    }
     DefaultCircles.refuse(name, columns);
     if (columns.stream().noneMatch(ColumnDefinition::stored)) {
       throw EngineException.of(
@@ -470,12 +462,7 @@ public record TableDefinition(
 
   /** The column of that name. */
   public Optional<ColumnDefinition> column(String columnName) {
-    for (ColumnDefinition column : columns) {
-      if (column.name().equals(columnName)) {
-        return Optional.of(column);
-      }
-    }
-    return Optional.empty();
+    return ColumnList.of(name, columns).named(columnName);
   }
 
   /** The columns that parts hold, in the order of the table. */

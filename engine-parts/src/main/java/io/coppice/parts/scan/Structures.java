@@ -10,6 +10,8 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +43,12 @@ record Structures(Optional<TableDefinition> table) {
         table.get().column(name).ifPresent(c -> wanted.put(name, c.type()));
       }
     }
+    // Parts that were opened together share one map of columns.
+    Set<Map<String, DataType>> checked = Collections.newSetFromMap(new IdentityHashMap<>());
     for (LoadedPart part : parts) {
+      if (!checked.add(part.columns())) {
+        continue;
+      }
       if (table.isPresent()
           && !part.columns().isEmpty()
           && table.get().columns().stream().noneMatch(c -> part.holds(c.name()))) {

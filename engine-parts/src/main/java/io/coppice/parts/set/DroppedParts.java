@@ -16,8 +16,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Lists of parts that were dropped while the disk had no room for the empty parts that would cover
- * them. A listed part, and every part that it covers, does not count. A list is deleted after them.
+ * Lists of dropped parts that no empty parts cover, because they are many or the disk is full. A
+ * listed part, and every part that it covers, does not count. A list is deleted after them.
  *
  * <pre>
  * dropped_FIRST-PART.txt in the table's directory

@@ -16,7 +16,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -28,7 +30,9 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -99,18 +103,33 @@ public final class PartSet {
   @GuardedBy("lock")
   private List<Part> active = List.of();
 
+  @GuardedBy("lock")
+  private final ActiveIndex index = new ActiveIndex();
+
+  /** The outdated parts that may have some of their lifetime left, the oldest first. */
+  @GuardedBy("lock")
+  private final Set<Part> young = new LinkedHashSet<>();
+
+  /** The other outdated parts, and those that are being deleted. */
+  @GuardedBy("lock")
+  private final Set<Part> aged = new TreeSet<>(Comparator.comparing(Part::name));
+
+  private final List<Consumer<PartName>> watchers = new CopyOnWriteArrayList<>();
+  private final AtomicLong revision = new AtomicLong();
+
   /**
    * Those that are PRE_ACTIVE: adding a part must not take a walk through all that are outdated.
    */
   @GuardedBy("lock")
   private final Set<Part> arriving = new LinkedHashSet<>();
 
-  /** For {@link #uncoveredInactive}; found anew after a part has left without a successor. */
+  /** For {@link #uncoveredInactive}, by partition. */
   @GuardedBy("lock")
-  private final List<Part> uncovered = new ArrayList<>();
+  private final Map<String, List<Part>> uncovered = new HashMap<>();
 
+  /** The partitions from which a part has left without a successor since. */
   @GuardedBy("lock")
-  private boolean coverMayBeLost = true;
+  private final Set<String> coverMayBeLost = new HashSet<>();
 
   /** Counts the parts that have gone to another disk, and so orders snapshots and moves. */
   @GuardedBy("lock")
@@ -208,11 +227,14 @@ public final class PartSet {
     for (Map.Entry<PartName, LoadedPart> one : loaded.entrySet()) {
       Part part = new Part(one.getKey(), PartState.ACTIVE);
       part.loaded(one.getValue());
+      index.add(part);
       parts.put(part.name(), part);
     }
     for (PartName name : outdated) {
       Part part = new Part(name, PartState.OUTDATED);
       part.outdatedNanos = now;
+      young.add(part);
+      coverMayBeLost.add(name.partition());
       parts.put(name, part);
     }
     publish();
@@ -286,6 +308,231 @@ public final class PartSet {
     }
   }
 
+  /** The active parts of one partition, in order. */
+  @Internal
+  public List<Part> activeIn(String partition) {
+    lock.lock();
+    try {
+      return index.in(partition);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The active parts of the partition that has most. */
+  @Internal
+  public List<Part> fullestPartition() {
+    lock.lock();
+    try {
+      return index.fullestPartition();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The active parts without rows. */
+  @Internal
+  public List<Part> emptyParts() {
+    lock.lock();
+    try {
+      return index.empty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether a patch part is active. */
+  @Internal
+  public boolean hasPatches() {
+    lock.lock();
+    try {
+      return index.hasPatches();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The partitions whose rows active patch parts update. */
+  @Internal
+  public List<String> patchedPartitions() {
+    lock.lock();
+    try {
+      return index.patchedPartitions();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The active patch parts that update rows of a partition. */
+  @Internal
+  public List<Part> patchesOf(String partition) {
+    lock.lock();
+    try {
+      return index.patchesOf(partition);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The number of parts that wait for their deletion. */
+  @Internal
+  public int outdatedCount() {
+    lock.lock();
+    try {
+      return young.size() + aged.size();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether an outdated part has had its lifetime. */
+  @Internal
+  public boolean hasAged() {
+    lock.lock();
+    try {
+      return !aged(time.monotonicNanos()).isEmpty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether such a part waits for its deletion. It is asked under a lock. */
+  @Internal
+  public boolean anyOutdated(Predicate<PartName> which) {
+    lock.lock();
+    try {
+      return Stream.concat(aged.stream(), young.stream()).map(Part::name).anyMatch(which);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether a part covers another that is not gone. */
+  @Internal
+  public boolean coversAny(PartName name) {
+    lock.lock();
+    try {
+      return coveredBy(name).stream().anyMatch(other -> !other.name().equals(name));
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Sums over the active parts. */
+  @Internal
+  public Totals totals() {
+    lock.lock();
+    try {
+      return index.totals();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** See {@link #totals}. The rows of patch parts do not count. */
+  @Internal
+  public record Totals(int parts, int mostInPartition, long rowCount, long sizeBytes) {}
+
+  /** Whether the part of a name is active. */
+  @Internal
+  public boolean isActive(PartName name) {
+    lock.lock();
+    try {
+      Part part = parts.get(name);
+      return part != null && part.state() == PartState.ACTIVE;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * A number that grows whenever a part becomes active, gets other files, or is deleted or
+   * outdated.
+   */
+  @Internal
+  public long revision() {
+    return revision.get();
+  }
+
+  /**
+   * Reports each part that becomes or stops being active, or gets other files. The watcher runs
+   * under the set's lock.
+   */
+  @Internal
+  public void watch(Consumer<PartName> watcher) {
+    watchers.add(watcher);
+  }
+
+  private void changed(Part part) {
+    revision.incrementAndGet();
+    watchers.forEach(watcher -> watcher.accept(part.name()));
+  }
+
+  @GuardedBy("lock")
+  private void enter(Part part) {
+    index.add(part);
+    changed(part);
+  }
+
+  @GuardedBy("lock")
+  private void reload(Part part, LoadedPart files) {
+    index.remove(part);
+    part.loaded(files);
+    enter(part);
+  }
+
+  @GuardedBy("lock")
+  private void forget(Part part) {
+    part.move(PartState.GONE);
+    parts.remove(part.name());
+    aged.remove(part);
+    revision.incrementAndGet();
+    if (aged.isEmpty() && young.isEmpty()) {
+      uncovered.clear();
+      coverMayBeLost.clear();
+    }
+  }
+
+  /** The parts in any state that begin within some blocks. */
+  @GuardedBy("lock")
+  private Collection<Part> between(String partition, long minBlock, long maxBlock) {
+    return parts
+        .subMap(
+            new PartName(partition, minBlock, minBlock, 0),
+            true,
+            new PartName(partition, maxBlock, Long.MAX_VALUE, PartName.MAX_LEVEL),
+            true)
+        .values();
+  }
+
+  @GuardedBy("lock")
+  private List<Part> coveredBy(PartName name) {
+    return between(name.partition(), name.minBlock(), name.maxBlock()).stream()
+        .filter(other -> name.covers(other.name()))
+        .toList();
+  }
+
+  @GuardedBy("lock")
+  private Set<Part> aged(long now) {
+    while (!young.isEmpty()) {
+      Part oldest = young.iterator().next();
+      if (nanosToWait(oldest, now) > 0) {
+        break;
+      }
+      young.remove(oldest);
+      aged.add(oldest);
+    }
+    return aged;
+  }
+
+  @GuardedBy("lock")
+  private void endLifetime(Part part) {
+    part.waitsForLifetime = false;
+    if (young.remove(part)) {
+      aged.add(part);
+    }
+  }
+
   /**
    * The names of parts above level 0 that are not active and may lie in a gap between active ones.
    * Most outdated parts are covered, and are neither listed nor looked at.
@@ -293,20 +540,33 @@ public final class PartSet {
   public List<PartName> uncoveredInactive() {
     lock.lock();
     try {
-      if (coverMayBeLost) {
-        coverMayBeLost = false;
-        uncovered.clear();
-        for (Part part : parts.values()) {
-          if (part.name().level() > 0 && covering(part.name()).isEmpty()) {
-            uncovered.add(part);
-          }
-        }
-      }
-      uncovered.removeIf(
-          part -> part.state() == PartState.ACTIVE || part.state() == PartState.GONE);
-      return Stream.concat(uncovered.stream(), arriving.stream())
+      Set<String> partitions = new TreeSet<>(coverMayBeLost);
+      partitions.addAll(uncovered.keySet());
+      arriving.forEach(part -> partitions.add(part.name().partition()));
+      return partitions.stream().flatMap(one -> uncoveredInactive(one).stream()).toList();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** As {@link #uncoveredInactive()}, in one partition. */
+  @Internal
+  public List<PartName> uncoveredInactive(String partition) {
+    lock.lock();
+    try {
+      Stream<Part> found =
+          coverMayBeLost.remove(partition)
+              ? between(partition, 0, Long.MAX_VALUE).stream()
+                  .filter(part -> part.name().level() > 0 && covering(part.name()).isEmpty())
+              : uncovered.getOrDefault(partition, List.of()).stream();
+      List<Part> left =
+          found
+              .filter(part -> part.state() != PartState.ACTIVE && part.state() != PartState.GONE)
+              .toList();
+      uncovered.compute(partition, (id, old) -> left.isEmpty() ? null : left);
+      return Stream.concat(left.stream(), arriving.stream())
           .map(Part::name)
-          .filter(name -> name.level() > 0)
+          .filter(name -> name.level() > 0 && name.partition().equals(partition))
           .toList();
     } finally {
       lock.unlock();
@@ -359,7 +619,7 @@ public final class PartSet {
     lock.lock();
     try {
       observer = given;
-      publish(active);
+      publish();
     } finally {
       lock.unlock();
     }
@@ -474,7 +734,7 @@ public final class PartSet {
     try {
       long now = time.monotonicNanos();
       List<PartName> expired = new ArrayList<>();
-      for (Part part : parts.values()) {
+      for (Part part : aged(now)) {
         if (part.state() == PartState.OUTDATED && isDue(part, now)) {
           expired.add(part.name());
         }
@@ -489,7 +749,9 @@ public final class PartSet {
   public void expire(PartName name) {
     lock.lock();
     try {
-      Optional.ofNullable(parts.get(name)).ifPresent(part -> part.waitsForLifetime = false);
+      if (parts.containsKey(name)) {
+        endLifetime(parts.get(name));
+      }
     } finally {
       lock.unlock();
     }
@@ -508,11 +770,14 @@ public final class PartSet {
       Part part = parts.get(name);
       if (part == null
           || part.state() != PartState.OUTDATED
-          || !active.stream().allMatch(other -> other.name().disjoint(name))) {
+          || !index.in(name.partition()).stream().allMatch(other -> other.name().disjoint(name))) {
         return false;
       }
       part.loaded(loaded);
       part.revive();
+      young.remove(part);
+      aged.remove(part);
+      enter(part);
       part.change = ++change;
       publish();
       return true;
@@ -551,9 +816,9 @@ public final class PartSet {
           disk.rename(old, name.text());
           throw e;
         }
-        part.loaded(loaded.at(disk.within(name.text())));
+        reload(part, loaded.at(disk.within(name.text())));
         part.rewrite = ++rewrites;
-        publish(active);
+        publish();
       }
     } finally {
       lock.unlock();
@@ -602,7 +867,7 @@ public final class PartSet {
       }
       switching.run();
       part.leaveCache();
-      part.loaded(copy);
+      reload(part, copy);
       part.formerLeases = part.leases;
       part.relocation = ++relocations;
       return true;
@@ -746,8 +1011,7 @@ public final class PartSet {
       for (Part part : prepared) {
         outdate(part, false);
         part.move(PartState.DELETING);
-        part.move(PartState.GONE);
-        parts.remove(part.name());
+        forget(part);
       }
     } finally {
       lock.unlock();
@@ -772,7 +1036,7 @@ public final class PartSet {
     part.writtenMillis(time.wallMillis());
     lock.lock();
     try {
-      checkFree(name, p -> true);
+      checkFree(name, arriving, p -> true);
       parts.put(name, part);
     } finally {
       lock.unlock();
@@ -811,20 +1075,19 @@ public final class PartSet {
   public void unstage(Part part) {
     lock.lock();
     try {
-      part.move(PartState.GONE);
-      parts.remove(part.name());
+      forget(part);
     } finally {
       lock.unlock();
     }
   }
 
   @GuardedBy("lock")
-  private void checkFree(PartName name, Predicate<Part> among) {
+  private void checkFree(PartName name, Collection<Part> rivals, Predicate<Part> among) {
     if (parts.containsKey(name) && among.test(parts.get(name))) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART, "part %s is here already, %s", name, parts.get(name));
     }
-    List<Part> near = new ArrayList<>(arriving);
+    List<Part> near = new ArrayList<>(rivals);
     for (int i = place(active, name);
         i < active.size() && !active.get(i).name().disjoint(name);
         i++) {
@@ -880,14 +1143,16 @@ public final class PartSet {
         Check.argument(parts.get(part.name()) == part, "part %s is not of this set", part);
         Check.argument(part.state() == PartState.PRE_ACTIVE, "part %s is not prepared", part);
       }
-      List<Part> gone = new ArrayList<>();
+      Set<Part> gone = new LinkedHashSet<>();
       try {
         for (PartName name : removed) {
           gone.add(requireActive(name));
         }
         for (Part part : prepared) {
           checkFree(
-              part.name(), p -> p != part && p.state() == PartState.ACTIVE && !gone.contains(p));
+              part.name(),
+              List.of(),
+              p -> p != part && p.state() == PartState.ACTIVE && !gone.contains(p));
         }
       } catch (EngineException e) {
         prepared.forEach(part -> outdate(part, false));
@@ -903,34 +1168,22 @@ public final class PartSet {
         // What nothing takes the place of is dropped: nobody waits for it or for what it was
         // before.
         boolean dropped = part.loaded().orElseThrow().rowCount() == 0;
-        PartName first = new PartName(name.partition(), name.minBlock(), name.minBlock(), 0);
-        for (Part other : parts.tailMap(first).values()) {
-          if (!other.name().partition().equals(name.partition())
-              || other.name().minBlock() > name.maxBlock()) {
-            break;
-          }
-          if (!name.covers(other.name())) {
-            continue;
-          }
+        for (Part other : coveredBy(name)) {
           if (other.state() == PartState.ACTIVE) {
             outdate(other, !dropped);
             covered.add(other);
           } else if (dropped && other.state() == PartState.OUTDATED) {
-            other.waitsForLifetime = false;
+            endLifetime(other);
           }
         }
-      }
-      List<Part> next = new ArrayList<>(active);
-      if (!gone.isEmpty() || !covered.isEmpty()) {
-        next.removeIf(part -> part.state() != PartState.ACTIVE);
       }
       for (Part part : prepared) {
         part.change = part.change < 0 ? change : part.change;
         part.move(PartState.ACTIVE);
         arriving.remove(part);
-        next.add(place(next, part.name()), part);
+        enter(part);
       }
-      publish(Collections.unmodifiableList(next));
+      publish();
     } finally {
       lock.unlock();
     }
@@ -1082,23 +1335,27 @@ public final class PartSet {
 
   @GuardedBy("lock")
   private void outdate(Part part, boolean waitsForLifetime) {
+    if (part.state() == PartState.ACTIVE) {
+      index.remove(part);
+      changed(part);
+    }
     part.move(PartState.OUTDATED);
     arriving.remove(part);
     part.outdatedNanos = time.monotonicNanos();
     part.waitsForLifetime = waitsForLifetime;
     part.replacementChecked = false;
-    coverMayBeLost |= !waitsForLifetime;
+    if (waitsForLifetime) {
+      young.add(part);
+    } else {
+      aged.add(part);
+      coverMayBeLost.add(part.name().partition());
+    }
   }
 
   @GuardedBy("lock")
   private void publish() {
-    publish(parts.values().stream().filter(p -> p.state() == PartState.ACTIVE).toList());
-  }
-
-  @GuardedBy("lock")
-  private void publish(List<Part> next) {
-    active = next;
-    observer.accept(new Version(next, rewrites, change));
+    active = index.all();
+    observer.accept(new Version(active, rewrites, change));
   }
 
   @GuardedBy("lock")
@@ -1127,7 +1384,7 @@ public final class PartSet {
     lock.lock();
     try {
       long now = time.monotonicNanos();
-      for (Part part : parts.values()) {
+      for (Part part : aged(now)) {
         if (part.state() == PartState.OUTDATED && nanosToWait(part, now) == 0) {
           uncheckedReplacement(part)
               .ifPresent(
@@ -1156,7 +1413,7 @@ public final class PartSet {
     lock.lock();
     try {
       long now = time.monotonicNanos();
-      for (Iterator<Part> all = parts.values().iterator(); all.hasNext() && taken.size() < most; ) {
+      for (Iterator<Part> all = aged(now).iterator(); all.hasNext() && taken.size() < most; ) {
         Part part = all.next();
         boolean free = part.state() == PartState.OUTDATED && part.leases == 0;
         if (free && isDue(part, now) && !kept.test(part.name()) && !pinned.test(part)) {
@@ -1173,8 +1430,7 @@ public final class PartSet {
   void deleted(Part part) {
     lock.lock();
     try {
-      part.move(PartState.GONE);
-      parts.remove(part.name());
+      forget(part);
     } finally {
       lock.unlock();
     }
@@ -1195,14 +1451,13 @@ public final class PartSet {
     lock.lock();
     try {
       long now = time.monotonicNanos();
-      OptionalLong next = OptionalLong.empty();
-      for (Part part : parts.values()) {
-        if (part.state() == PartState.OUTDATED && part.leases == 0) {
-          long millis = (nanosToWait(part, now) + 999_999) / 1_000_000;
-          next = OptionalLong.of(Math.min(millis, next.orElse(Long.MAX_VALUE)));
-        }
-      }
-      return next;
+      Optional<Part> next =
+          Stream.concat(aged(now).stream(), young.stream())
+              .filter(part -> part.state() == PartState.OUTDATED && part.leases == 0)
+              .findFirst();
+      return next.isEmpty()
+          ? OptionalLong.empty()
+          : OptionalLong.of((nanosToWait(next.get(), now) + 999_999) / 1_000_000);
     } finally {
       lock.unlock();
     }
@@ -1231,6 +1486,11 @@ public final class PartSet {
         Check.invariant(
             arriving.contains(part) == (part.state() == PartState.PRE_ACTIVE),
             "%s arrives and does not",
+            part);
+        Check.invariant(
+            (young.contains(part) || aged.contains(part))
+                == (part.state() == PartState.OUTDATED || part.state() == PartState.DELETING),
+            "%s waits for its deletion and does not",
             part);
         Check.invariant(part.leases >= 0, "%s has %d leases", part, part.leases);
         Check.invariant(

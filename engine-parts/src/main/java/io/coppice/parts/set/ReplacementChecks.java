@@ -21,6 +21,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Compares the files of a part with its checksums before the parts that it covers are deleted. A
@@ -60,9 +62,11 @@ final class ReplacementChecks {
     try {
       leftBytes = maxBytes;
       Map<Part, List<Part>> due = set.uncheckedSources();
-      due.keySet().stream()
-          .filter(result -> !results.containsKey(result))
-          .forEach(result -> results.put(result, new Progress(result)));
+      Map<String, List<Part>> known =
+          results.keySet().stream().collect(Collectors.groupingBy(one -> one.name().partition()));
+      Function<Part, Progress> begin =
+          result -> new Progress(result, known.getOrDefault(result.name().partition(), List.of()));
+      due.keySet().forEach(result -> results.computeIfAbsent(result, begin));
       results
           .entrySet()
           .removeIf(
@@ -75,7 +79,7 @@ final class ReplacementChecks {
           .forEach(
               result ->
                   results
-                      .computeIfAbsent(result, Progress::new)
+                      .computeIfAbsent(result, begin)
                       .check(due.get(result), wanted, failedReads));
       return failedReads;
     } finally {
@@ -107,17 +111,21 @@ final class ReplacementChecks {
     /** The checks of the parts that this one has replaced, until its files are listed. */
     private final Map<Part, Progress> earlier = new HashMap<>();
 
-    Progress(Part result) {
+    /**
+     * @param neighbours the parts of its partition that have a check
+     */
+    Progress(Part result, List<Part> neighbours) {
       part = result.loaded().orElseThrow();
-      results.forEach(
-          (old, progress) -> {
-            if (!old.equals(result)
-                && result.name().covers(old.name())
-                && progress.listed
-                && old.loaded().equals(Optional.of(progress.part))) {
-              earlier.put(old, progress);
-            }
-          });
+      for (Part old : neighbours) {
+        Progress progress = results.get(old);
+        if (progress != null
+            && !old.equals(result)
+            && result.name().covers(old.name())
+            && progress.listed
+            && old.loaded().equals(Optional.of(progress.part))) {
+          earlier.put(old, progress);
+        }
+      }
     }
 
     /**

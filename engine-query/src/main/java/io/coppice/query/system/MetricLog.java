@@ -4,7 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Event;
 import io.coppice.engine.MergeInfo;
-import io.coppice.engine.PartInfo;
+import io.coppice.engine.PartTotals;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -101,27 +101,26 @@ public final class MetricLog {
       Engine engine, Map<String, Long> columns, Map<String, Double> asynchronous)
       throws IOException {
     LongSummaryStatistics partitions = new LongSummaryStatistics();
+    LongAdder parts = new LongAdder();
     LongAdder rows = new LongAdder();
     LongAdder bytes = new LongAdder();
     List<MergeInfo> running = new ArrayList<>();
     ServedTables.rows(
         engine.tables(),
         (table, none) -> {
-          Map<String, Long> counts = new HashMap<>();
-          for (PartInfo part : table.parts()) {
-            counts.merge(part.name().partition(), 1L, Long::sum);
-            rows.add(part.rows());
-            bytes.add(part.sizeBytes());
-          }
-          counts.values().forEach(partitions::accept);
+          PartTotals totals = table.totals();
+          parts.add(totals.parts());
+          partitions.accept(totals.mostParts());
+          rows.add(totals.rows());
+          bytes.add(totals.sizeBytes());
           running.addAll(table.merges());
         });
     long mutations = running.stream().filter(MergeInfo::mutation).count();
     columns.put("CurrentMetric_Merge", running.size() - mutations);
     columns.put("CurrentMetric_PartMutation", mutations);
-    columns.put("CurrentMetric_PartsActive", partitions.getSum());
+    columns.put("CurrentMetric_PartsActive", parts.sum());
     columns.put("CurrentMetric_MemoryTracking", engine.takenBytes());
-    asynchronous.put("TotalPartsOfMergeTreeTables", (double) partitions.getSum());
+    asynchronous.put("TotalPartsOfMergeTreeTables", (double) parts.sum());
     asynchronous.put("MaxPartCountForPartition", (double) Math.max(0, partitions.getMax()));
     asynchronous.put("TotalRowsOfMergeTreeTables", rows.doubleValue());
     asynchronous.put("TotalBytesOfMergeTreeTables", bytes.doubleValue());

@@ -28,7 +28,8 @@ import java.util.function.Supplier;
  * What an engine does by itself to the parts of its tables. Few threads share many works by turns,
  * a short time each, so that small merges do not wait for long ones.
  *
- * <p>Tables are looked at when their parts have changed, and now and then, for parts grow old.
+ * <p>Tables are looked at when their parts have changed, and every few seconds unless they are
+ * idle.
  *
  * <p>Thread-safe. Without threads nothing happens by itself: {@link #runUntilIdle} does all there
  * is to do.
@@ -145,7 +146,11 @@ public final class BackgroundPool implements AutoCloseable {
   private void addAllIfDue() {
     if (time.monotonicNanos() >= nextLookNanos) {
       nextLookNanos = time.monotonicNanos() + LOOK_NANOS;
-      toLookAt.addAll(tables.get());
+      for (WorkSource table : tables.get()) {
+        if (!table.isIdle()) {
+          toLookAt.add(table);
+        }
+      }
     }
   }
 

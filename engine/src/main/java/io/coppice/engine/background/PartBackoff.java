@@ -9,6 +9,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 
 /**
  * Parts with which something failed: they are left alone for a while, longer each time, and others
@@ -60,9 +61,14 @@ public final class PartBackoff {
 
   /** Forgets the failures of parts that are not there any more. */
   public void keepOnly(Collection<PartName> there) {
+    keepOnly(there::contains);
+  }
+
+  /** The same without a list of all parts. */
+  public void keepOnly(Predicate<PartName> there) {
     lock.lock();
     try {
-      parts.keySet().retainAll(there);
+      parts.keySet().removeIf(there.negate());
     } finally {
       lock.unlock();
     }

@@ -56,6 +56,16 @@ public final class PartReservations {
     }
   }
 
+  /** Whether a part is taken now. */
+  public boolean has(PartName part) {
+    lock.lock();
+    try {
+      return names.contains(unmutated(part));
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Those of some parts that are taken now. */
   public Set<PartName> among(Collection<PartName> some) {
     lock.lock();

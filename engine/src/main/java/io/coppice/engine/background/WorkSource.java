@@ -8,6 +8,14 @@ import java.util.Optional;
 public interface WorkSource {
   TableName name();
 
+  /**
+   * Whether {@link #nextWork} has nothing until the table asks for a look. It is asked under the
+   * pool's lock.
+   */
+  default boolean isIdle() {
+    return true;
+  }
+
   /** The next task; empty if there is none now. The caller runs and closes it. */
   default Optional<BackgroundTask> nextWork() throws IOException {
     return Optional.empty();

@@ -24,6 +24,7 @@ import io.coppice.replicated.table.MutationStatus;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +43,7 @@ final class TableSnapshot implements Closeable {
   private final PartSnapshot held;
   private final List<Part> parts;
   private final SortedMap<Long, PendingMutation> mutations = new TreeMap<>();
+  private final Map<Long, Mutations.Mutation> ofPlainTable = new HashMap<>();
   private final List<String> copies = new ArrayList<>();
 
   /**
@@ -93,6 +95,7 @@ final class TableSnapshot implements Closeable {
 
   private void noteMutations() {
     for (Mutations.Mutation mutation : table.mutations().all()) {
+      ofPlainTable.put(mutation.number(), mutation);
       note(mutation.number(), Map.of("", mutation.number()), mutation.text(), mutation.commands());
     }
     for (MutationStatus status :
@@ -145,9 +148,9 @@ final class TableSnapshot implements Closeable {
 
   /** Whether a lightweight UPDATE has not been written into all the parts. */
   boolean patched() {
-    return held.parts().stream().anyMatch(part -> part.name().patch())
-        && parts.stream()
-            .anyMatch(part -> !Patches.of(part.name(), held.parts(), Long.MAX_VALUE).isEmpty());
+    List<Part> patches = Patches.among(held.parts());
+    return parts.stream()
+        .anyMatch(part -> !Patches.of(part.name(), patches, Long.MAX_VALUE).isEmpty());
   }
 
   /** The parts as the definition has them. Those that an ALTER has not reached are rewritten. */
@@ -167,8 +170,13 @@ final class TableSnapshot implements Closeable {
         replicaOf,
         files,
         mutations.values().stream()
-            .filter(mutation -> files.keySet().stream().anyMatch(mutation::concerns))
+            .filter(mutation -> files.keySet().stream().anyMatch(part -> awaits(mutation, part)))
             .toList());
+  }
+
+  private boolean awaits(PendingMutation mutation, PartName part) {
+    Mutations.Mutation own = ofPlainTable.get(mutation.number());
+    return mutation.concerns(part) && (own == null || own.reaches(part));
   }
 
   private String rewrite(Part part, List<Alter.Command> changes) throws IOException {

@@ -32,6 +32,22 @@ public record MoveChooser(TableDisks disks, TableDefinition table) {
     return expired.isPresent() ? expired : fromFullDisk(parts, ready);
   }
 
+  /** Whether a TTL wants one of some parts elsewhere now. */
+  public boolean anyExpired(List<Part> parts) {
+    return parts.stream()
+        .anyMatch(part -> due(part).filter(target -> !arrived(part, target)).isPresent());
+  }
+
+  /** Whether a disk should give parts to a later volume. */
+  public boolean anyFull() throws IOException {
+    for (TableDisks.Member member : disks.members()) {
+      if (disks.rank(member) + 1 < disks.policy().volumes().size() && lackingBytes(member) > 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   private Optional<MoveRules.Target> due(Part part) {
     return disks.due(table, part.loaded().orElseThrow().ttl().stream().toList());
   }

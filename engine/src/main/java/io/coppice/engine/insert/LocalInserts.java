@@ -16,7 +16,6 @@ import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
-import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.producer.PositionChange;
@@ -294,17 +293,16 @@ public final class LocalInserts {
     idsLock.lock();
     try {
       long lastDrop = parts.lastDrop();
-      List<Part> active = parts.active();
+
       Cleanup.run(
           "write the deduplication log",
           () ->
               deduplication.forget(
                   name ->
-                      active.stream()
-                          .noneMatch(
-                              part ->
-                                  part.loaded().orElseThrow().rowCount() > 0
-                                      && (part.name().equals(name) || part.name().covers(name)))));
+                      parts
+                          .covering(name)
+                          .filter(part -> part.loaded().orElseThrow().rowCount() > 0)
+                          .isEmpty()));
       table.skipBlocksUpTo(deduplication.lastUnsavedBlock());
       followedDrop = lastDrop;
     } finally {

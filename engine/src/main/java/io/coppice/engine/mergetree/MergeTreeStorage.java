@@ -45,6 +45,7 @@ import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.PartitionId;
+import io.coppice.parts.set.PartSet;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
@@ -58,14 +59,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** A MergeTree table that commits every change to its own directory. Thread-safe. */
 @Internal
 public final class MergeTreeStorage extends AbstractMergeTreeStorage {
-  private static final int PARTS_PER_UNSEEN_INSERT = 32;
+  private static final int PARTS_PER_UNSEEN_PART = 32;
 
   /** One part can be built while another waits for its syncs. */
   public static final int GROUP_WRITERS = 2;
@@ -75,7 +75,9 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   private final BlockOrigins origins;
   private final InsertGroups groups =
       new InsertGroups(GROUP_WRITERS, this::beginGroup, CompletableFuture::join);
-  private final AtomicInteger unseenInserts = new AtomicInteger();
+
+  /** The revision of the parts at which an insert last asked for a merge. */
+  private volatile long askedRevision;
 
   public MergeTreeStorage(TableState table, StorageContext context) throws IOException {
     super(table, context);
@@ -97,13 +99,14 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   // Inserts
 
   /**
-   * Choosing a merge takes time in proportion to the parts, so among many of them not every insert
-   * asks for it. The pool also looks by itself, and whenever a merge ends.
+   * Choosing a merge takes time in proportion to a partition's parts, so among many of them not
+   * every new part asks for it. The pool also looks by itself, and whenever a merge ends.
    */
   private void lookAfterInsert() {
-    if (unseenInserts.incrementAndGet()
-        > table.partSet().active().size() / PARTS_PER_UNSEEN_INSERT) {
-      unseenInserts.set(0);
+    PartSet parts = table.partSet();
+    long revision = parts.revision();
+    if (revision - askedRevision >= parts.totals().mostInPartition() / PARTS_PER_UNSEEN_PART) {
+      askedRevision = revision;
       lookForWork();
     }
   }
@@ -248,8 +251,9 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       return Optional.empty();
     }
     try {
-      Optional<BackgroundTask> merge = merges.next();
-      return merge.isPresent() ? merge : mutating.next();
+      Optional<BackgroundTask> work =
+          mutating.hasUnfinished() ? merges.next(false).or(mutating::next) : Optional.empty();
+      return work.isPresent() ? work : merges.next(true);
     } catch (EngineException e) {
       if (e.code().equals(ErrorCode.UNKNOWN_TABLE)) {
         return Optional.empty(); // it went away meanwhile
@@ -258,6 +262,11 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     } finally {
       table.end();
     }
+  }
+
+  @Override
+  public boolean isIdle() {
+    return merges.isIdle() && mutating.isIdle();
   }
 
   @Override
@@ -388,7 +397,8 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     if (!mutations.isEmpty()) {
       mutating.requireServed();
     }
-    return store(alteration.create(), mutations, missed);
+    mutating.forgetAffected(commands);
+    return store(alteration.create(), mutations.stream().map(this::numbered).toList(), missed);
   }
 
   @Override
@@ -408,6 +418,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
             boolean alone = changed.wanted() && waits && mutating.tryToFinish();
             mutation = storeMutation(commands, settings, alone, changed);
           }
+          mutating.forgetOld();
           follow(mutation.get(), waits, TableMutations.Stored.ALONE);
         });
   }
@@ -429,7 +440,8 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
         localInserts.addedChecks().checkMutation(commands);
       }
       changed.find(table, commands);
-      return Optional.of(store(create(), List.of(commands), Map.of()).get(0));
+      return Optional.of(
+          store(create(), List.of(mutating.narrowed(numbered(commands))), Map.of()).get(0));
     } finally {
       table.commits().writeLock().unlock();
     }
@@ -437,7 +449,6 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
 
   private void follow(Mutation mutation, boolean wait, TableMutations.Stored how)
       throws IOException {
-    lookForWork();
     if (wait) {
       mutating.finishForStatement(mutation, how);
     }
@@ -445,18 +456,23 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
 
   /** Makes mutations durable together with the definition. */
   private List<Mutation> store(
-      CreateTable after, List<List<Alter.Command>> commands, Map<String, String> others) {
-    Instant now = Instant.ofEpochSecond(context.resources().config().time().wallMillis() / 1000);
-    List<Mutation> stored =
-        commands.stream().map(ofOne -> Mutation.of(table.nextBlock(), now, ofOne)).toList();
+      CreateTable after, List<Mutation> stored, Map<String, String> others) {
     Map<String, String> files = new LinkedHashMap<>(others);
-    stored.forEach(mutation -> files.put(mutation.file(), mutation.content()));
+    stored.forEach(mutation -> files.putAll(mutation.files()));
     storeDefinition(
         after,
         files,
-        commands.stream().flatMap(List::stream).toList(),
-        altered -> table.become(altered, stored));
+        stored.stream().flatMap(one -> one.commands().orElseThrow().stream()).toList(),
+        altered -> {
+          table.become(altered, stored);
+          lookForWork();
+        });
     return stored;
+  }
+
+  private Mutation numbered(List<Alter.Command> commands) {
+    Instant now = Instant.ofEpochSecond(context.resources().config().time().wallMillis() / 1000);
+    return Mutation.of(table.nextBlock(), now, commands);
   }
 
   // Parts
@@ -581,8 +597,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   @Override
   public void clean() {
     if (!table.readOnly()) {
-      cleaner.removeEmpty();
-      cleaner.removePatches();
+      cleaner.removeNeedless();
       cleaner.cleanOutdated();
       moves.clean();
     }

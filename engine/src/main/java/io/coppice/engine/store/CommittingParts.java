@@ -5,10 +5,8 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 
@@ -33,19 +31,33 @@ public final class CommittingParts {
     done.forEach(names::remove);
   }
 
-  /** The active parts of one moment, without those before which another may still arrive. */
-  public List<Part> settled(PartSet parts) {
-    Map<String, Long> first = new HashMap<>();
+  /** The active parts of a partition, without those before which another may still arrive. */
+  public List<Part> settled(PartSet parts, String partition) {
     List<Part> active;
+    long first;
     synchronized (this) {
-      active = parts.active();
-      names.forEach(name -> first.merge(name.partition(), name.minBlock(), Math::min));
+      active = parts.activeIn(partition);
+      first =
+          names.stream()
+              .filter(name -> name.partition().equals(partition))
+              .mapToLong(PartName::minBlock)
+              .min()
+              .orElse(Long.MAX_VALUE);
     }
-    return active.stream()
-        .filter(
-            part ->
-                part.name().minBlock()
-                    < first.getOrDefault(part.name().partition(), Long.MAX_VALUE))
+    return active.stream().filter(part -> part.name().minBlock() < first).toList();
+  }
+
+  /**
+   * The same for each partition in turn.
+   *
+   * @deprecated merges are chosen by partition
+   */
+  @Deprecated
+  public List<Part> settled(PartSet parts) {
+    return parts.active().stream()
+        .map(part -> part.name().partition())
+        .distinct()
+        .flatMap(partition -> settled(parts, partition).stream())
         .toList();
   }
 }

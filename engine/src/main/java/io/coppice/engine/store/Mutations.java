@@ -5,6 +5,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.merge.mutate.MutationTask;
@@ -18,12 +19,16 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
@@ -45,9 +50,43 @@ public final class Mutations {
    * @param created in whole seconds
    * @param text of its commands, as its file has it
    * @param commands none where they are not understood
+   * @param partitions the only ones that it is applied to; empty for all
    */
   public record Mutation(
-      long number, Instant created, String text, Optional<List<Command>> commands) {
+      long number,
+      Instant created,
+      String text,
+      Optional<List<Command>> commands,
+      Optional<Set<String>> partitions) {
+    public Mutation(long number, Instant created, String text, Optional<List<Command>> commands) {
+      this(number, created, text, commands, Optional.empty());
+    }
+
+    public Mutation within(Set<String> only) {
+      return new Mutation(number, created, text, commands, Optional.of(Set.copyOf(only)));
+    }
+
+    /** Whether it is for the partition of a part. */
+    public boolean reaches(PartName part) {
+      return partitions.isEmpty() || part.patch() || partitions.get().contains(part.partition());
+    }
+
+    /** Whether a part has yet to go through it. */
+    public boolean awaits(PartName part) {
+      return part.dataVersion() < number && reaches(part);
+    }
+
+    /** The contents of its files by their names. */
+    public Map<String, String> files() {
+      Map<String, String> files = new LinkedHashMap<>();
+      partitions.ifPresent(
+          only ->
+              files.put(
+                  MutationPartitionsFile.name(this), MutationPartitionsFile.text(this, only)));
+      files.put(file(), content());
+      return files;
+    }
+
     public static Mutation of(long number, Instant created, List<Command> commands) {
       String text =
           commands.stream().map(c -> "(" + c.text() + ")").collect(Collectors.joining(", "));
@@ -101,6 +140,8 @@ public final class Mutations {
   @GuardedBy("lock")
   private final Map<Long, Failure> failures = new TreeMap<>();
 
+  private final AtomicLong kills = new AtomicLong();
+
   public Mutations(Disk directory, BiPredicate<Command, PartName> concerns) {
     this.concerns = concerns;
     this.directory = directory;
@@ -111,9 +152,15 @@ public final class Mutations {
       throws IOException {
     Mutations mutations = new Mutations(directory, concerns);
     TreeSet<Long> numbers = new TreeSet<>();
+    Set<String> names = new HashSet<>();
     // Of a hundred thousand parts only the names are looked at.
-    for (Disk.Entry entry : directory.list("", name -> name.startsWith("mutation_"))) {
+    for (Disk.Entry entry :
+        directory.list(
+            "",
+            name ->
+                name.startsWith("mutation_") || name.startsWith(MutationPartitionsFile.PREFIX))) {
       if (!entry.directory()) {
+        names.add(entry.name());
         MutationName.tryParse(entry.name()).ifPresent(name -> numbers.add(name.number()));
       }
     }
@@ -122,8 +169,12 @@ public final class Mutations {
       MutationFile read =
           MutationFile.read(
               directory.readAll(file, MutationFile.LIMIT_BYTES), directory.describe(file));
+      Mutation mutation =
+          new Mutation(number, read.createTime(), read.commands(), commands(read.commands()));
       mutations.add(
-          new Mutation(number, read.createTime(), read.commands(), commands(read.commands())));
+          names.contains(MutationPartitionsFile.name(mutation))
+              ? MutationPartitionsFile.read(directory, mutation)
+              : mutation);
     }
     return mutations;
   }
@@ -229,7 +280,8 @@ public final class Mutations {
 
   /** Those that a part has yet to go through. */
   public List<Mutation> pending(PartName part) {
-    return since(part.dataVersion());
+    List<Mutation> later = since(part.dataVersion());
+    return later.isEmpty() ? later : later.stream().filter(one -> one.reaches(part)).toList();
   }
 
   /** The number of the first mutation that a part has yet to go through; the highest if none. */
@@ -310,10 +362,25 @@ public final class Mutations {
         directory.delete(mutation.file());
         known.remove(number);
         failures.remove(number);
+        kills.incrementAndGet();
         syncKill(mutation);
+        deletePartitions(mutation);
       }
     } finally {
       lock.unlock();
+    }
+  }
+
+  /** How many have been killed since the table was opened. */
+  public long kills() {
+    return kills.get();
+  }
+
+  private void deletePartitions(Mutation gone) {
+    if (gone.partitions().isPresent()) {
+      Cleanup.run(
+          "delete the partitions of " + gone.file(),
+          () -> directory.delete(MutationPartitionsFile.name(gone)));
     }
   }
 
@@ -355,7 +422,7 @@ public final class Mutations {
       while (known.size() > kept && known.firstKey() <= upTo) {
         directory.delete(known.firstEntry().getValue().file());
         failures.remove(known.firstKey());
-        known.pollFirstEntry();
+        deletePartitions(known.pollFirstEntry().getValue());
       }
     } finally {
       lock.unlock();

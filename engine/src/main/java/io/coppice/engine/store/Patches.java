@@ -5,10 +5,13 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -21,7 +24,33 @@ public final class Patches {
 
   /** The patch parts among some parts, so that {@link #of} need not look at all for each. */
   public static List<Part> among(List<Part> parts) {
-    return parts.stream().filter(part -> part.name().patch()).toList();
+    return new Indexed(parts.stream().filter(part -> part.name().patch()).toList());
+  }
+
+  /** Patch parts that are also found by the partition that they update. */
+  private static final class Indexed extends AbstractList<Part> {
+    private final List<Part> all;
+    private final Map<String, List<Part>> byPartition = new HashMap<>();
+
+    Indexed(List<Part> all) {
+      this.all = all;
+      for (Part patch : all) {
+        byPartition
+            .computeIfAbsent(
+                patch.name().patchedPartition().orElseThrow(), any -> new ArrayList<>())
+            .add(patch);
+      }
+    }
+
+    @Override
+    public Part get(int index) {
+      return all.get(index);
+    }
+
+    @Override
+    public int size() {
+      return all.size();
+    }
   }
 
   /**
@@ -31,7 +60,11 @@ public final class Patches {
    */
   public static List<Part> of(PartName part, Collection<Part> active, long before) {
     List<Part> patches = new ArrayList<>();
-    for (Part other : active) {
+    Collection<Part> near =
+        active instanceof Indexed indexed
+            ? indexed.byPartition.getOrDefault(part.partition(), List.of())
+            : active;
+    for (Part other : near) {
       PartName name = other.name();
       if (name.dataVersion() < before && pending(name, part)) {
         patches.add(other);

@@ -71,9 +71,10 @@ public final class AlterPreflight {
 
   /** Refuses commands about rows that would have to write what is not supported. */
   public void checkMutation(List<Command> commands) throws IOException {
+    MutationPartitions reach = new MutationPartitions(before, commands, table.allocator());
     try (PartSnapshot snapshot = table.partSet().snapshot()) {
       for (Part part : withRows(snapshot)) {
-        if (!part.name().patch()) {
+        if (!part.name().patch() && reach.mayTouch(part.name(), part.loaded().orElseThrow())) {
           requireSupported(seen(part, List.of(), before), concerning(commands, part), before);
         }
       }
@@ -157,6 +158,12 @@ public final class AlterPreflight {
       return;
     }
     TableDefinition after = table.definition(alteration.create());
+    boolean triesDefaults =
+        QueryKeys.STANDARD_SQL.in(settings) || Replication.of(alteration.create());
+    if (alteration.mutation().isEmpty()
+        && after.columns().stream().allMatch(column -> fitsEveryPart(column, triesDefaults))) {
+      return;
+    }
     try (PartSnapshot snapshot = table.partSet().snapshot()) {
       List<Part> parts =
           withRows(snapshot).stream().filter(part -> !checked.contains(part.name())).toList();
@@ -176,6 +183,19 @@ public final class AlterPreflight {
         checked.add(part.name());
       }
     }
+  }
+
+  /** Whether a column reads as before, or is new and has no default that must be tried. */
+  private boolean fitsEveryPart(ColumnDefinition column, boolean triesDefaults) {
+    return before
+        .column(column.name())
+        .map(
+            old ->
+                old.type().equals(column.type())
+                    && old.defaultKind() == column.defaultKind()
+                    && old.expression().equals(column.expression()))
+        .orElseGet(
+            () -> column.expression().isEmpty() || !triesDefaults && !column.type().isArray());
   }
 
   /** Whether an ALTER converts a column to a type that may not hold all of its values. */

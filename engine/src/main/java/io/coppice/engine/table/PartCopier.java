@@ -46,7 +46,8 @@ public final class PartCopier {
    * plain table writes its patches first; a replica cannot.
    */
   public void requireNoPatches(Part part) {
-    if (!Patches.of(part.name(), table.partSet().active(), Long.MAX_VALUE).isEmpty()) {
+    if (!Patches.of(part.name(), table.partSet().patchesOf(part.name().partition()), Long.MAX_VALUE)
+        .isEmpty()) {
       throw EngineException.of(
           ErrorCode.SUPPORT_IS_DISABLED,
           "part %s of table %s has lightweight updates that are not written into it; run ALTER TABLE … APPLY PATCHES first",

@@ -8,11 +8,9 @@ import io.coppice.language.setting.TableKeys;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
-import io.coppice.parts.set.PartState;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -83,10 +81,7 @@ public final class PartCounts {
     long inactiveToThrow = TableKeys.INACTIVE_PARTS_TO_THROW_INSERT.in(settings);
     long inactiveToDelay = TableKeys.INACTIVE_PARTS_TO_DELAY_INSERT.in(settings);
     // Parts are counted only where a limit may be reached: every insert comes by here.
-    long inactive =
-        inactiveToThrow == 0 && inactiveToDelay == 0
-            ? 0
-            : parts.parts().stream().filter(part -> part.state() == PartState.OUTDATED).count();
+    long inactive = inactiveToThrow == 0 && inactiveToDelay == 0 ? 0 : parts.outdatedCount();
     if (inactiveToThrow > 0 && inactive >= inactiveToThrow) {
       throw EngineException.of(
           ErrorCode.TOO_MANY_PARTS,
@@ -112,7 +107,7 @@ public final class PartCounts {
                 : TableKeys.PARTS_TO_DELAY_INSERT.in(settings));
     long least =
         Math.min(toThrow == 0 ? Long.MAX_VALUE : toThrow, toDelay == 0 ? Long.MAX_VALUE : toDelay);
-    List<Part> most = active.size() < least ? List.of() : most(active);
+    List<Part> most = active.size() < least ? List.of() : parts.fullestPartition();
     boolean large = most.size() >= least && large(most);
     if (toThrow > 0 && most.size() >= toThrow && !large) {
       throw EngineException.of(
@@ -153,21 +148,6 @@ public final class PartCounts {
   private boolean large(List<Part> some) {
     long limit = TableKeys.MAX_AVG_PART_SIZE_FOR_TOO_MANY_PARTS.in(settings);
     return limit > 0 && meanBytes(some) > limit;
-  }
-
-  /** The active parts of the partition that has most. */
-  private static List<Part> most(List<Part> active) {
-    Map<String, Integer> counts = new HashMap<>();
-    active.forEach(part -> counts.merge(part.name().partition(), 1, Integer::sum));
-    return counts.entrySet().stream()
-        .max(
-            Map.Entry.<String, Integer>comparingByValue().thenComparing(Map.Entry.comparingByKey()))
-        .map(
-            entry ->
-                active.stream()
-                    .filter(part -> part.name().partition().equals(entry.getKey()))
-                    .toList())
-        .orElse(List.of());
   }
 
   private static String described(List<Part> some) {

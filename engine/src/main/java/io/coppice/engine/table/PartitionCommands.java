@@ -1,5 +1,6 @@
 package io.coppice.engine.table;
 
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -320,7 +321,10 @@ public final class PartitionCommands {
 
   private void drop(TableState table, List<Part> parts, boolean detach) throws IOException {
     long coveringBytes = SPARE_BYTES + COVERING_BYTES * parts.size();
-    if (!detach && !parts.isEmpty() && !table.disks().hasRoomToCover(coveringBytes)) {
+    if (!detach
+        && !parts.isEmpty()
+        && (Threshold.COVERED_PARTS.isExceededBy(parts.size())
+            || !table.disks().hasRoomToCover(coveringBytes))) {
       dropByList(table, parts.stream().map(Part::name).toList());
       return;
     }

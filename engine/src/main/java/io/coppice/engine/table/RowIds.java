@@ -21,7 +21,7 @@ public record RowIds(boolean stored) {
   public static RowIds of(TableState table) {
     return new RowIds(
         MutationOptions.of(table.create().settings()).blockOffset()
-            || table.partSet().active().stream().anyMatch(part -> part.name().patch()));
+            || table.partSet().hasPatches());
   }
 
   /** The table's settings as the merge or mutation must see them. */

@@ -16,7 +16,6 @@ import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
-import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
@@ -26,11 +25,6 @@ import java.util.function.Supplier;
 public final class SnapshotReader {
   private final TableState table;
   private final PartSet parts;
-
-  /** The totals of a list of active parts. Every change of the parts makes a new list. */
-  private record Summed(WeakReference<List<Part>> active, PartTotals totals) {}
-
-  private volatile Summed summed;
 
   public SnapshotReader(TableState table) {
     this.table = table;
@@ -136,16 +130,8 @@ public final class SnapshotReader {
     }
   }
 
-  @SuppressWarnings("ReferenceEquality")
-  public // comparing the parts would cost as much as summing them
-  PartTotals totals() {
-    List<Part> active = parts.active();
-    Summed known = summed;
-    if (known == null || known.active().get() != active) {
-      known = new Summed(new WeakReference<>(active), PartTotals.of(active));
-      summed = known;
-    }
-    return known.totals();
+  public PartTotals totals() {
+    return PartTotals.of(parts.totals());
   }
 
   public List<Part> allParts() {

@@ -10,7 +10,7 @@ import io.coppice.parts.set.PartCleaner;
 import io.coppice.parts.set.PartSet;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
@@ -23,6 +23,14 @@ public final class TableCleaner {
   private final PartReservations inUse;
   private final PartCleaner cleaner;
 
+  /** The background stops reading and deleting while a statement has parts to delete. */
+  private final AtomicInteger waitingStatements = new AtomicInteger();
+
+  /** What {@link #removeNeedless} has last looked at. */
+  private volatile long seenRevision = -1;
+
+  private volatile long seenEntry = -1;
+
   public TableCleaner(TableState table, PartReservations inUse) {
     this.table = table;
     this.parts = table.partSet();
@@ -32,28 +40,55 @@ public final class TableCleaner {
 
   /** Deletes all that is due, unless the table is closed meanwhile. */
   public void cleanNow() throws IOException {
-    PartCleaner.Cleaned cleaned;
-    do {
-      cleaned = cleanOnce(cleaner::runWithoutReading);
-      if (!cleaned.failures().isEmpty()) {
-        throw cleaned.failures().get(0);
-      }
-    } while (cleaned.deleted() == MAX_CLEANED);
+    waitingStatements.incrementAndGet();
+    try {
+      PartCleaner.Cleaned cleaned;
+      do {
+        cleaned = cleanOnce(cleaner::runWithoutReading, table::isOpen);
+        if (!cleaned.failures().isEmpty()) {
+          throw cleaned.failures().get(0);
+        }
+      } while (cleaned.deleted() == MAX_CLEANED);
+    } finally {
+      waitingStatements.decrementAndGet();
+    }
   }
 
   /** Deletes the outdated parts that are old enough and that no scan reads. */
   public void cleanOutdated() {
-    while (cleanOnce(cleaner::run).deleted() == MAX_CLEANED) {
-      // More may be due.
+    if (!parts.hasAged() && table.dropLists().isEmpty()) {
+      return;
+    }
+    BooleanSupplier wanted = () -> table.isOpen() && waitingStatements.get() == 0;
+    while (cleanOnce(cleaner::run, wanted).deleted() == MAX_CLEANED) {
+      while (cleanOnce(cleaner::runWithoutReading, wanted).deleted() == MAX_CLEANED) {
+        // More may be checked already.
+      }
     }
   }
 
-  /** Deletes the parts of failed commits that are still there, before the table is closed. */
+  /**
+   * Deletes the parts of failed commits and of lists of dropped parts that are still there, before
+   * the table is closed.
+   */
   public void deleteWithdrawn() {
-    if (parts.withdrawalFailed()) {
+    if (parts.withdrawalFailed() || !table.dropLists().isEmpty()) {
       synchronized (cleaner) {
         new PartCleaner(parts, Integer.MAX_VALUE).runWithoutReading(() -> true);
+        table.dropLists().removeIf(this::deleteIfSpent);
       }
+    }
+  }
+
+  /** Takes out needless empty parts and patches, if the table has changed since the last call. */
+  public void removeNeedless() {
+    long revision = parts.revision();
+    long entry = table.entryVersion();
+    if (revision != seenRevision || entry != seenEntry) {
+      seenRevision = revision;
+      seenEntry = entry;
+      removeEmpty();
+      removePatches();
     }
   }
 
@@ -61,17 +96,17 @@ public final class TableCleaner {
   public void removePatches() {
     table.commits().readLock().lock();
     try {
-      List<Part> active = parts.active();
-      for (Part patch : active) {
-        Optional<String> partition = patch.name().patchedPartition();
-        long version = patch.name().dataVersion();
-        if (partition.isPresent()
-            && active.stream()
-                .map(Part::name)
-                .filter(name -> name.partition().equals(partition.get()))
-                .allMatch(name -> name.dataVersion() >= version)) {
-          removeUnlessInUse(patch.name());
-        }
+      for (String partition : parts.patchedPartitions()) {
+        List<Part> patches = parts.patchesOf(partition);
+        long reached =
+            parts.activeIn(partition).stream()
+                .mapToLong(part -> part.name().dataVersion())
+                .min()
+                .orElse(Long.MAX_VALUE);
+        patches.stream()
+            .map(Part::name)
+            .filter(patch -> patch.dataVersion() <= reached)
+            .forEach(this::removeUnlessInUse);
       }
     } finally {
       table.commits().readLock().unlock();
@@ -85,10 +120,8 @@ public final class TableCleaner {
     }
     table.commits().readLock().lock();
     try {
-      List<Part> all = parts.parts();
-      for (Part part : parts.active()) {
-        boolean empty = part.loaded().orElseThrow().rowCount() == 0;
-        if (empty && all.stream().noneMatch(p -> !p.equals(part) && part.name().covers(p.name()))) {
+      for (Part part : parts.emptyParts()) {
+        if (!parts.coversAny(part.name())) {
           removeUnlessInUse(part.name());
         }
       }
@@ -102,26 +135,28 @@ public final class TableCleaner {
     if (inUse.take(List.of(part))) {
       try {
         // Another thread may have removed or merged it since it was listed.
-        if (parts.active().stream().anyMatch(active -> active.name().equals(part))) {
+        if (parts.isActive(part)) {
           parts.remove(part);
         }
       } finally {
         inUse.free(List.of(part));
       }
+    } else {
+      seenRevision = -1;
     }
   }
 
-  private PartCleaner.Cleaned cleanOnce(Function<BooleanSupplier, PartCleaner.Cleaned> step) {
+  private PartCleaner.Cleaned cleanOnce(
+      Function<BooleanSupplier, PartCleaner.Cleaned> step, BooleanSupplier wanted) {
     synchronized (cleaner) {
-      PartCleaner.Cleaned cleaned = step.apply(table::isOpen);
-      table.dropLists().removeIf(this::deleteIfSpent);
+      PartCleaner.Cleaned cleaned = step.apply(wanted);
+      table.dropLists().removeIf(list -> table.isOpen() && deleteIfSpent(list));
       return cleaned;
     }
   }
 
   private boolean deleteIfSpent(DroppedParts list) {
-    return table.isOpen()
-        && parts.parts().stream().map(Part::name).noneMatch(list::has)
+    return !parts.anyOutdated(list::has)
         && Cleanup.run(
             "delete a list of dropped parts",
             () -> {

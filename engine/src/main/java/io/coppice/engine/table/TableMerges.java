@@ -30,12 +30,12 @@ import io.coppice.merge.select.MergeDecision;
 import io.coppice.merge.select.MergeDecision.MergedAlready;
 import io.coppice.merge.select.MergeDecision.Nothing;
 import io.coppice.merge.select.MergeLimits;
+import io.coppice.merge.select.MergePool;
 import io.coppice.merge.select.MergePredicate;
 import io.coppice.merge.select.MergeSettings;
 import io.coppice.merge.select.MergeSituation;
 import io.coppice.merge.select.PartRange;
 import io.coppice.merge.select.ScheduledMergeSelector;
-import io.coppice.merge.select.TablePredicate;
 import io.coppice.merge.select.TtlSchedule;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
@@ -56,13 +56,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -71,6 +70,13 @@ import java.util.stream.Collectors;
  * <p>Thread-safe. One choice is made at a time; merges run concurrently.
  */
 public final class TableMerges {
+  /**
+   * Beside a mutation, the searches that find nothing look at so many parts for each of its parts.
+   */
+  private static final int PARTS_PER_SEARCH = 4;
+
+  private static final int MAX_SKIPPED_SEARCHES = 64;
+
   private static final Duration LONGEST_WAIT = Duration.ofSeconds(120);
 
   private static final System.Logger LOG = System.getLogger(TableMerges.class.getName());
@@ -85,6 +91,7 @@ public final class TableMerges {
   private final SplittableRandom chance = new SplittableRandom();
   private final PartReservations inUse = new PartReservations();
   private final PartBackoff backoffs;
+  private final MergeSearch search;
   private final ReentrantLock choosing = new ReentrantLock();
   private final ReentrantLock lock = new ReentrantLock();
 
@@ -107,6 +114,9 @@ public final class TableMerges {
   @GuardedBy("lock")
   private String lastFailure = "";
 
+  @GuardedBy("choosing")
+  private long searchesToSkip;
+
   /**
    * @param lookForWork makes the background pool look at the table soon
    */
@@ -120,6 +130,7 @@ public final class TableMerges {
     this.pool = table.resources().background();
     this.time = table.resources().config().time();
     this.backoffs = new PartBackoff(time);
+    this.search = new MergeSearch(table, this);
   }
 
   static List<PartName> names(PartRange range) {
@@ -164,7 +175,7 @@ public final class TableMerges {
     }
   }
 
-  private boolean ttlStopped() {
+  boolean ttlStopped() {
     lock.lock();
     try {
       return ttlStopped;
@@ -194,12 +205,10 @@ public final class TableMerges {
 
   /** Cancels merges of parts that are not there any more: their result could not be used. */
   public void cancelDropped() {
-    Set<PartName> active = new TreeSet<>();
-    table.partSet().active().forEach(part -> active.add(unmutated(part.name())));
     lock.lock();
     try {
       for (MergeRun run : running) {
-        if (!run.sources().stream().allMatch(source -> active.contains(unmutated(source)))) {
+        if (!run.sources().stream().allMatch(table.partSet()::isActive)) {
           run.cancel();
         }
       }
@@ -220,41 +229,37 @@ public final class TableMerges {
     }
   }
 
-  private static PartName unmutated(PartName name) {
-    return Mutations.through(name, 0);
-  }
-
   // Choosing
 
-  /** Begins the next merge if one is due. The caller carries it out and closes it. */
-  public Optional<BackgroundTask> next() throws IOException {
+  /**
+   * Begins the next merge if one is due. The caller carries it out and closes it.
+   *
+   * @param thorough false if the caller has other work, and asks again after it
+   */
+  public Optional<BackgroundTask> next(boolean thorough) throws IOException {
     if (stopped() || TableProtection.readOnly(table)) {
       return Optional.empty();
     }
     choosing.lock();
     try {
+      if (!thorough && searchesToSkip-- > 0) {
+        return Optional.empty();
+      }
       TableState.Present present = table.presentIfOpen();
-      List<PartName> active = active();
-      Set<PartName> failed = active.stream().filter(backoffs::waits).collect(Collectors.toSet());
-      Set<PartName> away = inUse.among(active);
-      away.addAll(failed);
-      active.stream().filter(moving).forEach(away::add);
-      Set<PartName> resting = resting(table.partSet().active());
-      MergeDecision decision =
-          chooser(present).next(situation(present, away, Optional.empty(), true));
-      if (decision.merge().filter(merge -> merge.disturbs(resting)).isPresent()) {
-        away.addAll(resting);
-        decision = chooser(present).next(situation(present, away, Optional.empty(), true));
-      }
-      if (decision.merge().isEmpty()) {
-        decision = ofPatches(present, active, away).orElse(decision);
-      }
-      return decision.merge().isPresent()
-          ? begin(present, decision.merge().get(), OptimizeOptions.ONE).map(run -> run)
-          : none(failed.isEmpty() ? reason(decision) : "");
+      Optional<MergeDecision.Merge> merge = search.next(present, thorough);
+      searchesToSkip =
+          merge.isPresent() || thorough
+              ? 0
+              : Math.min(MAX_SKIPPED_SEARCHES, search.lookedAt() / PARTS_PER_SEARCH);
+      return merge.flatMap(one -> begin(present, one, OptimizeOptions.ONE));
     } finally {
       choosing.unlock();
     }
+  }
+
+  /** Whether {@link #next} would find nothing. It takes no lock of the table. */
+  public boolean isIdle() {
+    return search.isIdle();
   }
 
   /** The parts that are merged only by OPTIMIZE and for a TTL. */
@@ -265,36 +270,15 @@ public final class TableMerges {
         .collect(Collectors.toSet());
   }
 
-  /** A merge of patch parts with each other, if one is due. */
-  private Optional<MergeDecision> ofPatches(
-      TableState.Present present, List<PartName> active, Set<PartName> away) throws IOException {
-    Map<String, Long> counts =
-        active.stream()
-            .filter(PartName::patch)
-            .collect(
-                Collectors.groupingBy(PartName::partition, TreeMap::new, Collectors.counting()));
-    counts.values().removeIf(count -> count == 1);
-    for (String partition : counts.keySet()) {
-      MergeDecision decision =
-          chooser(present).next(situation(present, away, Optional.of(partition), true));
-      if (decision.merge().isPresent()) {
-        return Optional.of(decision);
-      }
-    }
-    return Optional.empty();
-  }
-
-  /**
-   * @param why empty if parts wait because a merge of them failed
-   */
-  private Optional<BackgroundTask> none(String why) {
+  /** Remembers why the fullest partition has no merge. */
+  void noteNoMerge(List<Part> parts, MergeDecision decision) {
+    boolean failed = parts.stream().map(Part::name).anyMatch(backoffs::waits);
     lock.lock();
     try {
-      reason = why.isEmpty() ? lastFailure : why;
+      reason = failed ? lastFailure : reason(decision);
     } finally {
       lock.unlock();
     }
-    return Optional.empty();
   }
 
   private static String reason(MergeDecision decision) {
@@ -305,70 +289,58 @@ public final class TableMerges {
             : "";
   }
 
-  private MergeChooser chooser(TableState.Present present) {
+  MergeChooser chooser(TableState.Present present) {
     return MergeChooser.of(
         MergeSettings.of(present.entry().create().settings()),
         chance,
         new ScheduledMergeSelector(List.of()));
   }
 
-  private List<PartName> active() {
-    return table.partSet().active().stream().map(Part::name).toList();
+  /** The partitions in order, without those of patches. */
+  private List<String> partitions() {
+    return table.partSet().active().stream()
+        .map(Part::name)
+        .filter(part -> !part.patch())
+        .map(PartName::partition)
+        .distinct()
+        .toList();
   }
 
-  /**
-   * @param away parts that are in use or left alone for now
-   * @param partition the only one that is looked at; without it all are but those of patches
-   */
-  private MergeSituation situation(
-      TableState.Present present,
-      Set<PartName> away,
-      Optional<String> partition,
-      boolean inBackground)
-      throws IOException {
-    List<CandidatePart> candidates = new ArrayList<>();
-    long now = time.wallMillis();
-    List<Part> settled = table.settledParts();
-    for (Part part : settled) {
-      if (partition.map(part.name().partition()::equals).orElse(!part.name().patch())) {
-        candidates.add(candidate(part, present.definition(), now));
-      }
-    }
-    // One of level 0 keeps no merge from closing its gap.
-    List<PartName> others = table.partSet().uncoveredInactive();
-    Set<PartName> waiting = new HashSet<>(away);
-    // What a merge writes is as the table is now: it may not be changed once more.
-    candidates.stream().map(CandidatePart::name).filter(present::changes).forEach(waiting::add);
-    List<Long> borders = new ArrayList<>(present.mutations().numbers());
-    if (!candidates.isEmpty() && candidates.get(0).name().patch()) {
-      borders.addAll(Patches.borders(candidates.get(0).name(), active(), away));
-    }
-    MergePredicate predicate = new TablePredicate(waiting, borders, OptionalLong.empty(), others);
-    return situation(
-        candidates,
-        inBackground
-            ? SnapshotBorders.around(predicate, settled, table.publisher().pinned())
-            : predicate,
-        now);
+  MergeSurvey survey(TableState.Present present, List<String> partitions, boolean inBackground) {
+    return MergeSurvey.of(
+        table, present, partitions, inBackground ? this::away : inUse::among, inBackground);
+  }
+
+  private Set<PartName> away(List<PartName> parts) {
+    Set<PartName> away = inUse.among(parts);
+    parts.stream().filter(moving.or(backoffs::waits)).forEach(away::add);
+    return away;
   }
 
   /** The table as it is for who has its own reasons against merges. */
   public MergeSituation situation(List<Part> parts, MergePredicate predicate) throws IOException {
-    long now = time.wallMillis();
-    TableDefinition definition = table.definition();
-    return situation(
-        parts.stream().map(part -> candidate(part, definition, now)).toList(), predicate, now);
+    return situation(table.definition(), parts, predicate, time.wallMillis(), false);
   }
 
-  private MergeSituation situation(
-      List<CandidatePart> candidates, MergePredicate predicate, long now) throws IOException {
+  /**
+   * @param unlimited whether the pool and the disk count as empty
+   */
+  MergeSituation situation(
+      TableDefinition definition,
+      List<Part> parts,
+      MergePredicate predicate,
+      long now,
+      boolean unlimited)
+      throws IOException {
+    List<CandidatePart> candidates =
+        parts.stream().map(part -> candidate(part, definition, now)).toList();
     lock.lock();
     try {
       return new MergeSituation(
           candidates,
           predicate,
-          pool.state(),
-          table.disks().unreservedBytes(),
+          unlimited ? new MergePool(1, 0, 0) : pool.state(),
+          unlimited ? Long.MAX_VALUE : table.disks().unreservedBytes(),
           Long.MAX_VALUE,
           schedule,
           ttlStopped,
@@ -512,12 +484,12 @@ public final class TableMerges {
   }
 
   private Patched patched(TableState.Present present, MergeDecision.Merge merge) {
-    List<Part> active = table.partSet().active();
+    List<Part> active = table.partSet().activeIn(merge.range().partition());
     List<Part> sources = new ArrayList<>();
     long before = Long.MAX_VALUE;
     Set<PartName> wanted = new HashSet<>(names(merge.range()));
     active.stream().filter(part -> wanted.contains(part.name())).forEach(sources::add);
-    List<Part> allPatches = active.stream().filter(part -> part.name().patch()).toList();
+    List<Part> allPatches = table.partSet().patchesOf(merge.range().partition());
     for (PartName source : wanted) {
       before = Math.min(before, present.mutations().next(source));
     }
@@ -573,7 +545,7 @@ public final class TableMerges {
         table.directory().deleteRecursively(directory);
       }
     }
-    backoffs.keepOnly(active());
+    backoffs.keepOnly(table.partSet()::isActive);
   }
 
   private void activate(MergeRun run, String written) throws IOException {
@@ -583,7 +555,9 @@ public final class TableMerges {
       table.requireThere(run.sources());
       run.rowIds().requireCurrent(table, name);
       long covered =
-          table.partSet().active().stream().filter(part -> name.covers(part.name())).count();
+          table.partSet().activeIn(name.partition()).stream()
+              .filter(part -> name.covers(part.name()))
+              .count();
       Check.invariant(
           covered <= run.sources().size(), "%s covers parts that it was not made of", name);
       partLog.merged(run.info(time.monotonicNanos()));
@@ -685,13 +659,9 @@ public final class TableMerges {
       return optimizePartition(options.partition().get(), options);
     }
     if (!options.last()) {
-      return merge(options, (chooser, now) -> chooser.optimize(now));
+      return merge(options, this::partitions, MergeChooser::optimize);
     }
-    Set<String> partitions = new TreeSet<>();
-    active().stream()
-        .filter(part -> !part.patch())
-        .forEach(part -> partitions.add(part.partition()));
-    for (String partition : partitions) {
+    for (String partition : partitions()) {
       Optional<String> not = optimizePartition(partition, options);
       if (not.isPresent()) {
         return not;
@@ -704,6 +674,7 @@ public final class TableMerges {
       throws IOException {
     return merge(
         options,
+        () -> List.of(partition),
         (chooser, now) ->
             chooser.wholePartition(now, partition, options.last(), options.skipMerged()));
   }
@@ -712,7 +683,9 @@ public final class TableMerges {
     MergeDecision of(MergeChooser chooser, MergeSituation now);
   }
 
-  private Optional<String> merge(OptimizeOptions options, Choice choice) throws IOException {
+  private Optional<String> merge(
+      OptimizeOptions options, Supplier<List<String>> partitions, Choice choice)
+      throws IOException {
     while (true) {
       if (stopped()) {
         throw EngineException.of(
@@ -725,10 +698,13 @@ public final class TableMerges {
       Set<PartName> used;
       choosing.lock();
       try {
-        used = inUse.among(active()); // what is decided by is what is waited for
         TableState.Present present = table.presentIfOpen();
+        MergeSurvey survey = survey(present, partitions.get(), false);
+        used = survey.away(); // what is decided by is what is waited for
         decision =
-            choice.of(chooser(present), situation(present, used, options.partition(), false));
+            choice.of(
+                chooser(present),
+                situation(present.definition(), survey.parts(), survey, time.wallMillis(), false));
         if (decision.merge().isPresent()) {
           run = begin(present, decision.merge().get(), options);
         }

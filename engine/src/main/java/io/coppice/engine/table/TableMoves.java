@@ -18,11 +18,13 @@ import io.coppice.engine.disks.PartMove;
 import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.storage.MoveInfo;
+import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable.TtlAction;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.format.TtlFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
@@ -57,6 +59,12 @@ public final class TableMoves implements WorkSource {
   private final Map<PartName, Run> running = new ConcurrentHashMap<>();
   private volatile boolean stopped;
 
+  /** A state of the table in which no TTL moves a part before {@code restUntilMillis}. */
+  private record Rest(long revision, long entry, StoragePolicy policy) {}
+
+  private Optional<Rest> rest = Optional.empty();
+  private long restUntilMillis;
+
   public TableMoves(TableState table, PartReservations inUse, PartLog partLog) {
     this.table = table;
     this.disks = table.disks();
@@ -70,6 +78,11 @@ public final class TableMoves implements WorkSource {
   @Override
   public TableName name() {
     return table.name();
+  }
+
+  @Override
+  public boolean isIdle() {
+    return !disks.spread();
   }
 
   /** Makes the pool look at this table soon, if it has anywhere to move parts to. */
@@ -133,11 +146,20 @@ public final class TableMoves implements WorkSource {
         || TableProtection.readOnly(table)) {
       return Optional.empty();
     }
+    Optional<Rest> state =
+        Optional.of(new Rest(table.partSet().revision(), table.entryVersion(), disks.policy()));
+    MoveChooser chooser = new MoveChooser(disks, table.definition());
+    long now = time.wallMillis();
+    if (state.equals(rest) && now < restUntilMillis && !chooser.anyFull()) {
+      return Optional.empty();
+    }
     List<Part> parts = movable();
+    restUntilMillis = MergeSearch.nextRuleMillis(parts, TtlFile.RuleKind.MOVES, now);
+    rest = chooser.anyExpired(parts) ? Optional.empty() : state;
     List<PartName> names = parts.stream().map(Part::name).toList();
-    backoffs.keepOnly(names);
+    backoffs.keepOnly(table.partSet()::isActive);
     Set<PartName> used = inUse.among(names);
-    return new MoveChooser(disks, table.definition())
+    return chooser
         .next(parts, part -> !used.contains(part.name()) && !backoffs.waits(part.name()))
         .flatMap(choice -> begin(choice.part(), choice.space()));
   }

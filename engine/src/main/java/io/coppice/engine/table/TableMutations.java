@@ -1,6 +1,7 @@
 package io.coppice.engine.table;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -18,6 +19,7 @@ import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.engine.store.Patches;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.PartitionId;
@@ -35,16 +37,19 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -79,6 +84,7 @@ public final class TableMutations {
   private record Start(long millis, long nanos) {}
 
   private final PartBackoff backoffs;
+  private final DueParts waiting;
   private final MutationLookups lookups;
   private final LookupDigests digests;
 
@@ -96,6 +102,7 @@ public final class TableMutations {
     this.pool = table.resources().background();
     this.time = table.resources().config().time();
     this.backoffs = new PartBackoff(time);
+    this.waiting = new DueParts(table.partSet(), mutations);
     this.lookups = new MutationLookups(table);
     this.digests = new LookupDigests(table.directory());
   }
@@ -106,7 +113,81 @@ public final class TableMutations {
   public Optional<BackgroundTask> next() {
     return merges.stopped() || TableProtection.readOnly(table)
         ? Optional.empty()
-        : begin(Long.MAX_VALUE, true).map(run -> run);
+        : begin(Long.MAX_VALUE, part -> !backoffs.waits(part)).map(run -> run);
+  }
+
+  /** Whether no part waited at the last look. It takes no lock. */
+  public boolean isIdle() {
+    return waiting.wasEmpty();
+  }
+
+  /**
+   * A new mutation without the partitions that it cannot touch, if that spares enough parts. The
+   * caller has the table exclusively, so every part with a lower number is known.
+   */
+  public Mutation narrowed(Mutation mutation) {
+    List<Command> commands = mutation.commands().orElseThrow();
+    if (!commands.stream().allMatch(TableMutations::mayLeaveOut)) {
+      return mutation;
+    }
+    MutationPartitions reach =
+        new MutationPartitions(table.definition(), commands, table.allocator());
+    // Whoever has waited for a mutation has also waited for the earlier ones.
+    Map<String, Boolean> touched = new HashMap<>();
+    waiting.all().forEach(part -> touched.put(part.partition(), true));
+    long spared = 0;
+    for (Part part : table.partSet().active()) {
+      if (!touched.computeIfAbsent(
+          part.name().partition(),
+          any -> reach.mayTouch(part.name(), part.loaded().orElseThrow()))) {
+        spared++;
+      }
+    }
+    if (!Threshold.MUTATION_SPARED_PARTS.isReachedBy(spared)) {
+      return mutation;
+    }
+    // A restart may bring back a part that is not active now.
+    return mutation.within(
+        table.partSet().parts().stream()
+            .map(Part::name)
+            .filter(part -> !part.patch() && touched.getOrDefault(part.partition(), true))
+            .map(PartName::partition)
+            .collect(Collectors.toSet()));
+  }
+
+  /**
+   * Another program may run the command on the other partitions later, when a dictionary is gone.
+   */
+  private static boolean mayLeaveOut(Command command) {
+    if (command instanceof Alter.Update update) {
+      return Effects.isDeterministic(update.where())
+          && update.assignments().stream()
+              .allMatch(one -> Effects.isDeterministic(one.expression()));
+    }
+    return command instanceof Alter.Delete delete
+        ? Effects.isDeterministic(delete.where())
+        : command instanceof Alter.ApplyDeletedMask || command instanceof Alter.ApplyPatches;
+  }
+
+  /**
+   * Forgets the finished mutations that have left parts out and use a column that commands change.
+   * ClickHouse and earlier releases would apply them to those parts with their new meaning.
+   */
+  public void forgetAffected(List<Command> commands) throws IOException {
+    long finished = waiting.finished();
+    for (Mutation mutation : mutations.all()) {
+      if (mutation.partitions().isPresent()
+          && mutation.number() <= finished
+          && RowRules.affecting(table.definition(), commands, mutation.commands().orElse(List.of()))
+              .isPresent()) {
+        kill(mutation.number());
+      }
+    }
+  }
+
+  /** Deletes the files of mutations that have long been finished. */
+  public void forgetOld() {
+    Cleanup.run("delete finished mutations", () -> mutations.forgetOld(waiting.finished()));
   }
 
   /**
@@ -156,37 +237,35 @@ public final class TableMutations {
     }
   }
 
-  /**
-   * Takes a part that has yet to go through a mutation.
-   *
-   * @param upTo its number at most
-   * @param patient whether parts that failed wait
-   */
-  private Optional<MutationRun> begin(long upTo, boolean patient) {
-    if (mutations.last() == 0) {
-      return Optional.empty();
-    }
-    TableState.Present present = table.present();
-    List<Due> due = new ArrayList<>();
-    List<Part> patches = Patches.among(table.partSet().active());
-    for (PartName part : parts()) {
-      List<Mutation> todo = mutations.due(part);
-      if (!todo.isEmpty() && todo.get(0).number() <= upTo && !(patient && backoffs.waits(part))) {
-        due.add(Due.of(part, todo, patches));
+  /** Takes a wanted part that has yet to go through a mutation up to a number. */
+  private Optional<MutationRun> begin(long upTo, Predicate<PartName> wanted) {
+    Set<PartName> tried = new HashSet<>();
+    while (table.isOpen()) {
+      Optional<PartName> part =
+          waiting.first(
+              upTo,
+              one ->
+                  !tried.contains(one)
+                      && wanted.test(one)
+                      && !merges.inUse().has(one)
+                      && !mutations.due(one).isEmpty());
+      if (part.isEmpty()) {
+        break;
       }
-    }
-    due.sort(Comparator.comparing(one -> one.mutations().get(0).number()));
-    for (Due one : due) {
-      Optional<MutationRun> run = begin(one, present);
+      TableState.Present present = table.present();
+      tried.add(part.get());
+      List<Mutation> todo = mutations.due(part.get());
+      Optional<MutationRun> run =
+          todo.isEmpty()
+              ? Optional.empty()
+              : begin(
+                  Due.of(part.get(), todo, table.partSet().patchesOf(part.get().partition())),
+                  present);
       if (run.isPresent()) {
         return run;
       }
     }
     return Optional.empty();
-  }
-
-  private List<PartName> parts() {
-    return table.partSet().active().stream().map(Part::name).filter(p -> !p.patch()).toList();
   }
 
   /** Takes a part, unless the table has changed since {@code present}, when it was found due. */
@@ -310,9 +389,7 @@ public final class TableMutations {
                 lookups
                     .bound(
                         mutation.number() + " " + mutation.created().getEpochSecond(),
-                        one ->
-                            one.dataVersion() < mutation.number()
-                                && mutations.has(List.of(mutation.number())),
+                        one -> mutation.awaits(one) && mutations.has(List.of(mutation.number())),
                         digests::first,
                         mutation.commands().orElseThrow())
                     .stream())
@@ -358,10 +435,11 @@ public final class TableMutations {
       }
     }
     mutations.succeeded(run.source());
-    lookups.release(run.source());
-    backoffs.keepOnly(parts());
-    long done = parts().stream().mapToLong(PartName::dataVersion).min().orElse(0);
-    Cleanup.run("delete finished mutations", () -> mutations.forgetOld(done));
+    if (run.numbers().isEmpty() || run.numbers().get(0) <= waiting.finished()) {
+      lookups.release(run.source());
+    }
+    backoffs.keepOnly(table.partSet()::isActive);
+    forgetOld();
   }
 
   /** Notes that a part could not be mutated. */
@@ -420,12 +498,15 @@ public final class TableMutations {
    */
   void finish(Mutation mutation) throws IOException {
     while (true) {
-      List<PartName> todo = toDo(mutation.number());
-      if (todo.isEmpty()) {
-        return;
-      }
-      if (!mutations.has(List.of(mutation.number()))) {
+      boolean done = waiting.first(mutation.number(), mutation::awaits).isEmpty();
+      if (!mutations.has(List.of(mutation.number()))
+          && table.partSet().active().stream()
+              .map(Part::name)
+              .anyMatch(part -> !part.patch() && mutation.awaits(part))) {
         throw EngineException.of(ErrorCode.UNFINISHED, "%s was killed", mutation.file());
+      }
+      if (done) {
+        return;
       }
       Cancellation.current().checkWaiting();
       if (!table.isOpen()) {
@@ -443,7 +524,7 @@ public final class TableMutations {
             mutation.file(),
             table.name().text());
       }
-      Optional<MutationRun> run = begin(mutation.number(), false);
+      Optional<MutationRun> run = begin(mutation.number(), mutation::awaits);
       if (run.isPresent()) {
         help(run.get());
       }
@@ -452,7 +533,7 @@ public final class TableMutations {
         throw unfinished(mutation, failure.get());
       }
       if (run.isEmpty()) {
-        awaitFreed(todo);
+        awaitFreed(waiting.all().stream().filter(mutation::awaits).toList());
       }
     }
   }
@@ -619,12 +700,11 @@ public final class TableMutations {
    *     first
    */
   public void requireServed() {
-    mutations.requireSupported(parts());
+    mutations.requireSupported(waiting.all());
   }
 
   private List<Mutation> unfinished() {
-    return mutations.since(
-        parts().stream().mapToLong(PartName::dataVersion).min().orElse(Long.MAX_VALUE));
+    return mutations.since(waiting.finished());
   }
 
   /** Carries out the mutations that must see columns as they are before commands change them. */
@@ -668,13 +748,20 @@ public final class TableMutations {
 
   /** Writes all patches into the parts that they are about. */
   public void writePatches() throws IOException {
+    for (String partition : table.partSet().patchedPartitions()) {
+      writePatches(partition);
+    }
+  }
+
+  private void writePatches(String partition) throws IOException {
     int failures = 0;
     while (true) {
       TableState.Present present = table.present();
-      List<Part> allPatches = Patches.among(table.partSet().active());
+      List<Part> allPatches = table.partSet().patchesOf(partition);
       List<PartName> patched = new ArrayList<>();
       Optional<MutationRun> run = Optional.empty();
-      for (PartName part : parts()) {
+      for (Part active : table.partSet().activeIn(partition)) {
+        PartName part = active.name();
         List<Part> patches = Patches.of(part, allPatches, Long.MAX_VALUE);
         if (!patches.isEmpty() && run.isEmpty()) {
           List<Mutation> todo = mutations.due(part);
@@ -702,10 +789,6 @@ public final class TableMutations {
     }
   }
 
-  private List<PartName> toDo(long number) {
-    return parts().stream().filter(part -> part.dataVersion() < number).toList();
-  }
-
   /**
    * Ends a mutation: parts that have not gone through it will not.
    *
@@ -713,11 +796,13 @@ public final class TableMutations {
    */
   public boolean kill(MutationInfo info) throws IOException {
     Optional<Mutation> mutation =
-        mutations.all().stream().filter(m -> m.number() == info.number()).findFirst();
+        mutations.all().stream().filter(m -> m.file().equals(info.id())).findFirst();
     if (mutation.isPresent() && !mutation.get().ofDefinition().isEmpty()) {
       return false;
     }
-    kill(info.number());
+    if (mutation.isPresent()) {
+      kill(mutation.get().number());
+    }
     return true;
   }
 
@@ -753,7 +838,7 @@ public final class TableMutations {
     if (mutations.all().isEmpty()) {
       return List.of();
     }
-    List<PartName> parts = parts();
+    List<PartName> parts = waiting.all();
     List<MutationRun> runs;
     lock.lock();
     try {
@@ -770,16 +855,18 @@ public final class TableMutations {
             .filter(run -> run.numbers().contains(mutation.number()))
             .map(MutationRun::source)
             .collect(Collectors.toSet());
+    SortedMap<String, Long> numbers = new TreeMap<>();
+    mutation.partitions().orElse(Set.of("")).forEach(id -> numbers.put(id, mutation.number()));
     return new MutationInfo(
         mutation.file(),
-        new TreeMap<>(Map.of("", mutation.number())),
+        numbers,
         mutation.created(),
         mutation
             .commands()
             .map(all -> all.stream().map(command -> "(" + command.text() + ")").toList())
             .orElse(List.of(mutation.text())),
         parts.stream().filter(inProgress::contains).toList(),
-        parts.stream().filter(part -> part.dataVersion() < mutation.number()).toList(),
+        parts.stream().filter(mutation::awaits).toList(),
         mutations
             .failure(mutation.number())
             .map(

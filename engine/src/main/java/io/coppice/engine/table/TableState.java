@@ -41,12 +41,10 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings;
 import io.coppice.replicated.replica.SchemaHistory;
 import java.io.IOException;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -417,11 +415,6 @@ public final class TableState {
     return commits;
   }
 
-  /** The active parts of one moment that no insert can come between any more. */
-  List<Part> settledParts() {
-    return arriving.settled(parts);
-  }
-
   public PartSet partSet() {
     return parts;
   }
@@ -518,10 +511,8 @@ public final class TableState {
 
   /** Throws ABORTED unless all sources of a merge or mutation are still active. */
   void requireThere(List<PartName> sources) {
-    Set<PartName> active = new HashSet<>();
-    parts.active().forEach(part -> active.add(part.name()));
     for (PartName source : sources) {
-      if (!active.contains(source)) {
+      if (!parts.isActive(source)) {
         throw EngineException.of(
             ErrorCode.ABORTED,
             "table %s: part %s was dropped while it was being merged or mutated",

@@ -1,0 +1,274 @@
+package io.coppice.query.statement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.check.SmallThresholds;
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.seed.Seeds;
+import io.coppice.base.time.SimTime;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
+import io.coppice.merge.select.MergeChooser;
+import io.coppice.merge.select.MergeSettings;
+import io.coppice.merge.select.ScheduledMergeSelector;
+import io.coppice.merge.select.TablePredicate;
+import io.coppice.parts.set.PartSet;
+import io.coppice.parts.set.PartSnapshot;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Work that looks only at some partitions misses nothing in the others. */
+class ManyPartitionsTest {
+  private static final String MUTATED =
+      "SELECT partition FROM system.parts WHERE active AND data_version > min_block_number";
+  private static final String UNFINISHED = "SELECT sum(parts_to_do) FROM system.mutations";
+
+  private final SimTime time = new SimTime(1_700_000_000_000L);
+  private SimDisk disk = new SimDisk(1);
+  private Engine engine = open(0);
+
+  private Engine open(int backgroundThreads) {
+    return Engine.open(
+        EngineConfig.on(disk).withTime(time).withBackgroundThreads(backgroundThreads));
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  private void cutPower() {
+    disk = disk.reboot();
+    engine.close();
+    engine = open(0);
+  }
+
+  private String sql(String sql) throws IOException {
+    return Texts.tsv(new Session(engine), engine.allocator(), sql).strip();
+  }
+
+  private AbstractMergeTreeStorage storage() {
+    return engine.table("t").storage();
+  }
+
+  private void create(int partitions) throws IOException {
+    sql(
+        "CREATE TABLE t (p UInt32, v Int64, a UInt32 ALIAS p) ENGINE = MergeTree PARTITION BY p ORDER BY ()");
+    sql(
+        "INSERT INTO t SETTINGS max_partitions_per_insert_block = 0 SELECT number, 1 FROM numbers("
+            + partitions
+            + ")");
+  }
+
+  private List<String> files() throws IOException {
+    return storage().state().directory().list("").stream().map(Disk.Entry::name).toList();
+  }
+
+  @Test
+  void aMutationLeavesPartitionsOutAcrossRestartsAndMerges() throws IOException {
+    create(20);
+    sql("ALTER TABLE t UPDATE v = v + 10 WHERE p IN (7, 30) SETTINGS mutations_sync = 0");
+    sql("INSERT INTO t VALUES (7, 1), (8, 1), (30, 1)");
+    cutPower();
+    assertThat(sql(UNFINISHED)).isEqualTo("1");
+    sql("OPTIMIZE TABLE t PARTITION 8 SETTINGS optimize_throw_if_noop = 1");
+    engine.runBackgroundWork();
+    cutPower();
+    assertThat(sql(UNFINISHED)).isEqualTo("0");
+    assertThat(sql(MUTATED)).isEqualTo("7");
+    assertThat(sql("SELECT sum(v) FROM t SETTINGS apply_mutations_on_fly = 1")).isEqualTo("33");
+  }
+
+  @Test
+  void withoutAValidListOfItsPartitionsAMutationGivesTheSameRows() throws IOException {
+    create(20);
+    sql("ALTER TABLE t UPDATE v = v + 10 WHERE p = 7");
+    sql("INSERT INTO t VALUES (7, 1), (8, 1)");
+    sql("OPTIMIZE TABLE t FINAL");
+    AtomicFile.write(
+        storage().state().directory(),
+        "partitions_of_mutation_21.txt",
+        "format version: 1\n3\nhash: 0\n".getBytes(StandardCharsets.UTF_8));
+    cutPower();
+    assertThat(sql(UNFINISHED)).isEqualTo("19");
+    engine.runBackgroundWork();
+    assertThat(sql("SELECT sum(v) FROM t")).isEqualTo("32");
+  }
+
+  @Test
+  void aMutationIsForgottenBeforeItsConditionGetsAnotherMeaning() throws IOException {
+    create(20);
+    sql("DELETE FROM t WHERE a = 7");
+    assertThat(files()).contains("mutation_21.txt", "partitions_of_mutation_21.txt");
+    sql("ALTER TABLE t MODIFY COLUMN a UInt32 ALIAS p + 1");
+    assertThat(files()).noneMatch(name -> name.contains("mutation_21"));
+    assertThat(sql("SELECT count() FROM t")).isEqualTo("19");
+  }
+
+  @Test
+  void aMutationThatReadsADictionaryLeavesNothingOut() throws IOException {
+    create(20);
+    sql(
+        "CREATE DICTIONARY d (p UInt64, v Int64) PRIMARY KEY p SOURCE(CLICKHOUSE(TABLE t)) LAYOUT(HASHED()) LIFETIME(0)");
+    sql("ALTER TABLE t UPDATE v = dictGet('d', 'v', p) WHERE p = 7");
+    assertThat(sql(MUTATED).lines()).hasSize(20);
+  }
+
+  @Test
+  void waitingForAMutationWaitsForEarlierOnesInOtherPartitions() throws IOException {
+    create(20);
+    sql("ALTER TABLE t DELETE WHERE p = 7 SETTINGS mutations_sync = 0");
+    sql("ALTER TABLE t DELETE WHERE p = 99 SETTINGS mutations_sync = 1");
+    assertThat(sql("SELECT count() FROM t")).isEqualTo("19");
+    sql("DELETE FROM t WHERE p = 98");
+    assertThat(sql("SELECT sum(is_done) FROM system.mutations")).isEqualTo("3");
+  }
+
+  @Test
+  void aTransactionCommitsBesideAMutationOfAnotherPartition() throws IOException {
+    create(20);
+    Session session = new Session(engine);
+    session.update("BEGIN");
+    session.update("UPDATE t SET v = 100 WHERE p = 3");
+    session.update("INSERT INTO t VALUES (7, 1000)");
+    sql("DELETE FROM t WHERE p = 7");
+    session.update("COMMIT");
+    cutPower();
+    engine.runBackgroundWork();
+    assertThat(sql("SELECT sum(v) FROM t")).isEqualTo("1118");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void manyPartsStayDroppedWithoutEmptyOnes(boolean powerCut) throws IOException {
+    create(130);
+    Disk directory = storage().state().directory();
+    try (PartSnapshot reader = storage().state().partSet().snapshot()) {
+      sql("TRUNCATE TABLE t");
+      assertThat(files()).contains("0_1_1_0").doesNotContain("0_1_1_1");
+      if (powerCut) {
+        disk = disk.reboot();
+      }
+    }
+    engine.close();
+    if (!powerCut) {
+      assertThat(directory.list("")).noneMatch(file -> file.name().matches("dropped_.*|\\d.*"));
+    }
+    engine = open(0);
+    assertThat(sql("SELECT count() FROM t")).isEqualTo("0");
+  }
+
+  /** Regression: an insert of more than 32 parts left them to the next periodic look. */
+  @Test
+  @Timeout(60)
+  void oneInsertOfManyPartsStartsMergesWhileTheClockStands() throws Exception {
+    engine.close();
+    engine = open(1);
+    create(0);
+    engine.runBackgroundWork();
+    CountDownLatch merged = new CountDownLatch(1);
+    storage()
+        .state()
+        .partSet()
+        .watch(
+            part -> {
+              if (part.level() > 0) {
+                merged.countDown();
+              }
+            });
+    sql(
+        "INSERT INTO t SELECT 1, number FROM numbers(95) SETTINGS max_block_size = 1, max_insert_block_size = 1, min_insert_block_size_rows = 1");
+    merged.await();
+    engine.runBackgroundWork();
+    assertThat(engine.table("t").parts()).hasSizeLessThan(10);
+  }
+
+  @Test
+  void anIdleTableHasNoMergeThatASelectionAmongAllPartsFinds() throws IOException {
+    for (int i = 0; i < Seeds.count(4); i++) {
+      try (SmallThresholds small = SmallThresholds.draw(Seeds.seed() + i)) {
+        runHistory(Seeds.seed() + i);
+      }
+    }
+  }
+
+  private void runHistory(long seed) throws IOException {
+    SplittableRandom random = new SplittableRandom(seed);
+    sql(
+        "CREATE OR REPLACE TABLE t (p UInt32, v Int64, at DateTime) ENGINE = MergeTree PARTITION BY p ORDER BY ()"
+            + (seed % 2 == 0
+                ? " TTL at, at - 500 RECOMPRESS CODEC(ZSTD(1)) SETTINGS merge_with_ttl_timeout = 200, merge_with_recompression_ttl_timeout = 300"
+                : ""));
+    storage().state().resources().housekeeping().close();
+    for (int step = 0; step < 80; step++) {
+      String insert =
+          "INSERT INTO t SELECT number %% %d, 1, %d + number * 100 FROM numbers(8)"
+              .formatted(1 + random.nextInt(4), time.wallMillis() / 1000 + random.nextInt(9000));
+      switch (random.nextInt(14)) {
+        case 0 ->
+            sql(
+                "ALTER TABLE t UPDATE v = v + 1 WHERE p = %d SETTINGS mutations_sync = 0"
+                    .formatted(random.nextInt(4)));
+        case 1 -> sql("ALTER TABLE t DROP PARTITION " + random.nextInt(4));
+        case 2 ->
+            sql(
+                "ALTER TABLE t MODIFY SETTING min_age_to_force_merge_seconds = %d, min_age_to_force_merge_on_partition_only = %d"
+                    .formatted(random.nextInt(3) * 200, random.nextInt(2)));
+        case 3 -> {
+          Session session = new Session(engine);
+          session.update("BEGIN");
+          Texts.tsv(session, engine.allocator(), "SELECT count() FROM t");
+          sql(insert);
+          engine.runBackgroundWork();
+          session.update("ROLLBACK");
+        }
+        case 4, 5, 6, 7, 8 -> sql(insert);
+        default -> {
+          time.advance(Duration.ofMillis(random.nextLong(1000L << random.nextInt(13))));
+          assertThat(storage().isIdle() && anyMerge()).as("seed %d, step %d", seed, step).isFalse();
+        }
+      }
+      storage().clean();
+      engine.runBackgroundWork();
+      assertThat(anyMerge()).as("seed %d, step %d", seed, step).isFalse();
+      PartSet parts = storage().state().partSet();
+      parts.checkInvariants();
+      assertThat(parts.active())
+          .allMatch(part -> storage().state().mutations().pending(part.name()).isEmpty());
+      assertThat(parts.totals().rowCount()).isEqualTo(storage().rowCount());
+    }
+  }
+
+  private boolean anyMerge() throws IOException {
+    PartSet parts = storage().state().partSet();
+    return MergeChooser.of(
+            MergeSettings.of(storage().create().settings()),
+            new SplittableRandom(1),
+            new ScheduledMergeSelector(List.of()))
+        .next(
+            storage()
+                .merges()
+                .situation(
+                    parts.active(),
+                    new TablePredicate(
+                        Set.of(), Set.of(), OptionalLong.empty(), parts.uncoveredInactive())))
+        .merge()
+        .isPresent();
+  }
+}

@@ -1,0 +1,115 @@
+package io.coppice.engine.table;
+
+import io.coppice.engine.store.Patches;
+import io.coppice.merge.select.CandidatePart;
+import io.coppice.merge.select.MergePredicate;
+import io.coppice.merge.select.TablePredicate;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * The parts of some partitions of a plain table at one moment, and which of them may be merged.
+ *
+ * @param away parts that are in use or left alone for now
+ * @param hindered whether an obstacle can go while the active parts stay the same
+ */
+record MergeSurvey(
+    List<Part> parts, Set<PartName> away, Map<String, MergePredicate> byPartition, boolean hindered)
+    implements MergePredicate {
+  /**
+   * @param partitions in order
+   * @param inBackground whether merges keep to the snapshots of open transactions
+   */
+  static MergeSurvey of(
+      TableState table,
+      TableState.Present present,
+      Collection<String> partitions,
+      Function<List<PartName>, Set<PartName>> awayAmong,
+      boolean inBackground) {
+    PartSet set = table.partSet();
+    List<Part> parts = new ArrayList<>();
+    Set<PartName> away = new HashSet<>();
+    Map<String, MergePredicate> predicates = new HashMap<>();
+    boolean hindered = false;
+    for (String partition : partitions) {
+      // Before the parts are listed, so that work which ends meanwhile is either seen or waited
+      // for.
+      away.addAll(awayAmong.apply(set.activeIn(partition).stream().map(Part::name).toList()));
+      List<Part> settled = table.arriving().settled(set, partition);
+      hindered |= settled.size() < set.activeIn(partition).size();
+      if (settled.isEmpty()) {
+        continue;
+      }
+      List<PartName> names = settled.stream().map(Part::name).toList();
+      PartName first = names.get(0);
+      parts.addAll(settled);
+
+      List<Long> borders = new ArrayList<>();
+      present.mutations().all().stream()
+          .filter(one -> one.reaches(first))
+          .forEach(one -> borders.add(one.number()));
+      if (first.patch()) {
+        String patched = first.patchedPartition().orElseThrow();
+        // In this order, a merge that ends meanwhile counts as busy or by its result.
+        Set<PartName> busy =
+            awayAmong.apply(set.activeIn(patched).stream().map(Part::name).toList());
+        borders.addAll(
+            Patches.borders(
+                first,
+                Stream.concat(set.activeIn(patched).stream(), settled.stream())
+                    .map(Part::name)
+                    .toList(),
+                busy));
+      }
+      // One of level 0 keeps no merge from closing its gap.
+      List<PartName> others = set.uncoveredInactive(partition);
+      // What a merge writes is as the table is now: it may not be changed once more.
+      List<PartName> waiting = names.stream().filter(present::changes).toList();
+      List<TableContents> snapshots = inBackground ? table.publisher().pinned() : List.of();
+      predicates.put(
+          partition,
+          SnapshotBorders.around(
+              new TablePredicate(waiting, borders, OptionalLong.empty(), others),
+              settled,
+              snapshots));
+      hindered |=
+          first.patch()
+              || !others.isEmpty()
+              || snapshots.stream().anyMatch(one -> !settled.stream().allMatch(one::hasRowsOf));
+    }
+    return new MergeSurvey(parts, away, predicates, hindered || !away.isEmpty());
+  }
+
+  MergeSurvey without(Set<PartName> more) {
+    Set<PartName> all = new HashSet<>(away);
+    all.addAll(more);
+    return new MergeSurvey(parts, all, byPartition, hindered);
+  }
+
+  @Override
+  public Optional<String> against(CandidatePart part) {
+    return away.contains(part.name())
+        ? Optional.of("part " + part.name() + " is being merged or mutated")
+        : byPartition.get(part.name().partition()).against(part);
+  }
+
+  @Override
+  public Optional<String> against(CandidatePart left, CandidatePart right) {
+    String partition = left.name().partition();
+    return partition.equals(right.name().partition())
+        ? byPartition.get(partition).against(left, right)
+        : Optional.of("the parts are of two partitions");
+  }
+}
