@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * this JVM's class path, with the script's flags but without its archive of classes. Both take
  * {@code COPPICE_OPTS}.
  */
-final class ServerProcess implements AutoCloseable {
+public final class ServerProcess implements AutoCloseable {
   private static final String READY = "ready for statements at ";
   private static final String FLAGS =
       " -XX:+UseParallelGC -XX:-UsePerfData"
@@ -69,7 +69,8 @@ final class ServerProcess implements AutoCloseable {
   }
 
   /** A server with a configuration file. */
-  ServerProcess(Path directory, Optional<Path> config) throws IOException, InterruptedException {
+  public ServerProcess(Path directory, Optional<Path> config)
+      throws IOException, InterruptedException {
     process =
         new ProcessBuilder(command(directory, config))
             .redirectError(ProcessBuilder.Redirect.INHERIT)
@@ -140,7 +141,7 @@ final class ServerProcess implements AutoCloseable {
   }
 
   /** The answer to a statement, by the light client that also asks the ClickHouse servers. */
-  String text(String sql) throws IOException {
+  public String text(String sql) throws IOException {
     byte[] body = sql.getBytes(StandardCharsets.UTF_8);
     HttpURLConnection http = (HttpURLConnection) address.toURL().openConnection();
     http.setDoOutput(true);

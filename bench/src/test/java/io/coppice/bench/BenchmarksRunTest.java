@@ -3,6 +3,7 @@ package io.coppice.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.bench.embedding.ParquetScans;
+import io.coppice.bench.size.ManyParts;
 import io.coppice.engine.Durability;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -84,6 +85,20 @@ class BenchmarksRunTest {
         .run(new PrintStream(out, true, StandardCharsets.UTF_8));
     assertThat(out.toString(StandardCharsets.UTF_8))
         .contains("| zstd Q1 |", "| folder one month |", "| geometric mean");
+  }
+
+  @Test
+  @Tag("peer")
+  void manyPartsGiveTheRightAnswersInBothEngines() throws Exception {
+    System.setProperty("coppice.bench.dir", data.toString());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    new ManyParts(
+            new PrintStream(out, true, StandardCharsets.UTF_8),
+            "--parts 20 --peer-parts 20 --idle 0".split(" ", -1))
+        .run();
+    assertThat(out.toString(StandardCharsets.UTF_8).lines())
+        .filteredOn(line -> line.startsWith("| TRUNCATE |"))
+        .hasSize(2);
   }
 
   @Test

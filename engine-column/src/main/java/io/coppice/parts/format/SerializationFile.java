@@ -110,7 +110,21 @@ public record SerializationFile(
 
   /** Info of {@code column}, empty if it is not listed: then it is in full. */
   public Optional<Info> info(String column) {
-    return columns.stream().filter(c -> c.name().equals(column)).findFirst().map(Column::info);
+    int from = 0;
+    int to = columns.size();
+    while (from < to) {
+      int middle = (from + to) >>> 1;
+      Column there = columns.get(middle);
+      if (there.name().equals(column)) {
+        return Optional.of(there.info());
+      }
+      if (Utf8Order.INSTANCE.compare(there.name(), column) < 0) {
+        from = middle + 1;
+      } else {
+        to = middle;
+      }
+    }
+    return Optional.empty();
   }
 
   /** Whether strings have their sizes in a stream of their own. */

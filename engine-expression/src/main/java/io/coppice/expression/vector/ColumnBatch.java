@@ -2,7 +2,9 @@ package io.coppice.expression.vector;
 
 import io.coppice.parts.column.IndexedVector;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -15,6 +17,11 @@ import org.apache.arrow.vector.types.pojo.Schema;
  */
 public record ColumnBatch(
     Schema schema, List<BatchColumn> columns, int rows, DictionaryResults results) {
+  private static final int MAX_SEARCHED_FIELDS = 32;
+
+  /** The first place of each name in a schema. */
+  record Places(Schema schema, Map<String, Integer> byName) {}
+
   /** The vectors of an Arrow batch, which are borrowed. */
   public static ColumnBatch of(VectorSchemaRoot batch, BatchMemory memory) {
     return new ColumnBatch(
@@ -37,12 +44,29 @@ public record ColumnBatch(
 
   private int place(String name) {
     List<Field> fields = schema.getFields();
+    if (fields.size() > MAX_SEARCHED_FIELDS) {
+      return placeAmongMany(name);
+    }
     for (int i = 0; i < fields.size(); i++) {
       if (fields.get(i).getName().equals(name)) {
         return i;
       }
     }
     return -1;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // comparing schemas would cost more than the search
+  private int placeAmongMany(String name) {
+    Places places = results.places;
+    if (places == null || places.schema() != schema) {
+      Map<String, Integer> byName = new HashMap<>();
+      for (int i = 0; i < schema.getFields().size(); i++) {
+        byName.putIfAbsent(schema.getFields().get(i).getName(), i);
+      }
+      places = new Places(schema, byName);
+      results.places = places;
+    }
+    return places.byName().getOrDefault(name, -1);
   }
 
   /** Other columns that the same thread has made from these. */

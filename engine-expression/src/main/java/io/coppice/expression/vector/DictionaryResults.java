@@ -15,6 +15,9 @@ import java.util.function.Supplier;
  * statement. Confined to one thread at a time.
  */
 public final class DictionaryResults {
+  /** Of the thread's last wide batch; null before. */
+  ColumnBatch.Places places;
+
   private final Map<Object, Entry> entries = new IdentityHashMap<>(4);
   private final Map<Object, Object> states = new IdentityHashMap<>(4);
 

@@ -692,10 +692,11 @@ public final class PartInspector {
       rowCount = part.columns().isEmpty() ? part.rowCount() : 0;
       Optional<CompactSizes> sizes = part.compact() ? compactSizes(part) : Optional.empty();
       List<String> names = List.copyOf(part.columns().keySet());
+      Scan whole = Scan.of(part); // the columns of a Compact part share their marks
       for (int i = 0; i < names.size(); i++) {
         String column = names.get(i);
         if (part.readable(column)) {
-          column(part, column, sizes, i);
+          column(part, part.compact() ? whole : Scan.of(part), column, sizes, i);
         }
       }
       if (part.columns().keySet().stream().noneMatch(part::readable)) {
@@ -704,7 +705,8 @@ public final class PartInspector {
       part.serialization().ifPresent(file -> defaults(part, file));
     }
 
-    private void column(LoadedPart part, String column, Optional<CompactSizes> sizes, int index) {
+    private void column(
+        LoadedPart part, Scan scan, String column, Optional<CompactSizes> sizes, int index) {
       List<String> own = filesOf(part, column);
       boolean excused = own.stream().anyMatch(faulty::contains);
       boolean read =
@@ -713,7 +715,7 @@ public final class PartInspector {
               excused,
               () -> {
                 long rows = 0;
-                try (BatchStream batches = Scan.of(part).columns(column).open(allocator);
+                try (BatchStream batches = scan.columns(column).open(allocator);
                     StreamSizes encoded = StreamSizes.of(part, column, allocator)) {
                   while (batches.next()) {
                     progress.run();

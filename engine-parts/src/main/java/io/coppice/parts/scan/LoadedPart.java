@@ -53,6 +53,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
@@ -120,6 +121,9 @@ public final class LoadedPart {
 
   private final Object identity = new Object();
   private final CachedPart cached;
+
+  /** Of a patch part; null until it is first read. All views of the part share it. */
+  final AtomicReference<PatchedColumn.RowsByPart> rowsByPart;
 
   /**
    * A column of a part as its table has it, which was altered since.
@@ -199,6 +203,7 @@ public final class LoadedPart {
     this.hiddenIndexes = Set.of();
     this.kept = new ConcurrentHashMap<>(0);
     this.cached = new CachedPart();
+    this.rowsByPart = new AtomicReference<>();
     this.patches = List.of();
     SortedMap<String, Long> present = new TreeMap<>();
     List<Disk.Entry> entries = opened.entries();
@@ -368,6 +373,7 @@ public final class LoadedPart {
     this.patches = List.copyOf(by);
     this.kept = part.kept;
     this.cached = part.cached;
+    this.rowsByPart = part.rowsByPart;
     this.hiddenIndexes = Set.copyOf(hidden);
     this.projections = part.projections.at(disk);
     this.seen = part.seen;
@@ -394,6 +400,7 @@ public final class LoadedPart {
     this.patches = part.patches;
     this.kept = part.kept;
     this.cached = part.cached;
+    this.rowsByPart = part.rowsByPart;
     this.projections = part.projections;
     this.name = part.name;
     this.disk = part.disk;

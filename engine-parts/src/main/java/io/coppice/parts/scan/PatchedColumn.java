@@ -8,10 +8,13 @@ import io.coppice.parts.column.Vectors;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
@@ -40,7 +43,7 @@ final class PatchedColumn implements AutoCloseable {
     this.values = values;
   }
 
-  /** A row of a patch: which patch, where, and of which update. */
+  /** A row of a patch: which patch, where in the granules that were read, and of which update. */
   private record Source(int patch, int row, long version) {
     Source orNewer(Source other) {
       return other.version >= version ? other : this;
@@ -49,6 +52,49 @@ final class PatchedColumn implements AutoCloseable {
 
   /** The block that a row came in, and its place there. */
   private record Origin(long block, long offset) {}
+
+  /** Rows of a patch, with both ends. */
+  private record Span(long first, long last) {
+    Span with(Span other) {
+      return new Span(Math.min(first, other.first), Math.max(last, other.last));
+    }
+  }
+
+  /** Where a patch has the rows of each part, so that no part reads all of it. Immutable. */
+  static final class RowsByPart {
+    private final NavigableMap<PartName, Span> spans = new TreeMap<>();
+
+    private RowsByPart(LoadedPart patch, BufferAllocator allocator) throws IOException {
+      Map<String, Span> found = new HashMap<>();
+      try (StoredColumns stored = new StoredColumns(patch, allocator);
+          VarCharVector parts =
+              (VarCharVector) stored.read(VirtualColumns.PART, 0, patch.granuleCount())) {
+        for (int row = 0; row < parts.getValueCount(); row++) {
+          found.merge(
+              new String(parts.get(row), StandardCharsets.UTF_8), new Span(row, row), Span::with);
+        }
+      }
+      found.forEach((name, span) -> spans.put(PartName.parseAny(name), span));
+    }
+
+    /** A span with all rows of a part and of those that it was made of. */
+    private static Optional<Span> of(LoadedPart patch, PartName part, BufferAllocator allocator)
+        throws IOException {
+      if (patch.rowsByPart.get() == null) {
+        patch.rowsByPart.set(new RowsByPart(patch, allocator));
+      }
+      return patch
+          .rowsByPart
+          .get()
+          .spans
+          .subMap(
+              new PartName(part.partition(), part.minBlock(), part.minBlock(), 0),
+              new PartName(part.partition(), part.maxBlock(), Long.MAX_VALUE, 0))
+          .values()
+          .stream()
+          .reduce(Span::with);
+    }
+  }
 
   /** Reads what the patches of a part say of a column. */
   static PatchedColumn read(
@@ -59,10 +105,19 @@ final class PatchedColumn implements AutoCloseable {
     boolean read = false;
     try {
       for (LoadedPart patch : part.patches()) {
-        if (patch.holds(column) && patch.rowCount() > 0) {
-          place(part, patch, given.size(), newest, allocator);
+        Optional<Span> span =
+            patch.holds(column) && patch.rowCount() > 0
+                ? RowsByPart.of(patch, PartName.parseAny(part.name()), allocator)
+                : Optional.empty();
+        if (span.isPresent()) {
+          place(part, patch, span.get(), given.size(), newest, allocator);
           try (StoredColumns stored = new StoredColumns(patch, allocator)) {
-            given.add(stored.read(column, type, 0, patch.granuleCount()));
+            given.add(
+                stored.read(
+                    column,
+                    type,
+                    patch.granuleOf(span.get().first()),
+                    patch.granuleOf(span.get().last()) + 1));
           }
         }
       }
@@ -89,21 +144,24 @@ final class PatchedColumn implements AutoCloseable {
   private static void place(
       LoadedPart part,
       LoadedPart patch,
+      Span span,
       int number,
       Map<Long, Source> newest,
       BufferAllocator allocator)
       throws IOException {
     Map<Origin, Source> byOrigin = new HashMap<>();
     PartName name = PartName.parseAny(part.name());
-    int granules = patch.granuleCount();
+    int from = patch.granuleOf(span.first());
+    int to = patch.granuleOf(span.last()) + 1;
+    long start = patch.granuleStart(from);
     try (StoredColumns stored = new StoredColumns(patch, allocator);
-        VarCharVector parts = (VarCharVector) stored.read(VirtualColumns.PART, 0, granules);
-        UInt8Vector versions = (UInt8Vector) stored.read("_part_data_version", 0, granules);
-        UInt8Vector offsets = (UInt8Vector) stored.read(PART_OFFSET, 0, granules);
-        UInt8Vector blocks = (UInt8Vector) stored.read(VirtualColumns.BLOCK_NUMBER, 0, granules);
-        UInt8Vector inBlock = (UInt8Vector) stored.read(VirtualColumns.BLOCK_OFFSET, 0, granules)) {
+        VarCharVector parts = (VarCharVector) stored.read(VirtualColumns.PART, from, to);
+        UInt8Vector versions = (UInt8Vector) stored.read("_part_data_version", from, to);
+        UInt8Vector offsets = (UInt8Vector) stored.read(PART_OFFSET, from, to);
+        UInt8Vector blocks = (UInt8Vector) stored.read(VirtualColumns.BLOCK_NUMBER, from, to);
+        UInt8Vector inBlock = (UInt8Vector) stored.read(VirtualColumns.BLOCK_OFFSET, from, to)) {
       Map<String, PartName> known = new HashMap<>();
-      for (int row = 0; row < parts.getValueCount(); row++) {
+      for (int row = (int) (span.first() - start); row <= span.last() - start; row++) {
         // A merged patch has rows of several updates, and other patches those between them.
         Source source = new Source(number, row, versions.get(row));
         if (source.version() <= name.dataVersion()) {
@@ -111,8 +169,7 @@ final class PatchedColumn implements AutoCloseable {
         }
         PartName of =
             known.computeIfAbsent(
-                new String(parts.get(row), java.nio.charset.StandardCharsets.UTF_8),
-                PartName::parseAny);
+                new String(parts.get(row), StandardCharsets.UTF_8), PartName::parseAny);
         if (of.equals(name) || (!hasIds(part) && isMutationOf(name, of))) {
           newest.merge(offsets.get(row), source, Source::orNewer);
         } else if (name.covers(of)) {

@@ -1178,6 +1178,9 @@ public final class Scan {
   }
 
   private Map<String, DataType> visibleTypes() {
+    if (wishes.table.isEmpty() && wishes.parts.size() == 1) {
+      return wishes.parts.get(0).columns();
+    }
     Map<String, DataType> types = new LinkedHashMap<>();
     if (wishes.table.isPresent()) {
       for (ColumnDefinition column : wishes.table.get().columns()) {

@@ -215,7 +215,7 @@ class StatementFaultsTest {
   private static Site tables;
   private static Site tieredTables;
 
-  private static List<String> schema(String settings) {
+  static List<String> schema(String settings) {
     String dedup = settings + ", non_replicated_deduplication_window = 100";
     List<String> all = new ArrayList<>(List.of("CREATE DATABASE d"));
     Map.of(
@@ -257,7 +257,7 @@ class StatementFaultsTest {
     LOG.setLevel(null);
   }
 
-  private static List<String> all() {
+  static List<String> all() {
     return Stream.concat(WHOLE.stream(), RESUMABLE.stream()).toList();
   }
 

@@ -35,8 +35,13 @@ public final class PartitionAgenda {
     awake.add(partition);
   }
 
-  public synchronized boolean hasHindered() {
-    return !hindered.isEmpty();
+  public synchronized int hinderedCount() {
+    return hindered.size();
+  }
+
+  /** Wakes the partition that has been hindered for longest. */
+  public synchronized void wakeFirstHindered() {
+    hindered.stream().findFirst().ifPresent(this::wake);
   }
 
   public synchronized void wakeHindered() {

@@ -91,11 +91,13 @@ final class BackupRoutes {
             .mapToLong(one -> reach(one).filter(spools::contains).count())
             .max()
             .orElse(0);
+    boolean oneTable = elements.size() == 1 && elements.get(0) instanceof Backup.OfTable;
     boolean throughViews =
-        registry.storages().stream()
-            .map(Storage::name)
-            .filter(table -> !registry.materializedViewsOf(table).isEmpty())
-            .anyMatch(table -> reach(table).filter(this::holdsSelectedRows).count() > 1);
+        (!oneTable || depth > 0)
+            && registry.storages().stream()
+                .map(Storage::name)
+                .filter(table -> !registry.materializedViewsOf(table).isEmpty())
+                .anyMatch(table -> reach(table).filter(this::holdsSelectedRows).count() > 1);
     return new BackupSource.Routes((int) depth, throughViews);
   }
 

@@ -29,7 +29,10 @@ import java.util.concurrent.TimeUnit;
  */
 final class MergeSearch {
   /** The best merge is chosen among so many partitions that have one. They take turns. */
-  private static final int MAX_COMPARED = 16;
+  private static final int MAX_COMPARED = 8;
+
+  /** While a merge runs, a search retries so many hindered partitions. Its end brings another. */
+  private static final int MAX_RETRIED = 4;
 
   private static final long MIN_SLEEP_MILLIS = 1000;
   private static final long HINDERED_NANOS = Duration.ofSeconds(5).toNanos();
@@ -87,16 +90,23 @@ final class MergeSearch {
       throws IOException {
     follow(present);
     lookedAt = 0;
-    if (time.monotonicNanos() - retriedNanos < HINDERED_NANOS) {
-      boolean retry = thorough && agenda.hasHindered();
-      Optional<MergeDecision.Merge> merge = amongAwake(present);
-      if (merge.isPresent() || !retry) {
-        return merge;
-      }
+    boolean retriesAll = time.monotonicNanos() - retriedNanos >= HINDERED_NANOS;
+    if (retriesAll) {
+      agenda.wakeHindered();
     }
-    retriedNanos = time.monotonicNanos();
-    agenda.wakeHindered();
-    return amongAwake(present);
+    int retries = thorough ? agenda.hinderedCount() : 0;
+    if (retries > MAX_RETRIED && !merges.now().isEmpty()) {
+      retries = MAX_RETRIED;
+    }
+    Optional<MergeDecision.Merge> merge = amongAwake(present);
+    for (; merge.isEmpty() && retries > 0; retries--) {
+      agenda.wakeFirstHindered();
+      merge = amongAwake(present);
+    }
+    if (retriesAll) {
+      retriedNanos = time.monotonicNanos();
+    }
+    return merge;
   }
 
   private void follow(TableState.Present present) {

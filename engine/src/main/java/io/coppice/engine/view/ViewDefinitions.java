@@ -453,11 +453,13 @@ public final class ViewDefinitions {
     Map<String, Alter.Command> freed = ViewRules.freed(commands);
     for (Storage reader : freed.isEmpty() ? List.<Storage>of() : tables.storages()) {
       Optional<Query.Body> query = queryOver(reader, table.name());
+      if (query.isEmpty()) {
+        continue;
+      }
       boolean plain = reader.create().view().filter(view -> !view.materialized()).isPresent();
       freed.forEach(
           (column, command) -> {
-            if (query.isPresent()
-                && (!plain || command instanceof Alter.RenameColumn)
+            if ((!plain || command instanceof Alter.RenameColumn)
                 && needs(reader, query.get(), table, column)) {
               throw EngineException.of(
                   ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,

@@ -1,0 +1,6 @@
+/**
+ * Benchmarks of size.
+ *
+ * <p>Internal package.
+ */
+package io.coppice.bench.size;
