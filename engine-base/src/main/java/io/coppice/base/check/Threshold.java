@@ -163,14 +163,23 @@ public enum Threshold {
   /** More groups are partitioned if the second batch adds nearly as many as the first. */
   GROUP_GROWING(20_000, 1, 32),
 
-  /** More groups are partitioned early in a scan, if they have few rows each. */
-  GROUP_EARLY_IN_SCAN(1 << 17, 1, 64),
+  /** More groups are partitioned if they have few rows each, or if one thread aggregates them. */
+  GROUP_MANY(100_000, 1, 256),
 
-  /** More groups of a scan are always partitioned. */
-  GROUP_MANY_IN_SCAN(2 << 20, 1, 256),
+  /** No more groups are too few to keep the threads of partitions busy. */
+  GROUP_VERY_FEW(64, 1, 4),
 
-  /** More groups are partitioned if their input cannot be read again. */
-  GROUP_MANY_IN_CHAIN(100_000, 1, 256),
+  /** More groups of a large input are always partitioned. */
+  GROUP_TOO_MANY(1 << 20, 1, 256),
+
+  /** Larger states are partitioned early in their input, because merging them costs too much. */
+  GROUP_LARGE_BYTES(16 << 20, 256, 65_536),
+
+  /** States go to their partitions in two stages if groups times partitions are more. */
+  GROUP_SHARED_STEPS(1 << 23, 16, 4096),
+
+  /** Partitioned rows of this size are aggregated before the input ends, if their keys repeat. */
+  GROUP_WAITING_BYTES(64 << 20, 256, 16_384),
 
   /** A batch of partitioned rows ends at this size, because ordering it takes as much again. */
   GROUP_SCATTERED_BYTES(4 << 20, 256, 4096),
@@ -276,6 +285,9 @@ public enum Threshold {
 
   /** The index of more rows is read ahead, because it leaves a core's cache. */
   JOIN_CACHED_ROWS(1 << 14, 0, 16),
+
+  /** A larger build side gives codes to strings that repeat, while it is read. */
+  JOIN_CODED_ROWS(1 << 20, 1, 256),
 
   /** The rows of an ASOF index that one thread orders at once. */
   JOIN_ASOF_PIECE_ROWS(1 << 17, 2, 64),

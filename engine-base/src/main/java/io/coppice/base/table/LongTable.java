@@ -51,6 +51,8 @@ public final class LongTable {
 
   private int count;
 
+  private boolean cold;
+
   /** Nobody reads it; written so that what {@link #touch} reads is read. */
   @SuppressWarnings("UnusedVariable") // the write is its use
   private long touched;
@@ -66,6 +68,15 @@ public final class LongTable {
             * Math.max(
                 Math.min(4L * keys + 16, Threshold.TABLE_CACHED_WORDS.size() / 8), keys * 7L / 4));
     return table;
+  }
+
+  /** Says that this is one of many tables, which together do not fit the processor's caches. */
+  public void expectCacheMisses() {
+    cold = true;
+  }
+
+  private boolean missesCache() {
+    return cold || Threshold.TABLE_CACHED_WORDS.isExceededBy(slots.length);
   }
 
   /** How many keys there are. */
@@ -95,10 +106,10 @@ public final class LongTable {
       return count - before;
     }
     reserve(bits, count + (long) size);
-    int step = Threshold.TABLE_CACHED_WORDS.isExceededBy(slots.length) ? AHEAD : size;
+    int step = missesCache() ? AHEAD : size;
     for (int from = 0; from < size; from += step) {
       int to = Math.min(size, from + step);
-      if (Threshold.TABLE_CACHED_WORDS.isExceededBy(slots.length)) {
+      if (missesCache()) {
         touch(keys, from, to);
       }
       if (bits == NARROW_BITS) {
@@ -200,8 +211,8 @@ public final class LongTable {
   /** Makes the table one for so many keys of so many bits. */
   private void reserve(int bits, long keys) {
     int words = bits == NARROW_BITS ? 1 : 2;
-    long wanted = Math.max(64, Long.highestOneBit(keys * 2) * 2) * words;
-    if (!Threshold.TABLE_CACHED_WORDS.isReachedBy(wanted)) {
+    long wanted = Math.max(64, Long.highestOneBit(cold ? keys * 3 / 2 : keys * 2) * 2) * words;
+    if (!cold && !Threshold.TABLE_CACHED_WORDS.isReachedBy(wanted)) {
       wanted *= 2;
     }
     if (bits != keyBits || wanted > slots.length) {
@@ -312,10 +323,10 @@ public final class LongTable {
       }
       return;
     }
-    int step = Threshold.TABLE_CACHED_WORDS.isExceededBy(slots.length) ? AHEAD : size;
+    int step = missesCache() ? AHEAD : size;
     for (int from = 0; from < size; from += step) {
       int to = Math.min(size, from + step);
-      if (Threshold.TABLE_CACHED_WORDS.isExceededBy(slots.length)) {
+      if (missesCache()) {
         touch(keys, from, to);
       }
       for (int i = from; i < to; i++) {

@@ -44,6 +44,7 @@ public final class GroupTable {
   private BytesTable table;
   private int[] groups = new int[0];
   private int count;
+  private boolean cold;
 
   /** Groups of rows by keys of these types, one or more. */
   public GroupTable(List<DataType> types) {
@@ -55,10 +56,23 @@ public final class GroupTable {
 
   private void begin(Way next) {
     way = next;
-    longs = new LongTable();
+    emptyLongs();
     hashes = next == Way.HASHED ? new RowHashes() : null;
     equality = next == Way.HASHED ? new RowEquality() : null;
     table = next == Way.BYTES ? new BytesTable() : null;
+  }
+
+  private void emptyLongs() {
+    longs = new LongTable();
+    if (cold) {
+      longs.expectCacheMisses();
+    }
+  }
+
+  /** See {@link LongTable#expectCacheMisses}. */
+  public void expectCacheMisses() {
+    cold = true;
+    longs.expectCacheMisses();
   }
 
   /** How many groups there are. */
@@ -137,6 +151,9 @@ public final class GroupTable {
       keys.get(key).add(column.values(), column.places() == null ? fresh : places, found);
     }
     for (int key = 0; way == Way.HASHED && found < size && key < keys.size(); key++) {
+      if (cold) {
+        equality.readAhead(keys.get(key).view(), groups, first, size);
+      }
       if (!equality.allEqual(given.get(key), first, size, keys.get(key).view(), groups)) {
         keys.forEach(one -> one.truncate(count));
         return false;
@@ -198,7 +215,7 @@ public final class GroupTable {
     if (!repacked) {
       begin(nextWay());
     } else {
-      longs = new LongTable();
+      emptyLongs();
     }
     while (!enter(known)) {
       begin(nextWay());

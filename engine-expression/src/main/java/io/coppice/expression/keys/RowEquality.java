@@ -60,6 +60,22 @@ public final class RowEquality {
     return true;
   }
 
+  /** Reads both ends of some kept strings, so that their cache misses overlap. */
+  void readAhead(Values kept, int[] named, int first, int size) {
+    if (kept instanceof Values.Strings strings && strings.bytes.length > 0) {
+      byte[] bytes = strings.bytes;
+      int[] offsets = strings.offsets;
+      int last = bytes.length - 1;
+      for (int i = 0; i < size; i++) {
+        rows[i] = offsets[named[first + i]];
+      }
+      for (int i = 0; i < size; i++) {
+        rows[i] =
+            bytes[Math.min(last, rows[i])] + bytes[Math.min(last, offsets[named[first + i] + 1])];
+      }
+    }
+  }
+
   private boolean allEqualNumbers(
       NumberBuffer numbers, int[] places, int first, int size, NumberBuffer kept, int[] named) {
     if (places == null) {

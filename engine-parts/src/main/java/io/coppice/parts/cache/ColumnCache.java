@@ -27,6 +27,10 @@ import java.util.function.LongSupplier;
  * itself instead of thrashing. A library's cache would decide only after the segment had been
  * compacted.
  *
+ * <p>Keeping a segment doubles the cost of reading it. So a large statement keeps only a tenth of
+ * what it reads, and one segment for each hit. A few runs fill the cache, and none is much slower
+ * than a run without it.
+ *
  * <p>The cache uses only memory that nothing else needs. It never counts against a statement, and
  * it {@linkplain #shrink shrinks} when statements take more. The garbage collector may drop chunks
  * too, so the cache cannot fill the heap. A part leaves when it is {@linkplain CachedPart#retire
@@ -41,6 +45,12 @@ public final class ColumnCache implements Heap.Cache {
 
   /** The chunks that only remember reads may take one in so many bytes of the limit. */
   private static final int HISTORY_SHARE = 32;
+
+  /** Any statement may add so many segments, which are about 32 million values. */
+  static final int FREE_ADMISSIONS = 4096;
+
+  /** A larger statement adds one in so many of the segments that it reads from files. */
+  private static final int MISSES_OF_ADMISSION = 10;
 
   /** Marks a segment that is not to be admitted again. */
   private static final long REFUSED = -1;
@@ -69,10 +79,20 @@ public final class ColumnCache implements Heap.Cache {
    */
   public record Segment(CompactColumn column, long storedBytes) {}
 
-  /** Gives the scans of one statement the same number. */
+  /** Gives the scans of one statement the same number, and limits what they add to the cache. */
   public static final class Statement {
     /** Guarded by the cache; 0 before the first scan. */
     private long scan;
+
+    private final LongAdder hitCount = new LongAdder();
+    private long missCount;
+    private long admittedCount;
+
+    /** Keeping a segment costs about as much as a hit saves. The caller holds the cache's lock. */
+    private boolean mayAdmit() {
+      return admittedCount
+          < Math.max(FREE_ADMISSIONS, missCount / MISSES_OF_ADMISSION + hitCount.sum());
+    }
   }
 
   private record Key(CachedPart part, Object column, int segmentRows, int chunk) {}
@@ -120,12 +140,12 @@ public final class ColumnCache implements Heap.Cache {
     this.freeBytes = freeBytes;
   }
 
-  /** The number of a statement's scans, for {@link #column}. */
-  public synchronized long beginScan(Statement statement) {
+  /** Numbers a statement at its first scan, before {@link #column}. */
+  public synchronized Statement beginScan(Statement statement) {
     if (statement.scan == 0) {
       statement.scan = ++scans;
     }
-    return statement.scan;
+    return statement;
   }
 
   /**
@@ -133,24 +153,26 @@ public final class ColumnCache implements Heap.Cache {
    *
    * @param column equal for the same values of the part
    */
-  public Column column(CachedPart part, Object column, long scan) {
-    return new Column(part, column, scan);
+  public Column column(CachedPart part, Object column, Statement statement) {
+    return new Column(part, column, statement);
   }
 
   /** The segments of one column of one part. Confined to one thread. */
   public final class Column {
     private final CachedPart part;
     private final Object name;
+    private final Statement statement;
     private final long scan;
     private Chunk chunk;
 
     /** The scan that read the segment of the last {@link #admits} before. */
     private long previous;
 
-    private Column(CachedPart part, Object name, long scan) {
+    private Column(CachedPart part, Object name, Statement statement) {
       this.part = part;
       this.name = name;
-      this.scan = scan;
+      this.statement = statement;
+      this.scan = statement.scan;
     }
 
     private Chunk chunkOf(int segment) {
@@ -169,6 +191,7 @@ public final class ColumnCache implements Heap.Cache {
       Segment found = content == null ? null : content.segments.get(segment % CHUNK_SEGMENTS);
       if (found != null) {
         hits.increment();
+        statement.hitCount.increment();
       }
       return found;
     }
@@ -178,12 +201,18 @@ public final class ColumnCache implements Heap.Cache {
       misses.increment();
       long[] lastRead = chunkOf(segment).lastRead;
       synchronized (ColumnCache.this) {
+        statement.missCount++;
         previous = lastRead[segment % CHUNK_SEGMENTS];
         if (!chunk.listed || previous == REFUSED || previous == scan) {
           return false;
         }
         lastRead[segment % CHUNK_SEGMENTS] = scan;
-        return previous != 0 && makeRoom(expectedBytes, Math.min(previous, scan));
+        boolean admitted =
+            previous != 0
+                && statement.mayAdmit()
+                && makeRoom(expectedBytes, Math.min(previous, scan));
+        statement.admittedCount += admitted ? 1 : 0;
+        return admitted;
       }
     }
 

@@ -6,6 +6,8 @@ import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -24,7 +26,7 @@ public final class RunReader<S extends BatchSink> implements AutoCloseable {
   private static final int PEAK_FACTOR = 4;
 
   private final RunSource source;
-  private final Supplier<S> sinks;
+  private final IntFunction<S> sinks;
   private final Finish<S> finish;
   private final Cancellation cancellation;
   private final OrderedTasks<S> tasks;
@@ -32,6 +34,8 @@ public final class RunReader<S extends BatchSink> implements AutoCloseable {
   private long allowedCount = Long.MAX_VALUE;
   private long maxAhead = Integer.MAX_VALUE;
   private boolean ended;
+  private int begunCount;
+  private IntUnaryOperator maxBatches = run -> Integer.MAX_VALUE;
 
   private ToLongFunction<S> sizeBytes = sink -> 0;
   private LongSupplier freeBytes = () -> Long.MAX_VALUE;
@@ -54,11 +58,36 @@ public final class RunReader<S extends BatchSink> implements AutoCloseable {
       Finish<S> finish,
       Workers workers,
       Cancellation cancellation) {
+    this(source, (int run) -> sinks.get(), finish, cancellation, workers);
+  }
+
+  private RunReader(
+      RunSource source,
+      IntFunction<S> sinks,
+      Finish<S> finish,
+      Cancellation cancellation,
+      Workers offered) {
     this.source = source;
     this.sinks = sinks;
     this.finish = finish;
-    this.cancellation = cancellation;
+    this.cancellation = cancellation.child();
+    Workers workers = offered.atMost(source.maxThreads());
     this.tasks = new OrderedTasks<>(workers, 2 * workers.threads());
+  }
+
+  /** A reader whose sinks depend on the number of their run, from 0. */
+  public static <S extends BatchSink> RunReader<S> numbering(
+      RunSource source,
+      IntFunction<S> sinks,
+      Finish<S> finish,
+      Workers workers,
+      Cancellation cancellation) {
+    return new RunReader<>(source, sinks, finish, cancellation, workers);
+  }
+
+  /** Limits the batches of each run by its number, where the source can do so. */
+  public void sizedBy(IntUnaryOperator batches) {
+    maxBatches = batches;
   }
 
   /** Reads ahead no more runs than have been taken, because the caller may need only the first. */
@@ -92,21 +121,27 @@ public final class RunReader<S extends BatchSink> implements AutoCloseable {
     allowedCount = runCount;
   }
 
+  /** Adds to the runs that {@link #allow} has let begin. */
+  public void allowMore(int runCount) {
+    allowedCount += runCount;
+  }
+
   /** Whether the source has given its last run. */
   public boolean hasEnded() {
-    return ended;
+    return ended || !source.mayHaveMore();
   }
 
   /** The sink of the next run, which the caller closes; null at the end of the allowed runs. */
   public S next() throws IOException {
     cancellation.check();
     while (!ended && allowedCount > 0 && mayBeginRun()) {
-      RunSource.Run run = source.next();
+      RunSource.Run run = source.next(maxBatches.applyAsInt(begunCount));
       ended = run == null;
       if (!ended) {
         allowedCount--;
         runs.add(run);
-        tasks.add(() -> fill(run), run);
+        int number = begunCount++;
+        tasks.add(() -> fill(run, number), run);
       }
     }
     if (tasks.isEmpty()) {
@@ -125,8 +160,8 @@ public final class RunReader<S extends BatchSink> implements AutoCloseable {
     }
   }
 
-  private S fill(RunSource.Run run) throws IOException {
-    S sink = sinks.get();
+  private S fill(RunSource.Run run, int number) throws IOException {
+    S sink = sinks.apply(number);
     try (Cancellation.Binding statement = cancellation.child().bind()) {
       run.giveTo(
           new RunSink.Forwarding(sink) {
@@ -148,6 +183,7 @@ public final class RunReader<S extends BatchSink> implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    cancellation.cancel("no more rows are wanted"); // a join may work long without giving a row
     tasks.close();
   }
 }

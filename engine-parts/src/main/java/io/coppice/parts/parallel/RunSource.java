@@ -5,14 +5,29 @@ import java.io.IOException;
 
 /**
  * Rows that are cut into runs, which any threads can compute at the same time. The cuts do not
- * depend on the number of threads, and the runs come in the order of the rows. A run has a few
- * batches, so its rows fit in memory.
+ * depend on the number of threads, and the runs come in the order of the rows. The {@link
+ * RunRequest} says whether the rows of a run must fit in memory.
  *
  * <p>Confined to one thread. All runs must be closed before the operator that gave the source.
  */
 public interface RunSource {
   /** The next run, which the caller closes; null at the end. */
   Run next() throws IOException;
+
+  /** As {@link #next()}. A source that cuts its runs as it goes gives at most so many batches. */
+  default Run next(int maxBatches) throws IOException {
+    return next();
+  }
+
+  /** False if the source knows that it has given its last run. */
+  default boolean mayHaveMore() {
+    return true;
+  }
+
+  /** How many runs may be computed at once. */
+  default int maxThreads() {
+    return Integer.MAX_VALUE;
+  }
 
   /** About how many rows all runs have. */
   long rowCount();
@@ -46,7 +61,12 @@ public interface RunSource {
     return new RunSource() {
       @Override
       public Run next() throws IOException {
-        Run input = source.next();
+        return next(Integer.MAX_VALUE);
+      }
+
+      @Override
+      public Run next(int maxBatches) throws IOException {
+        Run input = source.next(maxBatches);
         return input == null
             ? null
             : new Run() {
@@ -65,6 +85,16 @@ public interface RunSource {
                 input.close();
               }
             };
+      }
+
+      @Override
+      public int maxThreads() {
+        return source.maxThreads();
+      }
+
+      @Override
+      public boolean mayHaveMore() {
+        return source.mayHaveMore();
       }
 
       @Override

@@ -41,7 +41,7 @@ final class GranuleColumns {
     /** Null if the scan does not use one. */
     private final ColumnCache cache;
 
-    private final long scan;
+    private final ColumnCache.Statement scan;
     private final FrameSource.Counters counters;
     private final Map<String, FieldVector> vectors = new HashMap<>();
     private final Set<FieldVector> inUse = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -59,7 +59,7 @@ final class GranuleColumns {
     private final Map<String, Long> storedBytes = new HashMap<>();
     private final Map<String, Values> constants = new HashMap<>();
 
-    Kept(ColumnCache cache, long scan, FrameSource.Counters counters) {
+    Kept(ColumnCache cache, ColumnCache.Statement scan, FrameSource.Counters counters) {
       this.cache = cache;
       this.scan = scan;
       this.counters = counters;

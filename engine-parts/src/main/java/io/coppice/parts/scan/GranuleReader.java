@@ -182,7 +182,7 @@ final class GranuleReader implements AutoCloseable {
       MarkCache marks,
       FrameCache frames,
       ColumnCache columns,
-      long scan,
+      ColumnCache.Statement scan,
       Optional<ScanPrefetch> prefetch,
       Optional<Scan.Observer> observer,
       BufferAllocator allocator) {

@@ -6,6 +6,7 @@ import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.parallel.OrderedTasks;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.write.Workers;
@@ -14,7 +15,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -70,7 +70,6 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   private boolean ownsStage;
 
   private boolean staged;
-  private Observer observer = new Observer() {};
 
   /** Present if the stage gives its rows on the thread that takes the runs. */
   private Optional<Serial> serial = Optional.empty();
@@ -78,6 +77,8 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   /** About what a row costs. */
   private long rowNanos;
 
+  private int minBatches = FEWEST_BATCHES;
+  private int maxThreads = Integer.MAX_VALUE;
   private int begun;
   private volatile boolean stopped;
   private boolean closed;
@@ -223,47 +224,6 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     void close() throws IOException;
   }
 
-  /** An activity of a thread, which ends when the same thread closes it. */
-  @Internal
-  public interface Span extends AutoCloseable {
-    @Override
-    void close();
-  }
-
-  /** Learns what the threads of the runs do. Any thread may call it. */
-  @Internal
-  public interface Observer {
-    /** Begins the reading of a batch or the computing of a piece. */
-    default Span reading() {
-      return () -> {};
-    }
-
-    /** Begins the work of the stage and the sink on a batch, which is borrowed. */
-    default Span giving(VectorSchemaRoot batch) {
-      return () -> {};
-    }
-
-    /** As {@link #giving(VectorSchemaRoot)}. */
-    default Span giving(ColumnBatch piece) {
-      return () -> {};
-    }
-
-    /** Begins a wait for the other threads. */
-    default Span waiting() {
-      return () -> {};
-    }
-
-    /** Says that the batches given so far will come again. */
-    default void restarted() {}
-  }
-
-  /** Reports to an observer, before any run has begun. So do the runs made from these. */
-  @Internal
-  public Runs<S> observedBy(Observer given) {
-    observer = given;
-    return this;
-  }
-
   /** Cuts the rows anew into runs of so many batches, before any run has begun. */
   public Runs<S> ofBatches(int runBatches) {
     runs = cut(tasks, left -> runBatches);
@@ -282,30 +242,48 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     if (tasks.size() < SHARE && 2 * minRows <= Scan.DEFAULT_BATCH_ROWS) {
       tasks = tasks.stream().flatMap(step -> step.slices((int) minRows)).toList();
     }
-    int minBatches = (int) Math.min(FEWEST_BATCHES, 1 + minRows / Scan.DEFAULT_BATCH_ROWS);
+    minBatches = (int) Math.min(FEWEST_BATCHES, 1 + minRows / Scan.DEFAULT_BATCH_ROWS);
     runs = cut(tasks, left -> tapering(left, minBatches));
     return this;
   }
 
   /**
    * These runs for a caller that brings its own sinks and threads, instead of calling {@link
-   * #next}. They have no stage. The first has one batch, because it may be read alone as a sample.
+   * #next}. The first of the runs that are held has one batch, because it may be read as a sample.
    *
-   * @param maxBatches of a run
    * @param taken is told of each run that was taken
    */
   @Internal
-  public RunSource asSource(int maxBatches, Runnable taken) {
+  public RunSource asSource(RunRequest request, Runnable taken) throws IOException {
+    stage.prepare();
+    if (!request.holdsRows()) {
+      costing(request.rowNanos());
+    }
     int total = tasks.stream().mapToInt(Step::batches).sum();
-    int batches = Math.max(1, Math.min(maxBatches, total / SHARE));
-    Iterator<List<Step>> left = cut(tasks, rest -> rest == total ? 1 : batches).iterator();
     return new RunSource() {
+      private int position;
+      private int left = total;
+
       @Override
       public Run next() {
-        if (!left.hasNext()) {
+        return next(Integer.MAX_VALUE);
+      }
+
+      @Override
+      public Run next(int maxBatches) {
+        if (!mayHaveMore()) {
           return null;
         }
-        List<Step> steps = left.next();
+        int first = position;
+        int usual =
+            !request.holdsRows()
+                ? tapering(left, minBatches)
+                : first == 0 ? 1 : Math.max(1, total / SHARE);
+        int leaving = left - Math.min(usual, Math.min(maxBatches, request.maxBatches()));
+        while (mayHaveMore() && left > leaving) {
+          left -= tasks.get(position++).batches();
+        }
+        List<Step> steps = tasks.subList(first, position);
         return new Run() {
           @Override
           public void giveTo(BatchSink sink) throws IOException {
@@ -320,10 +298,27 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       }
 
       @Override
+      public boolean mayHaveMore() {
+        return position < tasks.size();
+      }
+
+      @Override
+      public int maxThreads() {
+        return maxThreads;
+      }
+
+      @Override
       public long rowCount() {
         return Runs.this.rowCount();
       }
     };
+  }
+
+  /** Limits how many runs of {@link #asSource} are computed at once. */
+  @Internal
+  public Runs<S> onAtMost(int threads) {
+    maxThreads = threads;
+    return this;
   }
 
   /** Puts a stage before the sinks, before any run has begun. It is taken over. */
@@ -357,9 +352,6 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     serial = Optional.empty();
     Closing.all(List.copyOf(all));
     all.clear();
-    if (begun > 0) {
-      observer.restarted();
-    }
     Runs<T> anew = unstaged(others, runBatches);
     anew.stage = stage;
     anew.staged = staged;
@@ -377,8 +369,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
             tasks,
             workers,
             chosen)
-        .ofBatches(runBatches)
-        .observedBy(observer);
+        .ofBatches(runBatches);
   }
 
   /** What the next run's batches went into; the caller closes it. Empty at the end. */
@@ -401,9 +392,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       dropSpare();
       return Optional.empty();
     }
-    try (Span waiting = observer.waiting()) {
-      return Optional.of(running.take());
-    }
+    return Optional.of(running.take());
   }
 
   private Optional<S> nextOf(Serial batches) throws IOException {
@@ -484,20 +473,16 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       if (stopped || sink.full()) {
         return;
       }
-      try (Span reading = observer.reading()) {
-        reader.read(piece, schema, batch -> give(batch, sink));
-      }
+      reader.read(piece, schema, batch -> give(batch, sink));
     }
     sink.endBatch();
   }
 
   private void give(ColumnBatch piece, BatchSink sink) throws IOException {
-    try (Span giving = observer.giving(piece)) {
-      if (staged) {
-        stage.addColumns(piece, sink, () -> stopped);
-      } else {
-        sink.addColumns(piece);
-      }
+    if (staged) {
+      stage.addColumns(piece, sink, () -> stopped);
+    } else {
+      sink.addColumns(piece);
     }
   }
 
@@ -508,10 +493,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
       if (stopped || sink.full()) {
         return;
       }
-      int rows;
-      try (Span reading = observer.reading()) {
-        rows = reader.fill(slice, root);
-      }
+      int rows = reader.fill(slice, root);
       if (rows > 0) {
         give(staged ? root : withoutCoded(root, sink.coded()), sink);
       }
@@ -538,9 +520,7 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
   }
 
   private void give(VectorSchemaRoot batch, BatchSink sink) throws IOException {
-    try (Span giving = observer.giving(batch)) {
-      stage.add(batch, sink, () -> stopped);
-    }
+    stage.add(batch, sink, () -> stopped);
   }
 
   /** The vectors of an earlier run have grown to the size of a batch already. */
@@ -560,11 +540,9 @@ public final class Runs<S extends BatchSink> implements AutoCloseable {
     if (stopped || sink.full()) {
       return;
     }
-    try (Span reading = observer.reading()) {
-      RunPiece.Read read = piece.reader().read(new ComputedTarget(sink));
-      computedRows.add(read.rowCount());
-      computedBytes.add(read.sizeBytes());
-    }
+    RunPiece.Read read = piece.reader().read(new ComputedTarget(sink));
+    computedRows.add(read.rowCount());
+    computedBytes.add(read.sizeBytes());
   }
 
   /** Gives the rows of a computed piece to a sink. */

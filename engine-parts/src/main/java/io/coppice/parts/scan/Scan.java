@@ -962,9 +962,9 @@ public final class Scan {
               .cachedColumns
               .filter(cache -> wishes.usingCachedColumns && cache.limitBytes() > 0)
               .orElse(null);
-      long number =
+      ColumnCache.Statement statement =
           columns == null
-              ? 0
+              ? null
               : columns.beginScan(wishes.statement.orElseGet(ColumnCache.Statement::new));
       Optional<ScanPrefetch> prefetch = ScanPrefetch.of(work.tasks(), plans, wishes.marks);
       T result =
@@ -984,7 +984,7 @@ public final class Scan {
                           wishes.marks,
                           frames,
                           columns,
-                          number,
+                          statement,
                           prefetch,
                           wishes.observer,
                           child),
@@ -997,7 +997,7 @@ public final class Scan {
                           wishes.marks,
                           frames,
                           columns,
-                          number,
+                          statement,
                           prefetch,
                           wishes.observer,
                           child),

@@ -61,6 +61,27 @@ class ColumnCacheTest {
   }
 
   @Test
+  void aVeryLargeStatementFillsTheCacheWithWhatItsHitsSave() {
+    cache.setLimitBytes(Long.MAX_VALUE);
+    ColumnCache.Segment tiny =
+        new ColumnCache.Segment(new Compactor().of(new Values.Longs(new long[1])), 8);
+    int all = 20 * ColumnCache.FREE_ADMISSIONS;
+    List<Long> percentFound = new ArrayList<>();
+    for (int run = 0; run < 7; run++) {
+      ColumnCache.Column segments =
+          cache.column(part, "c", cache.beginScan(new ColumnCache.Statement()));
+      long before = cache.hitCount();
+      for (int segment = 0; segment < all; segment++) {
+        if (segments.get(segment) == null && segments.admits(segment, 8)) {
+          segments.put(segment, tiny);
+        }
+      }
+      percentFound.add(Math.round(100.0 * (cache.hitCount() - before) / all));
+    }
+    assertThat(percentFound).containsExactly(0L, 0L, 10L, 29L, 65L, 100L, 100L);
+  }
+
+  @Test
   void aLargeStatementDisplacesNothingHoweverOftenItScans() {
     heat(part, "hot", 3);
     ColumnCache.Statement statement = new ColumnCache.Statement();

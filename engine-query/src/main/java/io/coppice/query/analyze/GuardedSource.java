@@ -3,8 +3,6 @@ package io.coppice.query.analyze;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.scan.BatchSink;
-import io.coppice.parts.scan.Runs;
 import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.context.Context;
@@ -19,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.Supplier;
 
 /**
  * A source that applies a {@link ReadGuard}. It offers only the ways of reading that take a
@@ -156,10 +153,9 @@ final class GuardedSource implements Source {
   }
 
   @Override
-  public <S extends BatchSink> Optional<Runs<S>> openRuns(
-      List<String> columns, Optional<Expression> filter, boolean counting, Supplier<S> sinks)
+  public Rows openWhole(List<String> columns, Optional<Expression> filter, boolean counting)
       throws IOException {
-    return inner.openRuns(columns, checked(columns, filter), counting, sinks);
+    return inner.openWhole(columns, checked(columns, filter), counting);
   }
 
   @Override

@@ -24,14 +24,12 @@ import io.coppice.query.exec.ColumnNames;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.GroupResources;
 import io.coppice.query.exec.GroupRows;
-import io.coppice.query.exec.GroupStates;
 import io.coppice.query.exec.OutputColumn;
-import io.coppice.query.exec.RowCosts;
 import io.coppice.query.exec.Rows;
-import io.coppice.query.exec.RunStates;
 import io.coppice.query.exec.Subtotals;
 import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.plan.Source;
+import io.coppice.query.profile.Meter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -40,7 +38,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.arrow.vector.FieldVector;
@@ -300,7 +297,7 @@ public final class AggregatePlan {
     return columns.stream().distinct().toList();
   }
 
-  /** The runs of a scan come in any order, and are read again if the groups are many. */
+  /** Threads compute the runs of the input in any order. */
   private boolean dependsOnRowOrder(Optional<Expression> where) {
     return Stream.of(keys.stream(), written.stream().flatMap(List::stream), where.stream())
         .flatMap(all -> all)
@@ -310,24 +307,16 @@ public final class AggregatePlan {
   /** The groups of a source's rows for which a condition holds. */
   public Rows open(Source source, Optional<Expression> where) throws IOException {
     List<GroupRows.Aggregate> shared = sharing();
-    Supplier<GroupStates> states = () -> new GroupStates(compiledKeys, shared, context.allocator());
     GroupResources resources = context.groupResources();
     boolean counting = where.isPresent() && onlyCounts();
-    Optional<RunStates> runs =
-        dependsOnRowOrder(where)
-            ? Optional.empty()
-            : RunStates.of(
-                sinks ->
-                    source
-                        .openRuns(columns(), where, counting, sinks)
-                        .map(opened -> opened.costing(rowNanos())),
-                states,
-                resources);
-    long counted = runs.map(RunStates::countedUnread).orElse(0L);
+    boolean concurrent = !dependsOnRowOrder(where);
+    Rows input =
+        concurrent ? source.openWhole(columns(), where, counting) : source.open(columns(), where);
+    long counted = input.unreadRowCount();
     GroupRows.States all =
-        runs.isPresent()
-            ? runs.get()
-            : GroupRows.ofRows(source.open(columns(), where), compiledKeys, shared, resources);
+        concurrent
+            ? GroupRows.ofRowsInAnyOrder(input, compiledKeys, shared, resources)
+            : GroupRows.ofRows(input, compiledKeys, shared, resources);
     Rows rows = new GroupRows(all, keyColumns, shared);
     return counted > 0 ? new AddedCounts(rows, counted) : rows;
   }
@@ -340,19 +329,19 @@ public final class AggregatePlan {
       Source source,
       List<TypedExpression> finestKeys,
       List<List<Integer>> sets,
-      UnaryOperator<Rows> repeating)
+      UnaryOperator<Rows> repeating,
+      Meter meter)
       throws IOException {
     List<GroupRows.Aggregate> shared = sharing();
     Subtotals subtotals =
-        new Subtotals(finestKeys, compiledKeys, shared, sets, repeating, context.allocator());
+        new Subtotals(
+            finestKeys, compiledKeys, shared, sets, repeating, meter, context.allocator());
     if (!subtotals.merges()) {
       return Optional.empty();
     }
-    return RunStates.ofSets(
-            sinks -> source.openRuns(List.of(), Optional.empty(), false, sinks),
-            subtotals,
-            context.groupResources())
-        .map(states -> new GroupRows(states, keyColumns, shared));
+    GroupResources resources = context.groupResources();
+    Rows input = source.openWhole(List.of(), Optional.empty(), false);
+    return Optional.of(new GroupRows(subtotals.over(input, resources), keyColumns, shared));
   }
 
   /** The groups of a table's rows, which are read in the order of some of the keys. */
@@ -366,12 +355,6 @@ public final class AggregatePlan {
         GroupRows.ofSortedRows(rows, order.keysAmong(read), compiledKeys, shared, resources),
         keyColumns,
         shared);
-  }
-
-  private long rowNanos() {
-    List<TypedExpression> inputs = new ArrayList<>(compiledKeys);
-    aggregates.forEach(aggregate -> inputs.addAll(aggregate.arguments()));
-    return RowCosts.of(inputs) + RowCosts.ofReading(inputs);
   }
 
   /** The one group of rows of which only the number is asked. */

@@ -2,6 +2,7 @@ package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -16,10 +17,13 @@ import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
+import io.coppice.parts.parallel.RunRequest;
+import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.complex.ListVector;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -241,6 +245,21 @@ public final class ArrayJoinRows extends ColumnRows {
       }
       return withDefault;
     }
+  }
+
+  @Override
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
+    if (request.holdsRows() || !RunStages.allRepeatable(arrays)) {
+      return Optional.empty();
+    }
+    BufferAllocator allocator = memory.allocator();
+    return RunStages.of(
+        from,
+        request.costing(RowCosts.of(arrays) + RowCosts.ofReading(arrays)),
+        input ->
+            new ArrayJoinRows(
+                input, columns, arrays, left, batchRows, Cancellation.current()::check, allocator),
+        allocator);
   }
 
   @Override

@@ -3,216 +3,242 @@ package io.coppice.query.exec;
 import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
-import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.expression.vector.Selection;
-import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.parallel.RunReader;
-import io.coppice.parts.parallel.RunSink;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
-import io.coppice.parts.write.Workers;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /**
- * The states of groups over the batches or the runs of a chain. They are in one table until they
- * are many or large, and {@linkplain PartitionedStates partitioned} from then on.
+ * The aggregation of any operator's rows, which it reads once.
+ *
+ * <p>While groups are few, each run has states of its own, and these are merged in the order of the
+ * rows. Where no order matters, a run adds to the states of one that is done. Once the groups are
+ * many or large, the further rows are {@linkplain PartitionedStates partitioned}. The run at which
+ * that happens depends on the threads only if memory is short.
  */
-final class ChainStates extends PartitioningStates {
+final class ChainStates implements GroupRows.States, GroupingSink.Owner {
+  /** So many short runs begin before anything is known of the groups. */
+  private static final int TRIAL_RUNS = 2;
 
-  // One thread merges the states of runs. That is too much work if runs have many groups of few
-  // rows.
-  private static final int MAX_RUN_GROUPS = 1000;
-  private static final int MIN_ROWS_OF_GROUP = 5;
-
-  // The groups are judged after the first runs, and then after ever more runs.
-  private static final int FIRST_ROUND_RUNS = 2;
-  private static final int MAX_ROUND_RUNS = 256;
+  /**
+   * Runs with keys grow by so many batches, because a run holds its rows if its groups are many.
+   */
+  private static final int MORE_BATCHES = 8;
 
   /** Rows that are added at once where they may be large. */
   private static final int PIECE_ROWS = 8192;
 
+  /** A guess of the memory that a row adds for each grouping set. */
+  private static final int SET_ROW_BYTES = 128;
+
   private final Rows rows;
   private final Grouping grouping;
+  private final boolean concurrent;
   private final GroupResources resources;
   private final Deque<GroupStates> idle = new ConcurrentLinkedDeque<>();
+  private final Deque<Chunk.Maker> makers = new ConcurrentLinkedDeque<>();
+
+  /** The size of the states of the runs that have not been taken. */
+  private final AtomicLong runBytes = new AtomicLong();
+
+  /** The binary logarithm of the number of partitions; 0 until a run needs them. */
+  private final AtomicInteger bits = new AtomicInteger();
+
+  /** Null unless the groups are the finest of several grouping sets. */
+  private Subtotals subtotals;
+
+  /** The states of the rows after those in {@link #many}; null if there are none. */
   private GroupStates few;
 
-  /** Negative if the number is not known. */
+  /** Null while the groups are few. */
+  private PartitionedStates many;
+
+  /** Negative unless the rows come in runs. */
   private long expectedRows = -1;
 
-  private int bits;
+  private long limitBytes;
+  private int pieceRows = Integer.MAX_VALUE;
 
-  /** The rows are taken over. */
-  ChainStates(Rows rows, Grouping grouping, GroupResources resources) {
+  /**
+   * The rows are taken over.
+   *
+   * @param concurrent whether any threads may compute the keys and arguments, in any order
+   */
+  ChainStates(Rows rows, Grouping grouping, boolean concurrent, GroupResources resources) {
     this.rows = rows;
     this.grouping = grouping;
+    this.concurrent = concurrent;
     this.resources = resources;
   }
 
+  ChainStates(Rows rows, Grouping grouping, GroupResources resources) {
+    this(rows, grouping, grouping.isRepeatable(), resources);
+  }
+
+  ChainStates(Rows rows, Subtotals subtotals, GroupResources resources) {
+    this(rows, subtotals.finest(), resources);
+    this.subtotals = subtotals;
+  }
+
   @Override
-  GroupStates aggregate() throws IOException {
-    few = new GroupStates(grouping, resources.allocator());
-    Optional<RunSource> runs =
-        grouping.isRepeatable()
-            ? RunStages.within(resources.threshold().bytes(), rows)
-            : Optional.empty();
-    long limit = resources.threshold().bytes();
-    few.use(resources, limit / 16);
-    if (runs.isPresent()) {
-      addRuns(runs.get(), limit);
-    } else {
-      addBatches(limit);
+  public GroupStates take() throws IOException {
+    GroupStates states = aggregate();
+    return states != null ? states : many.next().orElseThrow();
+  }
+
+  @Override
+  public Optional<GroupStates> more(GroupStates used) throws IOException {
+    if (many == null) {
+      return GroupRows.States.super.more(used);
     }
+    many.giveBack(used);
+    return many.next();
+  }
+
+  /** The groups, if {@link #aggregate} has given null. */
+  PartitionedStates partitioned() {
+    return many;
+  }
+
+  /** Reads all rows. It gives the states of few groups, or null if the groups are partitioned. */
+  GroupStates aggregate() throws IOException {
+    Optional<RunSource> runs =
+        concurrent ? rows.runs(RunRequest.streamed(grouping.rowNanos())) : Optional.empty();
+    limitBytes = resources.threshold().bytes();
+    if (subtotals != null) {
+      long affordable =
+          Math.min(limitBytes / 16 / SET_ROW_BYTES, Threshold.GROUP_SUBTOTAL_MERGES.size());
+      pieceRows = (int) Math.max(1, affordable / subtotals.setCount());
+    }
+    if (isMemoryShort() && grouping.keyed() && grouping.hasLongInputs()) {
+      pieceRows = Math.min(pieceRows, PIECE_ROWS);
+    }
+    if (runs.isEmpty()) {
+      addBatches();
+    } else {
+      expectedRows = runs.get().rowCount();
+      if (!mergeRuns(runs.get())) {
+        partitionRuns(runs.get());
+      }
+    }
+    if (many != null) {
+      partitionStates();
+      return null;
+    }
+    few = few != null ? few : newStates();
     return handOver();
   }
 
-  private boolean areMany(long limit) {
-    return grouping.keyed()
-        && few.count() > 0
-        && (Threshold.GROUP_MANY_IN_CHAIN.isExceededBy(few.count()) || few.sizeBytes() > limit / 4);
+  private boolean isMemoryShort() {
+    return limitBytes < RunReader.UNMEASURED_RUN_BYTES;
   }
 
-  private void chooseBits(long limit) {
-    bits =
-        expectedRows < 0
-            ? PartitionedStates.USUAL_BITS
-            : PartitionedStates.bitsFor(expectedRows, few.inputBytes(), limit);
-  }
-
-  private void beginPartitions(long limit) {
-    many = new PartitionedStates(grouping, bits, limit, resources);
-    many.begin(handOver());
-  }
-
-  private void addBatches(long limit) throws IOException {
-    try (Overflowing sink = new Overflowing(limit, limit / 4);
+  private void addBatches() throws IOException {
+    try (GroupingSink sink = new GroupingSink(newStates(), new GroupTrial(0, false), this);
         BatchMemory memory = new BatchMemory(resources.allocator())) {
       while (rows.next()) {
-        if (many == null && areMany(limit)) {
-          sink.overflow();
-        }
         sink.addColumns(rows.columnBatch(memory));
         memory.release();
-        sink.handOn();
+        if (sink.rest() != null) {
+          add(sink);
+        }
       }
       sink.endBatch();
-      sink.handOn();
+      add(sink);
     }
   }
 
-  /** Whether the groups of one batch may take all memory. */
-  private boolean mayOutgrow(long limit) {
-    return limit < RunReader.UNMEASURED_RUN_BYTES && grouping.keyed() && grouping.hasLongInputs();
-  }
-
-  /** Adds rows to the few groups until those are large, and orders further rows by partitions. */
-  private final class Overflowing extends RunSink {
-    private final long limit;
-    private final long mostBytes;
-
-    /** Null until it overflows. */
-    private ScatteredRows rest;
-
-    Overflowing(long limit, long mostBytes) {
-
-      this.limit = limit;
-      this.mostBytes = mostBytes;
-    }
-
-    void overflow() {
-      chooseBits(limit);
-      rest = scattering(grouping, bits, limit, resources);
-    }
-
-    @Override
-    public void addColumns(ColumnBatch batch) throws IOException {
-      if (!mayOutgrow(limit)) {
-        (rest == null ? few : rest).addColumns(batch);
-        return;
-      }
-      for (int from = 0; from < batch.rows(); from += PIECE_ROWS) {
-        try (BatchMemory memory = new BatchMemory(resources.allocator())) {
-          int to = Math.min(batch.rows(), from + PIECE_ROWS);
-          ColumnBatch piece =
-              to - from == batch.rows() ? batch : batch.pick(Selection.range(from, to), memory);
-          (rest == null ? few : rest).addColumns(piece);
-        }
-        if (rest == null && few.sizeBytes() > mostBytes) {
-          overflow();
-        }
-      }
-    }
-
-    @Override
-    public void endBatch() {
-      if (rest != null) {
-        rest.endBatch();
-      }
-    }
-
-    /** Gives the partitions what has overflowed. Called on the statement's thread. */
-    void handOn() throws IOException {
-      if (rest != null) {
-        if (many == null) {
-          beginPartitions(limit);
-        }
-        rest.moveTo(many);
-      }
-    }
-
-    @Override
-    public void close() {
-      if (rest != null) {
-        rest.close();
-      }
-    }
-  }
-
-  /** Aggregates the first run alone, because its size is not known. False if there is none. */
-  private boolean addSample(RunSource runs, long limit) throws IOException {
-
-    expectedRows = runs.rowCount();
-    try (RunReader<Overflowing> reader =
-        new RunReader<>(
+  /**
+   * Aggregates each run alone; false if the further runs should be partitioned. Each run that is
+   * judged lets a fixed number of later ones begin, whatever the number of threads.
+   */
+  private boolean mergeRuns(RunSource runs) throws IOException {
+    boolean large = grouping.keyed() && Threshold.GROUP_MANY.isExceededBy(expectedRows);
+    try (RunReader<GroupingSink> reader =
+        RunReader.numbering(
             runs,
-            () -> new Overflowing(limit, limit / 16),
-            Overflowing::endBatch,
-            Workers.NONE,
+            run ->
+                new GroupingSink(
+                    runStates(),
+                    new GroupTrial(expectedRows, grouping.keyed() && run < TRIAL_RUNS),
+                    this),
+            GroupingSink::endBatch,
+            resources.workers(),
             resources.read().cancellation())) {
-      reader.allow(1);
-      try (Overflowing sample = reader.next()) {
-        if (sample != null) {
-          sample.handOn();
-        }
-        return sample != null;
+      if (grouping.keyed()) {
+        reader.sizedBy(
+            run -> run < TRIAL_RUNS ? GroupTrial.batches(expectedRows) : MORE_BATCHES * run);
+        reader.allow(TRIAL_RUNS);
       }
+      boolean merging = true;
+      int taken = 0;
+      for (GroupingSink next; (next = reader.next()) != null; taken++) {
+        try (GroupingSink run = next) {
+          runBytes.addAndGet(-run.reportedBytes());
+          add(run);
+        }
+        if (!grouping.keyed()) {
+          continue;
+        }
+        if (few != null && !fits(few, limitBytes / 4)) {
+          partitionStates();
+        }
+        merging &= many == null && !(large && paysToPartition(taken == 0));
+        if (merging) {
+          reader.allowMore(
+              !Threshold.GROUP_VERY_FEW.isExceededBy(few.count()) && few.rowCount() > 0 ? 32 : 3);
+        } else if (many != null && many.isCrowdedByStates()) {
+          reader.allow(0);
+        }
+      }
+      // States that are kept in order have been merged and cleared.
+      for (GroupStates used; (used = idle.pollFirst()) != null; ) {
+        try (GroupStates states = used) {
+          if (!states.ordered()) {
+            few.add(states);
+          }
+        }
+      }
+      return reader.hasEnded();
     }
   }
 
-  private void addRuns(RunSource runs, long limit) throws IOException {
-    Workers workers = RunStages.affordable(resources.workers(), limit);
-    boolean sampled = mayOutgrow(limit);
-    if (sampled && !addSample(runs, limit)
-        || many == null && mergeRuns(runs, sampled, workers, limit)) {
-      return;
-    }
+  /** One thread merges the states of runs. That is too much work if they are many or large. */
+  private boolean paysToPartition(boolean firstRun) {
+    boolean early = few.rowCount() <= expectedRows / 4;
+    return Threshold.GROUP_TOO_MANY.isExceededBy(few.count())
+        || (firstRun && GroupTrial.seldomRepeat(few))
+        || (early && GroupTrial.areMany(few))
+        || (early
+            && Threshold.GROUP_VERY_FEW.isExceededBy(few.count())
+            && Threshold.GROUP_LARGE_BYTES.isExceededBy(few.sizeBytes()));
+  }
 
-    if (many == null) {
-      expectedRows = runs.rowCount();
-      chooseBits(limit);
-      beginPartitions(limit);
-    }
+  private void partitionRuns(RunSource runs) throws IOException {
+    partitionStates();
+    int batches =
+        isMemoryShort()
+                || subtotals != null
+                || Threshold.SCAN_BATCH_ROWS.timesIn(expectedRows) < 8 * RunStages.BATCHES
+            ? 1
+            : RunStages.BATCHES;
     try (RunReader<ScatteredRows> reader =
         new RunReader<>(
-                runs,
-                () -> scattering(grouping, bits, limit, resources),
-                ScatteredRows::endBatch,
-                workers,
-                resources.read().cancellation())
-            .within(() -> Reserved.headroom(resources.allocator()), ScatteredRows::sizeBytes)) {
+            runs,
+            this::scattering,
+            ScatteredRows::endBatch,
+            resources.workers(),
+            resources.read().cancellation())) {
+      reader.sizedBy(run -> batches);
       for (ScatteredRows next; (next = reader.next()) != null; ) {
         try (ScatteredRows scattered = next) {
           scattered.moveTo(many);
@@ -221,65 +247,27 @@ final class ChainStates extends PartitioningStates {
     }
   }
 
-  /**
-   * Aggregates each run alone, and merges their states; false if the rest should be partitioned.
-   * That is decided while no run is under way, so the run at which it happens does not depend on
-   * threads.
-   */
-  private boolean mergeRuns(RunSource runs, boolean sampled, Workers workers, long limit)
-      throws IOException {
-    try (RunReader<GroupStates> reader =
-        new RunReader<>(
-            runs, this::runStates, states -> {}, workers, resources.read().cancellation())) {
-      int first = grouping.keyed() ? FIRST_ROUND_RUNS : Integer.MAX_VALUE;
-      for (int round = first; ; round = Math.min(MAX_ROUND_RUNS, 8 * round)) {
-        // The sample is the first run of the first round.
-        boolean continued = sampled && round == first;
-        reader.allow(continued ? round - 1 : round);
-        long rowsBefore = continued ? 0 : few.rowCount();
-        long groups = continued ? few.count() : 0;
-        for (GroupStates next; (next = reader.next()) != null; ) {
-          groups += next.count();
-          merge(next, limit);
-          if (grouping.keyed() && few.sizeBytes() > limit / 4) {
-            reader.allow(0);
-          }
-        }
-        if (reader.hasEnded()) {
-          return true;
-        }
-        boolean mergesMuch =
-            Threshold.GROUP_MANY_IN_CHAIN.isExceededBy(runs.rowCount())
-                && Threshold.GROUP_UNREPEATED.isExceededBy(few.count())
-                && groups > (long) MAX_RUN_GROUPS * round
-                && groups > (few.rowCount() - rowsBefore) / MIN_ROWS_OF_GROUP;
-        if (mergesMuch || areMany(limit)) {
-          return false;
-        }
-      }
-    } finally {
-      idle.forEach(GroupStates::close);
-      idle.clear();
+  /** Takes the states of a sink, and the rows that it has ordered so far. */
+  private void add(GroupingSink sink) throws IOException {
+    Optional.ofNullable(sink.takeStates()).ifPresent(this::merge);
+    if (sink.rest() != null) {
+      partitionStates();
+      sink.rest().moveTo(many);
     }
-  }
-
-  /** Called on any thread. */
-  private GroupStates runStates() {
-    GroupStates used = idle.pollFirst();
-    return used != null ? used : new GroupStates(grouping, resources.allocator());
   }
 
   /** Takes over the states of a run, whose tables then serve another one. */
-  private void merge(GroupStates later, long limit) {
-    if (few.rowCount() == 0) {
-      few.close();
+  private void merge(GroupStates later) {
+    if (few == null) {
       few = later;
-      few.use(resources, limit / 16);
+      few.use(resources, limitBytes / 8);
       return;
     }
     try {
-      few.add(later);
-      later.clear();
+      if (later.ordered()) {
+        few.add(later);
+        later.clear();
+      }
     } catch (RuntimeException | Error e) {
       later.close();
       throw e;
@@ -287,15 +275,86 @@ final class ChainStates extends PartitioningStates {
     idle.addFirst(later);
   }
 
+  /** Gives the merged states to the partitions. */
+  private void partitionStates() throws IOException {
+    if (many == null) {
+      chooseBits(few);
+      many =
+          new PartitionedStates(
+              subtotals == null ? grouping : subtotals.all(), bits.get(), limitBytes, resources);
+    }
+    if (few != null) {
+      many.add(handOver());
+    }
+  }
+
+  /** The merged states, for all grouping sets. The caller closes them. */
   private GroupStates handOver() {
     GroupStates states = few;
     few = null;
+    if (subtotals == null) {
+      return states;
+    }
+    try (states) {
+      return subtotals.of(states, resources, limitBytes / 8);
+    }
+  }
+
+  /** Called on any thread. */
+  private GroupStates runStates() {
+    GroupStates used = idle.pollFirst();
+    return used != null ? used : newStates();
+  }
+
+  private GroupStates newStates() {
+    GroupStates states = new GroupStates(grouping, resources.allocator());
+    states.use(resources, limitBytes / 32);
     return states;
+  }
+
+  private boolean fits(GroupStates states, long maxBytes) {
+    return subtotals == null ? states.sizeBytes() <= maxBytes : subtotals.fit(states, maxBytes);
+  }
+
+  @Override
+  public boolean isTooLarge(GroupStates states, long grownBytes) {
+    if (expectedRows < 0) {
+      return Threshold.GROUP_MANY.isExceededBy(states.count()) || !fits(states, limitBytes / 4);
+    }
+    return runBytes.addAndGet(grownBytes) > limitBytes / 2 || !fits(states, limitBytes / 8);
+  }
+
+  @Override
+  public int pieceRows() {
+    return pieceRows;
+  }
+
+  @Override
+  public ScatteredRows scattering(GroupStates before) {
+    chooseBits(before);
+    return scattering();
+  }
+
+  private ScatteredRows scattering() {
+    return new ScatteredRows(
+        grouping, Optional.ofNullable(subtotals), bits.get(), makers, limitBytes, resources);
+  }
+
+  private void chooseBits(GroupStates sample) {
+    long rowCount = expectedRows * (subtotals == null ? 1 : 2);
+    bits.compareAndSet(
+        0,
+        expectedRows < 0
+            ? PartitionedStates.USUAL_BITS
+            : PartitionedStates.bitsFor(rowCount, sample.inputBytes(), limitBytes));
   }
 
   @Override
   public void close() throws IOException {
-    Optional.ofNullable(handOver()).ifPresent(GroupStates::close);
-    Closing.all(many == null ? List.of(rows) : List.of(many, rows));
+    List<AutoCloseable> owned = new ArrayList<>(idle);
+    idle.clear();
+    Stream.<AutoCloseable>of(few, many, rows).filter(Objects::nonNull).forEach(owned::add);
+    few = null;
+    Closing.all(owned);
   }
 }

@@ -4,15 +4,19 @@ import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.CompactColumn;
+import io.coppice.expression.vector.Compactor;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
-import io.coppice.parts.scan.ScanReport;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
@@ -23,10 +27,17 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** Rows that are all wanted at once, so that the threads of a scan may compute them ahead. */
 public final class Feed implements AutoCloseable {
-  /** One of the two is null. */
+  /** Closes the rows, or the runs of a scan. */
+  private final AutoCloseable input;
+
+  /** Null if the feed was made of a scan's runs. */
   private final Rows rows;
 
-  private final Runs<Collected> runs;
+  /** Null unless the rows come in runs. */
+  private CollectedRuns runs;
+
+  private boolean mayEndEarly = true;
+
   private final ReadProgress read;
 
   /** What is left of the present run. */
@@ -41,45 +52,103 @@ public final class Feed implements AutoCloseable {
   private boolean asked;
   private long rowCount;
 
-  private long rowsExpected;
-  private ScanReport counted;
   private boolean closed;
 
-  private Feed(Rows rows, Runs<Collected> runs, ReadProgress read) {
+  private interface CollectedRuns {
+    /** Null at the end. */
+    Collected next() throws IOException;
+  }
+
+  private Feed(Rows rows, AutoCloseable input, ReadProgress read) {
     this.rows = rows;
-    this.runs = runs;
+    this.input = input;
     this.read = read;
   }
 
   /** The rows of a chain, which is taken over. */
   public static Feed of(Rows rows, ReadProgress read) {
-    return new Feed(rows, null, read);
+    return new Feed(rows, rows, read);
   }
 
   /** The rows of a chain, which is taken over. If it has runs, the workers compute them. */
   public static Feed of(Rows rows, GroupResources resources) {
-    Feed feed = new Feed(rows, null, resources.read());
+    Feed feed = new Feed(rows, rows, resources.read());
     feed.resources = resources;
     return feed;
   }
 
-  /** The rows of a scan's runs, which are taken over. */
+  /** As {@link #of(Rows, GroupResources)}, for a reader that never ends early. */
+  public static Feed ofAll(Rows rows, GroupResources resources) {
+    Feed feed = of(rows, resources);
+    feed.mayEndEarly = false;
+    return feed;
+  }
+
+  /**
+   * The rows of a scan's runs, which are taken over.
+   *
+   * @deprecated use {@link #ofAll}
+   */
+  @Deprecated
   public static Feed of(Runs<Collected> runs, ReadProgress read) {
-    return new Feed(null, runs, read);
+    Feed feed = new Feed(null, runs, read);
+    ScanProgress progress = new ScanProgress(read);
+    feed.runs =
+        () -> {
+          progress.count(runs.report());
+          return runs.next().orElse(null);
+        };
+    return feed;
   }
 
   /** The rows of one run. */
   public static final class Collected implements BatchSink {
+    private static final int MIN_ROWS_OF_CODE = 8;
 
     private final List<DataType> types;
     private final BufferAllocator allocator;
     private final Deque<Block> blocks = new ArrayDeque<>();
     private final RowBuffer open;
 
+    /** For each column, what gives codes to its strings; null once they have proved to differ. */
+    private final Compactor[] coders;
+
     public Collected(List<OutputColumn> columns, BufferAllocator allocator) {
       this.types = Batches.types(columns);
       this.allocator = allocator;
       this.open = new RowBuffer(columns, allocator);
+      this.coders = new Compactor[types.size()];
+    }
+
+    /** Codes take less memory than strings that repeat, and a probe misses the cache less often. */
+    private Collected codingStringsIf(boolean wanted) {
+      Arrays.setAll(
+          coders, i -> wanted && types.get(i).bare() == PlainType.STRING ? new Compactor() : null);
+      return this;
+    }
+
+    private Block copy(ColumnBatch piece) {
+      List<CompactColumn> copies = new ArrayList<>();
+      for (int i = 0; i < coders.length; i++) {
+        CompactColumn copy =
+            CompactColumn.copyOf(piece.columns().get(i), types.get(i), 0, piece.rows());
+        if (coders[i] != null && copy.dictionary() == null) {
+          CompactColumn coded = coders[i].withoutRuns(copy.values());
+          if (coded.dictionary() != null
+              && coded.dictionary().size() <= piece.rows() / MIN_ROWS_OF_CODE) {
+            copy =
+                CompactColumn.copyOf(
+                    coded.open(types.get(i), BatchMemory.ofVectors()),
+                    types.get(i),
+                    0,
+                    piece.rows());
+          } else {
+            coders[i] = null;
+          }
+        }
+        copies.add(copy);
+      }
+      return new Block(types, copies, piece.rows());
     }
 
     @Override
@@ -99,7 +168,7 @@ public final class Feed implements AutoCloseable {
     public void addColumns(ColumnBatch piece) {
       if (Threshold.SORT_WHOLE_PIECE_ROWS.isReachedBy(piece.rows())) {
         endBatch();
-        blocks.add(Block.copyOf(types, piece.columns(), 0, piece.rows()).countedBy(allocator));
+        blocks.add(copy(piece).countedBy(allocator));
         return;
       }
       open.append(piece.columns(), piece.rows());
@@ -140,18 +209,19 @@ public final class Feed implements AutoCloseable {
       if (source.isPresent()) {
         List<OutputColumn> columns = rows.columns();
         rowCount = source.get().rowCount();
+        boolean large = !mayEndEarly && Threshold.JOIN_CODED_ROWS.isExceededBy(rowCount);
         reader =
             new RunReader<>(
                     source.get(),
-                    () -> new Collected(columns, resources.allocator()),
+                    () -> new Collected(columns, resources.allocator()).codingStringsIf(large),
                     Collected::endBatch,
                     RunStages.affordable(resources.workers(), resources.threshold().bytes()),
                     read.cancellation())
-                .startingSlowly()
                 .within(() -> Reserved.headroom(resources.allocator()), Collected::sizeBytes);
+        runs = (mayEndEarly ? reader.startingSlowly() : reader)::next;
       }
     }
-    return reader != null;
+    return runs != null;
   }
 
   /** About how many rows it has, if it {@link #divides}. */
@@ -161,7 +231,7 @@ public final class Feed implements AutoCloseable {
 
   /** The next rows, which the caller closes; null at the end. */
   Block take(BufferAllocator allocator) throws IOException {
-    if (runs != null || divides()) {
+    if (divides()) {
       return nextCollected();
     }
     read.refuseIfCancelled();
@@ -175,40 +245,15 @@ public final class Feed implements AutoCloseable {
 
   private Block nextCollected() throws IOException {
     while (taken.isEmpty()) {
-      ScanReport before = runs == null || counted != null ? counted : runs.report();
-      try (Collected run = runs == null ? reader.next() : runs.next().orElse(null)) {
+      try (Collected run = runs.next()) {
         if (run == null) {
           return null;
         }
         taken.addAll(run.blocks);
         run.blocks.clear();
       }
-      if (runs != null) {
-        counted = runs.report();
-        read.expect(counted.rowsChosen() - rowsExpected);
-        rowsExpected = counted.rowsChosen();
-        read.add(
-            counted.rowsRead() - before.rowsRead(),
-            counted.uncompressedBytes() - before.uncompressedBytes());
-      }
     }
     return taken.remove();
-  }
-
-  /** Its rows as a chain, which takes it over. */
-  public Rows asRows(List<OutputColumn> columns, BufferAllocator allocator) {
-    return new BlockRows(columns, allocator) {
-      @Override
-      Block nextBlock() throws IOException {
-        return take(allocator);
-      }
-
-      @Override
-      public void close() throws IOException {
-        release();
-        Feed.this.close();
-      }
-    };
   }
 
   @Override
@@ -217,7 +262,7 @@ public final class Feed implements AutoCloseable {
       closed = true;
       taken.forEach(Block::close);
 
-      Closing.all(Stream.<AutoCloseable>of(reader, rows, runs).filter(Objects::nonNull).toList());
+      Closing.all(Stream.<AutoCloseable>of(reader, input).filter(Objects::nonNull).toList());
     }
   }
 }

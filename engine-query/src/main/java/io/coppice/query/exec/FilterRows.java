@@ -7,6 +7,7 @@ import io.coppice.expression.vector.NumberTests;
 import io.coppice.expression.vector.Selection;
 import io.coppice.parts.expression.Selector;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.List;
@@ -61,11 +62,11 @@ public final class FilterRows extends PickRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     return condition.repeatable()
         ? RunStages.of(
             from,
-            maxBatches,
+            request.costing(RowCosts.of(List.of(condition))),
             input -> new FilterRows(input, condition, memory.allocator()),
             memory.allocator())
         : Optional.empty();

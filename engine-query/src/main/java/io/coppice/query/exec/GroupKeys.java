@@ -54,21 +54,15 @@ final class GroupKeys {
 
   /** The groups of the rows of a batch, in an array that the next call uses again. */
   int[] of(List<BatchColumn> keys, int rows, BatchMemory memory) {
-    return of(keys, rows, Integer.MAX_VALUE, memory);
-  }
-
-  /** Numbers the rows, but stops once there are more than {@code most} groups. */
-  int[] of(List<BatchColumn> keys, int rows, int most, BatchMemory memory) {
-    return of(keys, rows, most, true, memory);
+    return of(keys, rows, true, memory);
   }
 
   /** As {@link #of}, for keys that seldom repeat: those of a partition, or of other groups. */
   int[] ofScattered(List<BatchColumn> keys, int rows, BatchMemory memory) {
-    return of(keys, rows, Integer.MAX_VALUE, false, memory);
+    return of(keys, rows, false, memory);
   }
 
-  private int[] of(
-      List<BatchColumn> keys, int rows, int most, boolean repeating, BatchMemory memory) {
+  private int[] of(List<BatchColumn> keys, int rows, boolean repeating, BatchMemory memory) {
     if (count() == 0) {
       chooseNumbered(keys);
     }
@@ -83,12 +77,11 @@ final class GroupKeys {
     }
     int[] ends = commonRuns(grouped);
     if (ends == null) {
-      return find(grouped, rows, most, repeating);
+      return find(grouped, rows, repeating);
     }
     Selection lasts =
         Selection.ascending(Arrays.stream(ends).map(end -> end - 1).toArray(), ends.length);
-    int[] ofRuns =
-        find(grouped.stream().map(key -> key.pick(lasts)).toList(), ends.length, most, true);
+    int[] ofRuns = find(grouped.stream().map(key -> key.pick(lasts)).toList(), ends.length, true);
     expanded = expanded.length < rows ? Heap.ints(rows) : expanded;
     for (int run = 0; run < ends.length; run++) {
       Arrays.fill(expanded, run == 0 ? 0 : ends[run - 1], ends[run], ofRuns[run]);
@@ -96,8 +89,8 @@ final class GroupKeys {
     return expanded;
   }
 
-  private int[] find(List<BatchColumn> keys, int rows, int most, boolean repeating) {
-    DirectGroups.Lookup lookup = (some, count) -> groups.of(some, count, most);
+  private int[] find(List<BatchColumn> keys, int rows, boolean repeating) {
+    DirectGroups.Lookup lookup = groups::of;
     int[] found = direct == null || !repeating ? null : direct.of(keys, rows, lookup);
     return found != null ? found : lookup.of(keys, rows);
   }
@@ -148,6 +141,11 @@ final class GroupKeys {
           numbers == null ? wrap.apply(groups.key(key)) : numbers.decode(() -> groups.key(key)));
     }
     return new Block(types, columns, count());
+  }
+
+  /** See {@link GroupTable#expectCacheMisses}. */
+  void expectCacheMisses() {
+    groups.expectCacheMisses();
   }
 
   int count() {

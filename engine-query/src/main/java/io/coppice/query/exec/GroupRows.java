@@ -7,6 +7,7 @@ import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -88,6 +89,12 @@ public final class GroupRows implements Rows {
     return ofRows(rows, keys, aggregates, GroupResources.inMemory(read, allocator));
   }
 
+  /** As {@link #ofRows}, for keys and arguments that may vary but ignore the order of the rows. */
+  public static States ofRowsInAnyOrder(
+      Rows rows, List<TypedExpression> keys, List<Aggregate> aggregates, GroupResources resources) {
+    return new ChainStates(rows, new Grouping(keys, aggregates), true, resources);
+  }
+
   /** The states of rows that are sorted by some of the keys; the rows are taken over. */
   public static States ofSortedRows(
       Rows rows,
@@ -133,19 +140,19 @@ public final class GroupRows implements Rows {
   }
 
   private Optional<GroupStates> first(Optional<GroupStates> few) throws IOException {
-    return few.isPresent() ? few : ((PartitioningStates) from).many.next();
+    return few.isPresent() ? few : ((ChainStates) from).partitioned().next();
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
-    if (!(from instanceof PartitioningStates all)) {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
+    if (!(from instanceof ChainStates all)) {
       return Optional.empty();
     }
     aggregated = true;
     states = Optional.ofNullable(all.aggregate());
     schema = Batches.schema(columns);
     if (states.isEmpty()) {
-      return all.many.runs(schema);
+      return all.partitioned().runs(schema);
     }
     GroupStates few = states.get();
     if (Threshold.GROUP_RESULT_RUN_ROWS.timesIn(few.count()) < 2) {

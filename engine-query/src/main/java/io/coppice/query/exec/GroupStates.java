@@ -1,6 +1,5 @@
 package io.coppice.query.exec;
 
-import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -31,14 +30,6 @@ public final class GroupStates implements BatchSink {
   /** Smaller copies of states are counted only when they are there. */
   private static final long MIN_RESERVED_COPY_BYTES = 1 << 20;
 
-  /** The first runs of a scan show whether it has few groups. */
-  private static final int TRIAL_RUNS = 2;
-
-  /** The most groups after each of the first batches of such a run. */
-  private static final Threshold[] TRIAL_GROUPS = {
-    Threshold.GROUP_FIRST_TRIAL, Threshold.GROUP_SECOND_TRIAL
-  };
-
   private final Grouping grouping;
   private final BufferAllocator allocator;
   private GroupKeys groups;
@@ -63,13 +54,6 @@ public final class GroupStates implements BatchSink {
   private long looseBytes = MAX_LOOSE_BYTES;
   private long compactedBytes;
   private long heapBytes;
-  private long mostBytes = Long.MAX_VALUE;
-  private boolean onTrial;
-  private int trialBatch = TRIAL_GROUPS.length;
-  private long rowsBeforeBatch;
-  private int groupsBeforeBatch;
-  private boolean repeatsOften;
-  private boolean full;
   private long rowCount;
   private double inputBytes;
 
@@ -96,6 +80,11 @@ public final class GroupStates implements BatchSink {
     return allocator.getParentAllocator();
   }
 
+  /** Says that many such states with keys are held at once. */
+  void expectCacheMisses() {
+    groups.expectCacheMisses();
+  }
+
   Grouping grouping() {
     return grouping;
   }
@@ -108,28 +97,6 @@ public final class GroupStates implements BatchSink {
     states.forEach(state -> state.use(threads));
   }
 
-  /**
-   * Makes it {@link #full} above this size.
-   *
-   * @param trying and also if the first rows of a scan have many groups
-   */
-  void expectFew(long sizeBytes, boolean trying) {
-    mostBytes = sizeBytes;
-    onTrial = trying;
-  }
-
-  @Override
-  public void begin(int run) {
-    rowsBeforeBatch = rowCount;
-    trialBatch = onTrial && run < TRIAL_RUNS ? 0 : TRIAL_GROUPS.length;
-  }
-
-  /** Whether it has given up; its states are then of no use. */
-  @Override
-  public boolean full() {
-    return full;
-  }
-
   @Override
   public boolean takesColumns() {
     return true;
@@ -138,33 +105,30 @@ public final class GroupStates implements BatchSink {
   @Override
   public void add(VectorSchemaRoot rows) {
     addColumns(ColumnBatch.of(rows, memory));
-    endBatch();
   }
 
   @Override
   public void addColumns(ColumnBatch piece) {
     try {
       TypedExpression.Batch values = new TypedExpression.Batch(piece, memory);
-      int[] of = groupsOf(evaluate(grouping.keys(), values), piece.rows());
-      if (of != null && grouping.takesRowsByGroup() && GroupOrder.pays(of, piece.rows(), count())) {
+      int[] of =
+          groups == null
+              ? Aggregator.oneGroup(piece.rows())
+              : groups.of(evaluate(grouping.keys(), values), piece.rows(), memory);
+      if (grouping.takesRowsByGroup() && GroupOrder.pays(of, piece.rows(), count())) {
         ColumnBatch ordered = piece.pick(order.of(of, piece.rows(), count()), memory);
         values = new TypedExpression.Batch(ordered, memory);
         of = order.groups();
       }
-      for (int i = 0; of != null && i < states.size(); i++) {
+      for (int i = 0; i < states.size(); i++) {
         List<TypedExpression> arguments = grouping.aggregates().get(i).arguments();
         states.get(i).addColumns(evaluate(arguments, values), of, piece.rows(), count());
       }
       rowCount += piece.rows();
-      measure();
-      full |= heapBytes > mostBytes;
-      if (!full) { // else the states are dropped at once
-        reserved.growTo(heapBytes);
-      }
+      reserve();
     } finally {
       memory.release();
     }
-    full |= sizeBytes() > mostBytes;
   }
 
   private List<BatchColumn> evaluate(
@@ -194,39 +158,6 @@ public final class GroupStates implements BatchSink {
     } finally {
       memory.release();
     }
-  }
-
-  /** The group of each row; null if the trial has found too many. */
-  private int[] groupsOf(List<BatchColumn> keys, int rows) {
-    boolean tried = trialBatch < TRIAL_GROUPS.length;
-    int most = tried ? TRIAL_GROUPS[trialBatch].size() : Integer.MAX_VALUE;
-    int[] of = groups == null ? Aggregator.oneGroup(rows) : groups.of(keys, rows, most, memory);
-    boolean many = tried && TRIAL_GROUPS[trialBatch].isExceededBy(count());
-    full |= many;
-    return many ? null : of;
-  }
-
-  /** The trial counts the groups of whole batches that have rows. */
-  @Override
-  public void endBatch() {
-    if (trialBatch < TRIAL_GROUPS.length && rowCount != rowsBeforeBatch) {
-      boolean keepsGrowing =
-          Threshold.GROUP_GROWING.isExceededBy(count()) && count() > 1.6 * groupsBeforeBatch;
-      full |= ++trialBatch == TRIAL_GROUPS.length && (keepsGrowing || hasFewRepeats());
-      repeatsOften = keepsGrowing && count() < rowCount / 3;
-      groupsBeforeBatch = count();
-    }
-    rowsBeforeBatch = rowCount;
-  }
-
-  /** Whether the trial has found many groups, but with several rows each. */
-  boolean repeatsOften() {
-    return repeatsOften;
-  }
-
-  /** Whether most of many rows have a group of their own. */
-  boolean hasFewRepeats() {
-    return count() > rowCount / 2 && Threshold.GROUP_UNREPEATED.isExceededBy(count());
   }
 
   private int[] groupsOfStates(Block keys) {

@@ -74,6 +74,11 @@ final class Grouping {
             input -> input.constantValue().isEmpty() && input.type().bare().widthBytes() == 0);
   }
 
+  /** About what computing and aggregating the inputs of a row costs. */
+  long rowNanos() {
+    return RowCosts.of(inputs) + RowCosts.ofReading(inputs);
+  }
+
   boolean keyed() {
     return !keys.isEmpty();
   }

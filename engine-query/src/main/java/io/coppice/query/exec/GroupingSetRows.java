@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
@@ -11,12 +12,15 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
+import io.coppice.parts.parallel.RunRequest;
+import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -28,7 +32,7 @@ public final class GroupingSetRows extends ColumnRows {
   private final Rows from;
   private final List<OutputColumn> columns;
   private final List<TypedExpression> keys;
-  private final Iterable<Map.Entry<Integer, List<Integer>>> sets;
+  private final Map<Integer, List<Integer>> sets;
   private final Runnable check;
   private final Schema schema;
   private final int keptCount;
@@ -59,7 +63,7 @@ public final class GroupingSetRows extends ColumnRows {
     this.from = from;
     this.columns = columns;
     this.keys = keys;
-    this.sets = sets.entrySet();
+    this.sets = sets;
     this.check = check;
     this.inputMemory = new BatchMemory(allocator);
     this.defaults = new Values[keys.size()];
@@ -82,7 +86,7 @@ public final class GroupingSetRows extends ColumnRows {
       }
       input = from.columnBatch(inputMemory);
       values = new TypedExpression.Batch(input, inputMemory);
-      left = sets.iterator();
+      left = sets.entrySet().iterator();
     }
     Map.Entry<Integer, List<Integer>> set = left.next();
     List<BatchColumn> all = new ArrayList<>(columns.size());
@@ -108,6 +112,21 @@ public final class GroupingSetRows extends ColumnRows {
   private BatchColumn repeated(Values value, DataType type) {
     RowCodes run = RowCodes.ofRuns(new int[] {input.rows()});
     return BatchColumn.of(new CodedValues(value, run), type, memory);
+  }
+
+  @Override
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
+    if (request.holdsRows() || !RunStages.allRepeatable(keys)) {
+      return Optional.empty();
+    }
+    BufferAllocator allocator = memory.allocator();
+    return RunStages.of(
+        from,
+        request,
+        input ->
+            new GroupingSetRows(
+                input, columns, keys, sets, Cancellation.current()::check, allocator),
+        allocator);
   }
 
   @Override

@@ -270,6 +270,7 @@ final class JoinIndex {
     RowHashes hashes = probe.exact() ? null : new RowHashes();
     long[] spare = probe.exact() ? new long[JoinKeys.BLOCK] : null;
     int[] candidates = tables == null ? null : new int[JoinKeys.BLOCK];
+    boolean mostlyFound = false;
     for (int row = from; row < to; row += JoinKeys.BLOCK) {
       int size = Math.min(JoinKeys.BLOCK, to - row);
       long[] block = probe.words(row, size, hashes, spare);
@@ -278,7 +279,10 @@ final class JoinIndex {
       } else if (ranks != null) {
         findInBitmap(block, size, first, row);
       } else {
-        findInTables(probe, block, size, first, row, candidates);
+        int count =
+            mostlyFound ? hashAll(block, size, candidates) : filter(block, size, candidates);
+        Arrays.fill(first, row, row + size, NONE);
+        mostlyFound = findInTables(probe, block, count, first, row, candidates) > size / 8 * 7;
       }
     }
     if (probe.anyAbsent()) {
@@ -305,21 +309,35 @@ final class JoinIndex {
     }
   }
 
-  /**
-   * The first two passes have no branch, so their cache misses overlap. Those of one search after
-   * the other do not.
-   */
-  private void findInTables(
-      JoinKeys probe, long[] block, int size, int[] first, int at, int[] candidates) {
+  /** Hashes the words of a block in place, and lists those that the bitmap lets pass. */
+  private int filter(long[] block, int size, int[] candidates) {
     int count = 0;
     for (int i = 0; i < size; i++) {
       long hash = hash(block[i]);
       long missing = bitmapBits(hash) & ~bits[bitmapWord(hash)];
       block[i] = hash;
-      first[at + i] = NONE;
       candidates[count] = i;
       count += (int) (~(missing | -missing) >>> 63);
     }
+    return count;
+  }
+
+  /** As {@link #filter}, without the bitmap, which only costs a cache miss if it lets all pass. */
+  private int hashAll(long[] block, int size, int[] candidates) {
+    for (int i = 0; i < size; i++) {
+      block[i] = hash(block[i]);
+      candidates[i] = i;
+    }
+    return size;
+  }
+
+  /**
+   * Looks up the candidates, and tells how many hashes were there. The first pass has no branch, so
+   * its cache misses overlap. Those of one search after the other do not.
+   */
+  private int findInTables(
+      JoinKeys probe, long[] block, int count, int[] first, int at, int[] candidates) {
+    int found = 0;
     if (Threshold.JOIN_CACHED_ROWS.isExceededBy(next.length)) {
       for (int c = 0; c < count; c++) {
         long hash = block[candidates[c]];
@@ -328,10 +346,12 @@ final class JoinIndex {
     }
     for (int c = 0; c < count; c++) {
       long hash = block[candidates[c]];
-      first[at + candidates[c]] = tables[table(hash)].find(hash);
+      int head = tables[table(hash)].find(hash);
+      first[at + candidates[c]] = head;
+      found += ~head >>> 31;
     }
     if (keys.exact()) {
-      return;
+      return found;
     }
     for (int c = 0; c < count; c++) {
       int row = at + candidates[c];
@@ -341,5 +361,6 @@ final class JoinIndex {
         first[row] = table.find(ownHash(table, hash, probe, row));
       }
     }
+    return found;
   }
 }

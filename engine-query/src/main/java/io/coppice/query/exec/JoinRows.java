@@ -14,6 +14,7 @@ import io.coppice.expression.vector.Selection;
 import io.coppice.language.statement.Join;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
@@ -37,7 +38,7 @@ import org.apache.arrow.vector.types.pojo.Schema;
  */
 public final class JoinRows extends ColumnRows {
 
-  // A run is held as a whole. So a join has runs only if it adds few rows and bytes to a left row.
+  // Runs that are held as a whole need a join that adds few rows and bytes to a left row.
   private static final int MAX_RUN_PARTNERS = 8;
   private static final long MAX_RUN_ROW_BYTES = 256;
 
@@ -474,29 +475,27 @@ public final class JoinRows extends ColumnRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     if (spec.marksRight() || !spec.isRepeatable()) {
       return Optional.empty();
     }
     table.build();
-    if (table.hasSpilled() || table.rows() == 0 || table.rowBytes() > MAX_RUN_ROW_BYTES) {
+    if (table.hasSpilled() || table.rows() == 0 || (request.holdsRows() && !addsLittle())) {
       return Optional.empty();
     }
+    return RunStages.of(
+        from,
+        request.costing(RowCosts.LOOKUP_NANOS),
+        input ->
+            new JoinRows(
+                input, table, batchRows, Workers.NONE, Cancellation.current()::check, allocator),
+        allocator);
+  }
+
+  private boolean addsLittle() {
     int maxPartners = (int) Math.min(MAX_RUN_PARTNERS, MAX_RUN_ROW_BYTES / table.rowBytes());
-    return leftOnce || spec.closest().isPresent() || table.hasChainsOfAtMost(maxPartners)
-        ? RunStages.of(
-            from,
-            maxBatches,
-            input ->
-                new JoinRows(
-                    input,
-                    table,
-                    batchRows,
-                    Workers.NONE,
-                    Cancellation.current()::check,
-                    allocator),
-            allocator)
-        : Optional.empty();
+    return maxPartners > 0
+        && (leftOnce || spec.closest().isPresent() || table.hasChainsOfAtMost(maxPartners));
   }
 
   @Override

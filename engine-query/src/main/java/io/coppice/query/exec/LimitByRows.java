@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.aggregate.Reserved;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.Arrays;
@@ -40,7 +41,7 @@ public final class LimitByRows extends PickRows {
     Rows thinned =
         new ForwardedRows(from) {
           @Override
-          public Optional<RunSource> runs(int maxBatches) throws IOException {
+          public Optional<RunSource> runs(RunRequest request) throws IOException {
             return RunStages.within(resources.threshold().bytes(), from)
                 .map(
                     source ->

@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.Optional;
@@ -44,11 +45,11 @@ public final class LimitRows extends PickRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     return skip == 0 && left == Long.MAX_VALUE
         ? RunStages.of(
             from,
-            maxBatches,
+            request,
             input -> new LimitRows(input, Long.MAX_VALUE, 0, columns().size(), memory.allocator()),
             memory.allocator())
         : Optional.empty();

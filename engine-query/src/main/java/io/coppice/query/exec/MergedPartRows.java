@@ -2,6 +2,7 @@ package io.coppice.query.exec;
 
 import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.PartStreams;
@@ -48,7 +49,7 @@ public final class MergedPartRows extends BlockRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) {
+  public Optional<RunSource> runs(RunRequest request) {
     return Optional.of(
         merge.asRuns(schema, 2 * Threshold.SCAN_BATCH_ROWS.size(), parts.report(0).rowsChosen()));
   }

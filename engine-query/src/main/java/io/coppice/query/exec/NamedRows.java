@@ -2,6 +2,7 @@ package io.coppice.query.exec;
 
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.List;
@@ -67,7 +68,7 @@ public final class NamedRows extends ForwardedRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
-    return from.runs(maxBatches).map(source -> RunStages.named(source, schema));
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
+    return from.runs(request).map(source -> RunStages.named(source, schema));
   }
 }

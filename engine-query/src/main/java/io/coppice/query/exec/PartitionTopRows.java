@@ -7,6 +7,7 @@ import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.parallel.RunReader;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSink;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
@@ -103,7 +104,7 @@ public final class PartitionTopRows extends ColumnRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     long limit = resources.threshold().bytes();
     Optional<RunSource> input = RunStages.within(limit, from);
     if (input.isEmpty()) {

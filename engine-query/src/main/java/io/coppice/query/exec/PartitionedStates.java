@@ -1,12 +1,18 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Threshold;
+import io.coppice.expression.vector.BatchColumn;
+import io.coppice.expression.vector.BatchMemory;
+import io.coppice.expression.vector.Selection;
 import io.coppice.parts.parallel.OrderedTasks;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,10 +22,11 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * Aggregation of many groups. Rows are put into {@link Partitions} first. Then each partition is
  * aggregated by one thread, in a table that fits its cache, and nothing has to be merged.
  *
- * <p>When the waiting rows take too much memory, they are added to the states of their partitions.
- * When those take too much, the rows go to disk instead. States are never written, so this serves
- * every function. A group gets its rows in their order in any case, so neither the results nor
- * their order depend on threads or memory.
+ * <p>Waiting rows are added to the states of their partitions when their keys repeat, or when they
+ * take too much memory. So the memory follows the groups, and not the input. When those take too
+ * much, the rows go to disk instead. States are never written, so this serves every function. A
+ * group gets its rows in their order in any case, so neither the results nor their order depend on
+ * threads or memory.
  *
  * <p>Confined to one thread.
  */
@@ -28,6 +35,9 @@ final class PartitionedStates implements AutoCloseable {
   private static final int FEWEST_BITS = 4;
   private static final int MAX_BITS = 10;
   private static final int LONG_ROW_BYTES = 256;
+
+  /** With fewer rows for each group, the rows are about as small as their states would be. */
+  private static final double MIN_MEAN_REPEATS = 2;
 
   /** For rows whose number is not known. */
   static final int USUAL_BITS = 8;
@@ -50,14 +60,18 @@ final class PartitionedStates implements AutoCloseable {
   private final AtomicLong heapBytes = new AtomicLong();
   private final AtomicLong bufferBytes = new AtomicLong();
 
-  /** The states of the first rows, from before there were partitions; may be null. */
-  private GroupStates head;
+  /** The states that were made without partitions, in the order of their rows. */
+  private final List<StateShares> shares = new ArrayList<>();
 
-  private Block headKeys;
-  private int[] headOrder;
-  private int[] headStarts;
-  private int[] headMapping;
-  private final Object headLock = new Object();
+  /** For each partition, how many rows it has got, and how many of them are in its states. */
+  private final long[] addedRows;
+
+  private final long[] aggregatedRows;
+
+  /** The size of the waiting rows at which it next asks whether they should be aggregated. */
+  private long dueBytes;
+
+  private boolean drained;
 
   /** Null before the first partition is finished. */
   private OrderedTasks<GroupStates> running;
@@ -77,6 +91,8 @@ final class PartitionedStates implements AutoCloseable {
     this.limitBytes = limitBytes;
     this.partitions = new Partitions(grouping.inputColumns(), bits, resources);
     this.states = new GroupStates[partitions.count()];
+    this.addedRows = new long[states.length];
+    this.aggregatedRows = new long[states.length];
   }
 
   /** The binary logarithm of a good number of partitions for so many rows. */
@@ -96,27 +112,64 @@ final class PartitionedStates implements AutoCloseable {
     return bits;
   }
 
-  /** Takes over the states of the rows before all others. */
-  void begin(GroupStates first) {
-    head = first;
-    rowCount = first.count();
-    Chunk.Maker maker = new Chunk.Maker(grouping.keyTypes(), partitions.bits());
-    headKeys = first.keys();
-    headStarts = maker.sort(headKeys);
-    headOrder = maker.order();
-    headMapping = Heap.ints(first.count());
-    Arrays.fill(headMapping, -1);
-    stateBytes.addAndGet(first.sizeBytes());
-    heapBytes.addAndGet(first.heapBytes());
+  /** Adds the states of the next rows, which are taken over. */
+  void add(GroupStates next) {
+    rowCount += next.count();
+    StateShares added = new StateShares(next, addedRows.clone(), resources);
+    shares.add(added);
+    stateBytes.addAndGet(added.sizeBytes());
+    heapBytes.addAndGet(added.sizeBytes());
+  }
+
+  /** Whether it should get only rows from now on, because states cannot be spilled. */
+  boolean isCrowdedByStates() {
+    return stateBytes.get() > limitBytes / 8;
   }
 
   /** Adds rows of the {@linkplain Grouping#inputs inputs}, which are taken over. */
   void add(Chunk chunk) throws IOException {
     rowCount += chunk.block().rows();
     partitions.add(chunk);
-    if (partitions.due(limitBytes / 3)) {
-      partitions.flush(partition -> roomForStates(), this::drain);
+    for (int partition = 0; partition < addedRows.length; partition++) {
+      addedRows[partition] += chunk.start(partition + 1) - chunk.start(partition);
     }
+    if (partitions.due(limitBytes / 3)) {
+      flush();
+    } else if (Threshold.GROUP_WAITING_BYTES.isExceededBy(partitions.heldBytes())
+        && partitions.heldBytes() > dueBytes) {
+      if (drained || keysRepeat()) {
+        flush();
+      } else {
+        dueBytes = partitions.heldBytes() / 4 * 5;
+      }
+    }
+  }
+
+  /** Whether the waiting rows outnumber their groups, by the groups of one partition. */
+  private boolean keysRepeat() throws IOException {
+    GroupKeys sample = new GroupKeys(grouping.keyTypes());
+    try (BatchMemory memory = new BatchMemory(resources.allocator())) {
+      partitions.read(
+          0,
+          (inputs, rows) -> {
+            sample.ofScattered(grouping.keys(inputs), rows, memory);
+            memory.release();
+          });
+    }
+    return MIN_MEAN_REPEATS * sample.count() * states.length <= Arrays.stream(addedRows).sum();
+  }
+
+  /** Each flush visits all states, so the next one waits for rows in proportion to them. */
+  private void flush() throws IOException {
+    partitions.flush(partition -> roomForStates(), this::drain);
+    for (StateShares used : shares.stream().filter(StateShares::isUsedUp).toList()) {
+      shares.remove(used);
+      stateBytes.addAndGet(-used.sizeBytes());
+      heapBytes.addAndGet(-used.sizeBytes());
+      used.close();
+    }
+    drained = true;
+    dueBytes = stateBytes.get() / 2;
   }
 
   private boolean roomForStates() {
@@ -137,9 +190,9 @@ final class PartitionedStates implements AutoCloseable {
       into = new GroupStates(grouping, resources.allocator());
       states[partition] = into;
       into.use(resources, LOOSE_BYTES);
-      addHead(partition, into);
+      into.expectCacheMisses();
     }
-    partitions.read(partition, into::addInputs);
+    aggregate(partition, into);
     stateBytes.addAndGet(into.sizeBytes() - before);
     heapBytes.addAndGet(into.heapBytes() - heapBefore);
   }
@@ -152,14 +205,38 @@ final class PartitionedStates implements AutoCloseable {
     heapBytes.addAndGet(sizeBytes);
   }
 
-  private void addHead(int partition, GroupStates into) {
-    if (head != null && headStarts[partition] < headStarts[partition + 1]) {
-      int[] chosen =
-          Arrays.copyOfRange(headOrder, headStarts[partition], headStarts[partition + 1]);
-      synchronized (headLock) {
-        into.add(head, headKeys, chosen, headMapping);
+  /** Adds the waiting rows of a partition, and its shares of states in their places among those. */
+  private void aggregate(int partition, GroupStates into) throws IOException {
+    partitions.read(
+        partition,
+        (inputs, rows) -> {
+          for (int from = 0; from < rows; ) {
+            int count = (int) Math.min(rows - from, addShares(partition, into));
+            into.addInputs(count == rows ? inputs : slice(inputs, from, from + count), count);
+            aggregatedRows[partition] += count;
+            from += count;
+          }
+        });
+    addShares(partition, into);
+  }
+
+  private static List<BatchColumn> slice(List<BatchColumn> columns, int from, int to) {
+    Selection range = Selection.range(from, to);
+    return columns.stream().map(column -> column.pick(range)).toList();
+  }
+
+  /** Adds the shares that are next, and tells how many rows come before another one. */
+  private long addShares(int partition, GroupStates into) {
+    long rowsBeforeNext = Long.MAX_VALUE;
+    for (StateShares some : shares) {
+      long rows = some.rowsBefore(partition) - aggregatedRows[partition];
+      if (rows == 0) {
+        some.addTo(into, partition);
+      } else {
+        rowsBeforeNext = Math.min(rowsBeforeNext, rows);
       }
     }
+    return rowsBeforeNext;
   }
 
   /** The finished states of the next partition, to be {@linkplain #giveBack given back}. */
@@ -229,10 +306,9 @@ final class PartitionedStates implements AutoCloseable {
         into = idle.pollFirst();
         into = into == null ? new GroupStates(grouping, resources.allocator()) : into;
         into.clear();
-        addHead(partition, into);
       }
       into.use(resources, limitBytes / 32);
-      partitions.read(partition, into::addInputs);
+      aggregate(partition, into);
       if (into.count() > 0) {
         into.results();
       }
@@ -265,8 +341,8 @@ final class PartitionedStates implements AutoCloseable {
       Optional.ofNullable(states[partition]).ifPresent(GroupStates::close);
       states[partition] = null;
     }
-    Optional.ofNullable(head).ifPresent(GroupStates::close);
-    head = null;
+    shares.forEach(StateShares::close);
+    shares.clear();
     Heap.release(bufferBytes.getAndSet(0));
     partitions.close();
   }

@@ -5,6 +5,7 @@ import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.Selection;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.List;
@@ -238,12 +239,12 @@ public final class PresortedRows extends ColumnRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     if (limit < Long.MAX_VALUE) {
       return Optional.empty();
     }
     if (sorted == input) {
-      return from.runs(maxBatches);
+      return from.runs(request);
     }
     SortedSlices cut = new SortedSlices(from, sortedKeys, resources.forFeed());
     if (!cut.feed().divides()) {

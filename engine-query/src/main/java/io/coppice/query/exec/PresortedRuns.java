@@ -2,6 +2,7 @@ package io.coppice.query.exec;
 
 import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -89,7 +90,9 @@ final class PresortedRuns implements RunSource, AutoCloseable {
           SortRows.ofRuns(
               FixedRows.empty(sorter.columns(), allocator), input, sorter.order(), sorts.get());
       large.add(sort);
-      ofLarge = sort.runs(RunStages.BATCHES).orElseGet(() -> RunStages.ofCopies(sort, allocator));
+      ofLarge =
+          sort.runs(RunRequest.held(RunStages.BATCHES))
+              .orElseGet(() -> RunStages.ofCopies(sort, allocator));
     } finally {
       begun.forEach(Slice::close);
     }

@@ -9,6 +9,7 @@ import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.Selection;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.parallel.RunReader;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.Arrays;
@@ -112,9 +113,10 @@ public final class ProjectRows extends ColumnRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     // A run is held as a whole, and its rows were counted before these values were made.
-    boolean widens = expressions.stream().anyMatch(RowCosts::makesWideValues);
+    boolean widens =
+        request.holdsRows() && expressions.stream().anyMatch(RowCosts::makesWideValues);
     if (!RunStages.allRepeatable(expressions)
         || (widens
             && (memory.allocator().getHeadroom() < RunReader.UNMEASURED_RUN_BYTES
@@ -122,7 +124,10 @@ public final class ProjectRows extends ColumnRows {
       return Optional.empty();
     }
     return RunStages.of(
-        from, widens ? 1 : maxBatches, input -> new ProjectRows(input, this), memory.allocator());
+        from,
+        widens ? RunRequest.held(1) : request.costing(RowCosts.of(expressions)),
+        input -> new ProjectRows(input, this),
+        memory.allocator());
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.language.type.DataType;
 import io.coppice.merge.run.KeyRanges.Range;
 import io.coppice.parts.parallel.CompactBatch;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.BatchStream;
@@ -83,7 +84,7 @@ public final class RangeRows extends ColumnRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) {
+  public Optional<RunSource> runs(RunRequest request) {
     if (!hasRuns) {
       return Optional.empty();
     }

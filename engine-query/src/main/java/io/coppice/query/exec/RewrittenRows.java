@@ -5,6 +5,7 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType.AggregateType;
 import io.coppice.parts.aggregate.RewrittenStates;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -57,12 +58,9 @@ public final class RewrittenRows extends ColumnRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     return RunStages.of(
-        source,
-        maxBatches,
-        input -> new RewrittenRows(input, memory.allocator()),
-        memory.allocator());
+        source, request, input -> new RewrittenRows(input, memory.allocator()), memory.allocator());
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -51,12 +52,16 @@ public interface Rows extends AutoCloseable {
    * The rows in runs that threads can compute at the same time. It is asked once, before the first
    * batch, and may do the work that precedes that batch. If it is empty, the rows come by {@link
    * #next}, and otherwise they do not.
-   *
-   * @param maxBatches how many batches of a scan a run may have
    */
   @Internal
-  default Optional<RunSource> runs(int maxBatches) throws IOException {
+  default Optional<RunSource> runs(RunRequest request) throws IOException {
     return Optional.empty();
+  }
+
+  /** The rows that pass and do not come, because only their number is wanted. */
+  @Internal
+  default long unreadRowCount() {
+    return 0;
   }
 
   /** The number of rows in the present batch. */

@@ -11,6 +11,7 @@ import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.column.VectorSize;
 import io.coppice.parts.parallel.CompactBatch;
 import io.coppice.parts.parallel.RunReader;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSink;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.write.Workers;
@@ -79,9 +80,9 @@ public final class RunRows extends ColumnRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     begun = true;
-    return from.runs(maxBatches);
+    return from.runs(request);
   }
 
   @Override
@@ -94,7 +95,7 @@ public final class RunRows extends ColumnRows {
   protected ColumnBatch nextBatch() throws IOException {
     if (!begun) {
       Workers affordable = workers.atMost(memory.allocator().getHeadroom() / THREAD_BYTES);
-      Optional<RunSource> source = runs(1);
+      Optional<RunSource> source = runs(RunRequest.held(1));
       if (source.isPresent()) {
         reader =
             new RunReader<>(
@@ -126,6 +127,11 @@ public final class RunRows extends ColumnRows {
   @Override
   public VectorSchemaRoot batch() {
     return reader == null ? from.batch() : super.batch();
+  }
+
+  @Override
+  public long unreadRowCount() {
+    return from.unreadRowCount();
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSink;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
@@ -19,7 +20,7 @@ import org.apache.arrow.vector.types.pojo.Schema;
 /** Lets the threads of runs apply operators. Stateless. */
 public final class RunStages {
   /** Batches of a run whose rows an operator holds, or whose result it merges. */
-  static final int BATCHES = 4;
+  public static final int BATCHES = 4;
 
   private RunStages() {}
 
@@ -29,10 +30,10 @@ public final class RunStages {
    * @param operator goes on behind its end when its input does
    */
   static Optional<RunSource> of(
-      Rows from, int maxBatches, UnaryOperator<Rows> operator, BufferAllocator allocator)
+      Rows from, RunRequest request, UnaryOperator<Rows> operator, BufferAllocator allocator)
       throws IOException {
     List<OutputColumn> columns = from.columns();
-    return from.runs(maxBatches).map(source -> through(source, columns, operator, allocator));
+    return from.runs(request).map(source -> through(source, columns, operator, allocator));
   }
 
   /** As {@link #of}, for runs with these columns. */
@@ -77,7 +78,7 @@ public final class RunStages {
   /** The runs of a chain, if an operator with so much memory can hold some. */
   static Optional<RunSource> within(long memoryBytes, Rows from) throws IOException {
     return Threshold.THREAD_RUN_BYTES.isReachedBy(memoryBytes)
-        ? from.runs(BATCHES)
+        ? from.runs(RunRequest.held(BATCHES))
         : Optional.empty();
   }
 

@@ -3,12 +3,12 @@ package io.coppice.query.exec;
 import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.Runs;
 import io.coppice.parts.scan.Scan;
-import io.coppice.parts.scan.ScanReport;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -21,6 +21,7 @@ public final class ScanRows extends ColumnRows {
   private final List<OutputColumn> columns;
   private final BatchStream stream;
   private final ReadProgress counter;
+  private final ScanProgress progress;
 
   /** Null if the scan is a stream only. */
   private Supplier<Runs<BatchSink>> divided;
@@ -29,9 +30,6 @@ public final class ScanRows extends ColumnRows {
   private Runs<BatchSink> runs;
 
   private boolean isOutput;
-  private long rowsExpected;
-  private long rowsCounted;
-  private long bytesCounted;
 
   /** A stream of batches with these columns, which is taken over. */
   public ScanRows(
@@ -41,6 +39,7 @@ public final class ScanRows extends ColumnRows {
       BufferAllocator allocator) {
     super(allocator);
     this.counter = counter;
+    this.progress = new ScanProgress(counter);
     this.columns = List.copyOf(columns);
     this.stream = stream;
   }
@@ -76,7 +75,7 @@ public final class ScanRows extends ColumnRows {
       return null;
     }
     ColumnBatch batch = read();
-    count(stream.report());
+    progress.count(stream.report());
     return batch;
   }
 
@@ -91,23 +90,15 @@ public final class ScanRows extends ColumnRows {
     return divided != null ? stream.nextLent(memory) : stream.nextColumns(memory);
   }
 
-  private void count(ScanReport report) {
-    counter.expect(report.rowsChosen() - rowsExpected);
-    rowsExpected = report.rowsChosen();
-    counter.add(report.rowsRead() - rowsCounted, report.uncompressedBytes() - bytesCounted);
-    rowsCounted = report.rowsRead();
-    bytesCounted = report.uncompressedBytes();
-  }
-
   @Override
-  public Optional<RunSource> runs(int maxBatches) {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     if (divided == null
         || counter.mayBreak()
         || !Threshold.SCAN_UNDIVIDED_ROWS.isExceededBy(stream.report().rowsChosen())) {
       return Optional.empty();
     }
     runs = divided.get();
-    return Optional.of(runs.asSource(maxBatches, () -> count(runs.report())));
+    return Optional.of(runs.asSource(request, () -> progress.count(runs.report())));
   }
 
   @Override

@@ -5,23 +5,24 @@ import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
-import io.coppice.parts.scan.BatchSink;
+import io.coppice.parts.parallel.RunSink;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import org.apache.arrow.vector.VectorSchemaRoot;
+import java.util.Optional;
 
 /**
  * The batches of a run, each ordered by partitions. A run waits until those before it are taken,
  * and a function may make rows of any size. So what is beyond its share of the memory waits on
  * disk.
  */
-final class ScatteredRows implements BatchSink {
+final class ScatteredRows extends RunSink {
 
   private final Grouping grouping;
+  private final Optional<Subtotals> subtotals;
   private final int bits;
   private final Deque<Chunk.Maker> makers;
   private final GroupResources resources;
@@ -43,39 +44,43 @@ final class ScatteredRows implements BatchSink {
   private SpillFile file;
 
   /**
+   * @param subtotals present if each row is repeated for grouping sets
    * @param makers shared by the sinks of one aggregation
    * @param limitBytes the memory of the whole aggregation
    */
   ScatteredRows(
-      Grouping grouping,
+      Grouping finest,
+      Optional<Subtotals> subtotals,
       int bits,
       Deque<Chunk.Maker> makers,
       long limitBytes,
       GroupResources resources) {
-    this.grouping = grouping;
+    this.grouping = subtotals.map(Subtotals::all).orElse(finest);
+    this.subtotals = subtotals;
     this.bits = bits;
     this.makers = makers;
     this.resources = resources;
-    this.shareBytes = Math.max(chunkBytes, limitBytes / 4 / (resources.workers().threads() + 1));
+    this.shareBytes = Math.max(chunkBytes, limitBytes / 4 / (2L * resources.workers().threads()));
     this.inputs = new RowBuffer(grouping.inputColumns(), resources.allocator());
   }
 
   @Override
-  public boolean takesColumns() {
-    return true;
-  }
-
-  @Override
-  public void add(VectorSchemaRoot batch) {
-    try (BatchMemory memory = new BatchMemory(resources.allocator())) {
-      addColumns(ColumnBatch.of(batch, memory));
+  public void addColumns(ColumnBatch piece) throws IOException {
+    if (subtotals.isEmpty()) {
+      append(piece);
+      return;
     }
-    endBatch();
+    try (Rows repeated = subtotals.get().repeated(piece);
+        BatchMemory memory = new BatchMemory(resources.allocator())) {
+      while (repeated.next()) {
+        append(repeated.columnBatch(memory));
+        memory.release();
+      }
+    }
   }
 
   /** A piece has too few rows for each partition, so those of a batch are put together. */
-  @Override
-  public void addColumns(ColumnBatch piece) {
+  private void append(ColumnBatch piece) {
     try (BatchMemory memory = new BatchMemory(resources.allocator())) {
       List<BatchColumn> columns = grouping.inputs(piece, memory);
       double rowBytes = 1;

@@ -8,6 +8,7 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.parallel.OrderedTasks;
 import io.coppice.parts.parallel.RunReader;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSink;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.write.Workers;
@@ -135,7 +136,7 @@ public final class SortRows extends BlockRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     if (limit < Long.MAX_VALUE || from == null) {
       return Optional.empty();
     }

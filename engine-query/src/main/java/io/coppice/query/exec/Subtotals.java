@@ -8,6 +8,7 @@ import io.coppice.expression.vector.DefaultValues;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
+import io.coppice.query.profile.Meter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -16,7 +17,7 @@ import org.apache.arrow.memory.BufferAllocator;
 /**
  * ROLLUP, CUBE or GROUPING SETS from the finest groups. The rows are grouped once, by all keys. The
  * states of these groups are then merged for each set. Where the finest groups are too many for
- * that, each row is grouped once for each set, which can spill.
+ * that, each further row is grouped once for each set, which can spill.
  *
  * <p>Immutable; any thread may use it.
  */
@@ -26,6 +27,7 @@ public final class Subtotals {
   private final Grouping all;
   private final List<List<Integer>> sets;
   private final UnaryOperator<Rows> repeating;
+  private final Meter meter;
   private final BufferAllocator allocator;
 
   /**
@@ -33,6 +35,7 @@ public final class Subtotals {
    * @param setKeys over the repeated rows: one for each key, then the number of the set, from 1
    * @param sets the places of the keys of each set
    * @param repeating gives rows once for each set, as {@link GroupingSetRows} does
+   * @param meter counts the rows of merged states as if they had been repeated
    */
   public Subtotals(
       List<TypedExpression> keys,
@@ -40,7 +43,9 @@ public final class Subtotals {
       List<GroupRows.Aggregate> aggregates,
       List<List<Integer>> sets,
       UnaryOperator<Rows> repeating,
+      Meter meter,
       BufferAllocator allocator) {
+    this.meter = meter;
     this.finest = new Grouping(keys, aggregates);
     this.all = new Grouping(setKeys, aggregates);
     this.sets = List.copyOf(sets);
@@ -50,13 +55,22 @@ public final class Subtotals {
 
   /** Whether merging pays, and gives the results that the rows give in their order. */
   public boolean merges() {
-    try (GroupStates states = finestStates()) {
+    try (GroupStates states = new GroupStates(finest, allocator)) {
       return finest.keyed() && sets.size() > 1 && states.commutative();
     }
   }
 
-  GroupStates finestStates() {
-    return new GroupStates(finest, allocator);
+  /** The states of all sets over some rows, which are taken over. */
+  public GroupRows.States over(Rows rows, GroupResources resources) {
+    return new ChainStates(rows, this, resources);
+  }
+
+  Grouping finest() {
+    return finest;
+  }
+
+  int setCount() {
+    return sets.size();
   }
 
   /** The grouping of the {@link #repeated} rows. */
@@ -82,7 +96,8 @@ public final class Subtotals {
     GroupStates states = new GroupStates(all, allocator);
 
     boolean done = false;
-    try {
+    try (Meter.Span span = meter.enter()) {
+      meter.gaveUnread(groups.rowCount() * sets.size());
       states.use(resources, spareBytes);
       Block keys = groups.keys();
       for (int set = 0; keys.rows() > 0 && set < sets.size(); set++) {

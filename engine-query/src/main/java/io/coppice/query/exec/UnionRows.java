@@ -3,6 +3,7 @@ package io.coppice.query.exec;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -72,12 +73,12 @@ public final class UnionRows implements Rows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     if (allocator == null) {
       return Optional.empty();
     }
-    Optional<RunSource> first = parts.element().runs(maxBatches);
-    return first.map(source -> RunStages.named(new Concatenated(source, maxBatches), schema));
+    Optional<RunSource> first = parts.element().runs(request);
+    return first.map(source -> RunStages.named(new Concatenated(source, request), schema));
   }
 
   /**
@@ -85,28 +86,33 @@ public final class UnionRows implements Rows {
    */
   private final class Concatenated implements RunSource {
     private final Iterator<Rows> later = List.copyOf(parts).listIterator(1);
-    private final int maxBatches;
+    private final RunRequest request;
     private final long rowCount;
 
     /** Null between two chains. */
     private RunSource source;
 
-    Concatenated(RunSource first, int maxBatches) {
+    Concatenated(RunSource first, RunRequest request) {
       this.source = first;
-      this.maxBatches = maxBatches;
+      this.request = request;
       this.rowCount = first.rowCount() * parts.size();
     }
 
     @Override
     public Run next() throws IOException {
+      return next(Integer.MAX_VALUE);
+    }
+
+    @Override
+    public Run next(int maxBatches) throws IOException {
       if (source == null && !later.hasNext()) {
         return null;
       }
       if (source == null) {
         Rows part = later.next();
-        source = part.runs(maxBatches).orElseGet(() -> RunStages.ofCopies(part, allocator));
+        source = part.runs(request).orElseGet(() -> RunStages.ofCopies(part, allocator));
       }
-      Run run = source.next();
+      Run run = source.next(maxBatches);
       if (run != null) {
         return run;
       }

@@ -7,6 +7,7 @@ import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.parts.aggregate.Reserved;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
 import java.io.IOException;
@@ -96,7 +97,7 @@ public final class WindowRows extends ColumnRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     if (!slices.feed().divides()) {
       return Optional.empty();
     }

@@ -6,6 +6,7 @@ import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.parts.parallel.OrderedTasks;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Scan;
@@ -184,7 +185,7 @@ final class FileRows implements Rows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     if (context.read().mayBreak() || !hasPiece()) {
       return Optional.empty();
     }
@@ -195,7 +196,7 @@ final class FileRows implements Rows {
     }
     return single && (file.file().stream != null || piece.rowCount() <= Scan.DEFAULT_BATCH_ROWS)
         ? Optional.empty()
-        : Optional.of(new PieceRuns(maxBatches));
+        : Optional.of(new PieceRuns(Math.min(RunStages.BATCHES, request.maxBatches())));
   }
 
   /** Where the heap is short, a run is no larger than a batch. */

@@ -2,6 +2,7 @@ package io.coppice.query.physical;
 
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSink;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.scan.BatchSink;
@@ -38,6 +39,11 @@ public final class MeasuredRows extends ForwardedRows {
   }
 
   @Override
+  public long unreadRowCount() {
+    return from.unreadRowCount();
+  }
+
+  @Override
   public Optional<Rows> totals() throws IOException {
     return from.totals();
   }
@@ -53,9 +59,9 @@ public final class MeasuredRows extends ForwardedRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
     try (Meter.Span span = meter.enter()) {
-      return from.runs(maxBatches).map(source -> measured(source).through(this::give));
+      return from.runs(request).map(source -> measured(source).through(this::give));
     }
   }
 
@@ -63,9 +69,24 @@ public final class MeasuredRows extends ForwardedRows {
     return new RunSource() {
       @Override
       public Run next() throws IOException {
+        return next(Integer.MAX_VALUE);
+      }
+
+      @Override
+      public Run next(int maxBatches) throws IOException {
         try (Meter.Span span = meter.enter()) {
-          return source.next();
+          return source.next(maxBatches);
         }
+      }
+
+      @Override
+      public int maxThreads() {
+        return source.maxThreads();
+      }
+
+      @Override
+      public boolean mayHaveMore() {
+        return source.mayHaveMore();
       }
 
       @Override

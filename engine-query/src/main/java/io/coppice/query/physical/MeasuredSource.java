@@ -2,10 +2,7 @@ package io.coppice.query.physical;
 
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.scan.BatchSink;
-import io.coppice.parts.scan.Runs;
 import io.coppice.query.exec.OutputColumn;
-import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.plan.Source;
@@ -14,7 +11,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /**
  * The source of a read, for an operator that opens it itself. Only the ways of opening are
@@ -23,12 +19,10 @@ import java.util.function.Supplier;
 final class MeasuredSource implements Source {
   private final Source source;
   private final Meter meter;
-  private final ReadProgress progress;
 
-  MeasuredSource(Source source, Meter meter, ReadProgress progress) {
+  MeasuredSource(Source source, Meter meter) {
     this.source = source;
     this.meter = meter;
-    this.progress = progress;
   }
 
   @Override
@@ -62,14 +56,12 @@ final class MeasuredSource implements Source {
   }
 
   @Override
-  public <S extends BatchSink> Optional<Runs<S>> openRuns(
-      List<String> columns, Optional<Expression> filter, boolean counting, Supplier<S> sinks)
+  public Rows openWhole(List<String> columns, Optional<Expression> filter, boolean counting)
       throws IOException {
-    Meter consumer = progress.meter();
     try (Meter.Span span = meter.enter()) {
-      return source
-          .openRuns(columns, filter, counting, sinks)
-          .map(runs -> meter.observing(runs, consumer));
+      Rows rows = source.openWhole(columns, filter, counting);
+      meter.gaveUnread(rows.unreadRowCount());
+      return MeasuredRows.of(rows, meter);
     }
   }
 

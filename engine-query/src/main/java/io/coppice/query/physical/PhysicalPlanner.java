@@ -491,7 +491,8 @@ public final class PhysicalPlanner {
               input,
               keys,
               sets.sets(),
-              rows -> repeating.over(rows, Workers.NONE, context.read()::refuseIfCancelled));
+              rows -> repeating.over(rows, Workers.NONE, context.read().cancellation()::check),
+              meters.of(sets));
       if (merged.isPresent()) {
         return merged.get();
       }

@@ -20,7 +20,6 @@ import io.coppice.query.exec.JoinSpec;
 import io.coppice.query.exec.JoinTable;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
-import io.coppice.query.exec.RowCosts;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.JoinCondition;
@@ -119,7 +118,6 @@ final class PipelinePlanner {
     if (node instanceof PlanNode.Filter filter) {
       TypedExpression condition =
           Conditions.compile(context, filter.condition(), node.input().types());
-      to.cost(RowCosts.of(List.of(condition)));
       to.add(
           (rows, workers, check) -> new FilterRows(rows, condition, context.allocator()),
           columns,
@@ -134,7 +132,6 @@ final class PipelinePlanner {
       project(columns, compiled(node.input(), compute.expressions()), compute.expressions(), to);
     } else if (node instanceof PlanNode.ArrayJoin arrays) {
       List<TypedExpression> compiled = compiled(node.input(), arrays.expressions());
-      to.cost(RowCosts.of(compiled) + RowCosts.ofReading(compiled));
       int batchRows = context.blockRows();
       to.add(
           (rows, workers, check) ->
@@ -160,7 +157,6 @@ final class PipelinePlanner {
       List<TypedExpression> compiled,
       List<Expression> written,
       Pipeline to) {
-    to.cost(RowCosts.of(compiled));
     to.add(
         (rows, workers, check) -> new ProjectRows(rows, columns, compiled, context.allocator()),
         columns,
@@ -271,7 +267,6 @@ final class PipelinePlanner {
       throw e;
     }
     to.own(table);
-    to.cost(RowCosts.LOOKUP_NANOS);
     int batchRows = context.blockRows();
     to.add(
         (rows, workers, check) ->

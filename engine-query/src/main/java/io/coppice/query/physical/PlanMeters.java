@@ -51,9 +51,7 @@ final class PlanMeters {
   /** The source of a read that another node's operator opens. */
   Source source(PlanNode.Read read) {
     Meter meter = of(read);
-    return meter.measures()
-        ? new MeasuredSource(read.source(), meter, context.read())
-        : read.source();
+    return meter.measures() ? new MeasuredSource(read.source(), meter) : read.source();
   }
 
   /** A node's operator in a pipeline, measured on whichever thread runs it. */

@@ -66,9 +66,6 @@ final class ProfileExplanation {
     if (own.runCount() != parentRunCount) {
       details.add("Runs: " + own.runCount());
     }
-    if (own.restartCount() > 0) {
-      details.add("Restarts: " + own.restartCount());
-    }
     if (own.threadCount() == 0) {
       details.add("Not run");
     } else {

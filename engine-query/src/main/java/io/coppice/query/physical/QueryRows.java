@@ -1,6 +1,7 @@
 package io.coppice.query.physical;
 
 import io.coppice.base.error.Closing;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.query.exec.ForwardedRows;
 import io.coppice.query.exec.Rows;
@@ -39,8 +40,8 @@ final class QueryRows extends ForwardedRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
-    return from.runs(maxBatches);
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
+    return from.runs(request);
   }
 
   @Override

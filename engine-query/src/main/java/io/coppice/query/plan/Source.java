@@ -131,12 +131,23 @@ public interface Source extends Relation, AutoCloseable {
   }
 
   /**
-   * As {@link #open}, the rows going into sinks where they are read, one for each run of them;
-   * empty if rows come one after another only, and then nothing was opened.
+   * As {@link #open}, for a reader that wants all rows and takes them in runs if it can. States of
+   * aggregate functions may come as they are stored.
    *
-   * @param counting whether only the number of rows matters: those that are known to pass need not
-   *     come then, and are counted in the report
+   * @param counting whether only the number of rows matters. Rows that are known to pass may then
+   *     be left {@linkplain Rows#unreadRowCount unread}.
    */
+  default Rows openWhole(List<String> columns, Optional<Expression> filter, boolean counting)
+      throws IOException {
+    return open(columns, filter);
+  }
+
+  /**
+   * Gives nothing, which tells the caller to use {@link #open}.
+   *
+   * @deprecated use {@link #openWhole} and {@link Rows#runs}
+   */
+  @Deprecated
   default <S extends BatchSink> Optional<Runs<S>> openRuns(
       List<String> columns, Optional<Expression> filter, boolean counting, Supplier<S> sinks)
       throws IOException {

@@ -9,7 +9,6 @@ import java.util.List;
  * @param isInput whether its rows go to its parent; false for a subquery in an expression
  * @param isConcealed whether only its rows, bytes and time may be shown
  * @param runCount how often it was planned, as in the steps of a recursive query
- * @param restartCount how often its consumer began the read again
  * @param rowCount of its output
  * @param sizeBytes of its output, in Arrow vectors
  * @param nanos during which at least one thread worked for it, without the work of its inputs
@@ -21,7 +20,6 @@ public record Measurement(
     boolean isInput,
     boolean isConcealed,
     int runCount,
-    int restartCount,
     long rowCount,
     long sizeBytes,
     long nanos,

@@ -4,10 +4,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Expression;
-import io.coppice.parts.scan.BatchSink;
-import io.coppice.parts.scan.Runs;
 import io.coppice.parts.scan.Scan;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +47,6 @@ public final class Meter {
 
   private String setName = "";
   private int runCount;
-  private int restartCount;
   private long rowCount;
   private long sizeBytes;
   private long heapBytes;
@@ -61,7 +57,10 @@ public final class Meter {
   private long busyNanos;
 
   /** The time during which a thread works for a meter. The same thread closes it. */
-  public interface Span extends Runs.Span {}
+  public interface Span extends AutoCloseable {
+    @Override
+    void close();
+  }
 
   Meter(Profile profile, Meter parent, String title, List<String> details, boolean isInput) {
     this.profile = profile;
@@ -231,65 +230,9 @@ public final class Meter {
     }
   }
 
-  /**
-   * Measures runs as the output of this meter, before any has begun.
-   *
-   * @param consumer the meter of their sinks, which is above this one
-   */
-  public <S extends BatchSink> Runs<S> observing(Runs<S> runs, Meter consumer) {
-    if (!measures()) {
-      return runs;
-    }
-    gave(runs.report().rowsCounted(), 0);
-    List<Runnable> resets = new ArrayList<>();
-    for (Meter one = this; one != null && one != consumer; one = one.parent) {
-      resets.add(one.outputReset());
-    }
-    return runs.observedBy(
-        new Runs.Observer() {
-          @Override
-          public Span reading() {
-            return enter();
-          }
-
-          @Override
-          public Span giving(VectorSchemaRoot batch) {
-            gave(batch);
-            return consumer.enter();
-          }
-
-          @Override
-          public Span giving(ColumnBatch piece) {
-            gave(piece);
-            return consumer.enter();
-          }
-
-          @Override
-          public Span waiting() {
-            return profile.enter(null);
-          }
-
-          /** Rows that pass the operators a second time count once. */
-          @Override
-          public void restarted() {
-            resets.forEach(Runnable::run);
-            synchronized (Meter.this) {
-              restartCount++;
-            }
-          }
-        });
-  }
-
-  /** An action that sets the counts of the output back to their present values. */
-  private synchronized Runnable outputReset() {
-    long rows = rowCount;
-    long bytes = sizeBytes;
-    return () -> {
-      synchronized (this) {
-        rowCount = rows;
-        sizeBytes = bytes;
-      }
-    };
+  /** Counts rows of the output that were not made, because their consumer does without them. */
+  public void gaveUnread(long rows) {
+    gave(rows, 0);
   }
 
   /** The figures, once the query's rows are closed. */
@@ -300,7 +243,6 @@ public final class Meter {
         isInput,
         concealed,
         runCount,
-        restartCount,
         rowCount,
         sizeBytes,
         busyNanos,

@@ -21,7 +21,6 @@ import io.coppice.merge.run.MergeOptions;
 import io.coppice.merge.run.SharedKeys;
 import io.coppice.parts.aggregate.RewrittenStates;
 import io.coppice.parts.expression.TypedExpression;
-import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.GranuleRange;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.PartStreams;
@@ -35,12 +34,14 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.FilterRows;
+import io.coppice.query.exec.GroupResources;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
 import io.coppice.query.exec.RangeRows;
 import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.ScanRows;
+import io.coppice.query.exec.WholeScanRows;
 import io.coppice.query.explain.WrittenFilter;
 import io.coppice.query.plan.Guards;
 import io.coppice.query.plan.Needed;
@@ -58,7 +59,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
@@ -173,10 +173,9 @@ public final class FinalSource implements Source {
     }
   }
 
-  /** The merged ranges go into the sinks between the granules that need no merge. */
+  /** The merged ranges lie in the runs between the granules that need no merge. */
   @Override
-  public <S extends BatchSink> Optional<Runs<S>> openRuns(
-      List<String> wanted, Optional<Expression> given, boolean counting, Supplier<S> sinks)
+  public Rows openWhole(List<String> wanted, Optional<Expression> given, boolean counting)
       throws IOException {
     Optional<Expression> filter = given.map(this::meant);
     if (context.read().mayBreak()
@@ -185,7 +184,7 @@ public final class FinalSource implements Source {
                 condition ->
                     !Effects.isRepeatable(condition)
                         || Needed.columns(List.of(condition), this).isEmpty())) {
-      return Optional.empty();
+      return open(wanted, given);
     }
     Merged merged = new Merged(wanted, filter);
     Scan.Source.Held held = merged.scan.hold();
@@ -198,7 +197,7 @@ public final class FinalSource implements Source {
       }
       long threads = affordableRuns(pieces, merged.stored);
       if (isOneMerge(pieces) || threads == 0) {
-        return Optional.empty();
+        return open(wanted, given);
       }
       Map<String, List<GranuleRange>> lone = new HashMap<>();
       List<RunPiece> all = new ArrayList<>();
@@ -216,14 +215,15 @@ public final class FinalSource implements Source {
                   all.add(new RunPiece.Stored(part, ranges.get(ranges.size() - 1).to()));
                 });
       }
-      Runs<S> runs =
+      GroupResources resources = context.groupResources();
+      Runs<?> runs =
           lone(wanted, filter, held.parts())
               .granules(lone)
-              .on(context.workers().executor(), context.workers().atMost(threads).threads())
               .releasing(held.lease())
-              .openRunsOf(all, sinks, context.allocator());
+              .openRunsOf(all, null, context.allocator())
+              .onAtMost((int) threads);
       owned.clear();
-      return Optional.of(runs);
+      return WholeScanRows.of(columns(wanted), runs, resources);
     } finally {
       Closing.all(owned);
     }

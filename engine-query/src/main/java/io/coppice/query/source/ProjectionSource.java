@@ -4,12 +4,11 @@ import io.coppice.base.error.Closing;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.projection.Projection;
-import io.coppice.parts.scan.BatchSink;
-import io.coppice.parts.scan.Runs;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.ScanReport;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.context.Context;
+import io.coppice.query.exec.GroupResources;
 import io.coppice.query.exec.NamedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
@@ -17,6 +16,7 @@ import io.coppice.query.exec.RewrittenRows;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.ScanRows;
 import io.coppice.query.exec.UnionRows;
+import io.coppice.query.exec.WholeScanRows;
 import io.coppice.query.explain.PlanStep;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Source;
@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 
 /**
  * The rows of a projection that fulfil a query's condition. For parts that lack the projection they
@@ -101,22 +100,24 @@ public final class ProjectionSource implements Source {
   /** The filter is the one that this source was made for. */
   @Override
   public Rows open(List<String> names, Optional<Expression> filter) throws IOException {
-    return holding(
-        (read, lease) -> {
-          List<Rows> all = new ArrayList<>();
-          try {
-            all.add(rows(read.projected(), names, types));
-            if (read.rest().isPresent()) {
-              Scan rest = read.rest().get();
-              all.add(
-                  wish.projection().aggregating() ? states(rest, names) : rows(rest, names, types));
-            }
-            return new RowsWithResource(new UnionRows(all, context.allocator()), lease);
-          } catch (IOException | RuntimeException | Error e) {
-            Closing.all(all);
-            throw e;
-          }
-        });
+    return holding((read, lease) -> union(read, names, lease));
+  }
+
+  /** The rows of the projection, and then those of the parts that lack it. */
+  private Rows union(ProjectionRead read, List<String> names, AutoCloseable lease)
+      throws IOException {
+    List<Rows> all = new ArrayList<>();
+    try {
+      all.add(rows(read.projected(), names, types));
+      if (read.rest().isPresent()) {
+        Scan rest = read.rest().get();
+        all.add(wish.projection().aggregating() ? states(rest, names) : rows(rest, names, types));
+      }
+      return new RowsWithResource(new UnionRows(all, context.allocator()), lease);
+    } catch (IOException | RuntimeException | Error e) {
+      Closing.all(all);
+      throw e;
+    }
   }
 
   private Rows rows(Scan scan, List<String> names, Map<String, DataType> known) throws IOException {
@@ -157,18 +158,18 @@ public final class ProjectionSource implements Source {
   }
 
   @Override
-  public <S extends BatchSink> Optional<Runs<S>> openRuns(
-      List<String> names, Optional<Expression> filter, boolean counting, Supplier<S> sinks)
+  public Rows openWhole(List<String> names, Optional<Expression> filter, boolean counting)
       throws IOException {
     return holding(
         (read, lease) -> {
           if (read.rest().isPresent() || context.read().mayBreak()) {
-            Closing.all(lease);
-            return Optional.empty();
+            return union(read, names, lease);
           }
           table.checkLimits(names, read.projected());
           Scan scan = read.projected().columns(names).counting(counting).releasing(lease);
-          return Optional.of(scan.openRuns(sinks, context.allocator()));
+          GroupResources resources = context.groupResources();
+          return WholeScanRows.of(
+              columns(names, types), scan.openRuns(null, context.allocator()), resources);
         });
   }
 

@@ -1,6 +1,7 @@
 package io.coppice.query.source;
 
 import io.coppice.base.error.Closing;
+import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.query.exec.ForwardedRows;
 import io.coppice.query.exec.Rows;
@@ -29,8 +30,8 @@ public final class RowsWithResource extends ForwardedRows {
   }
 
   @Override
-  public Optional<RunSource> runs(int maxBatches) throws IOException {
-    return from.runs(maxBatches);
+  public Optional<RunSource> runs(RunRequest request) throws IOException {
+    return from.runs(request);
   }
 
   @Override

@@ -14,11 +14,9 @@ import io.coppice.language.type.PlainType;
 import io.coppice.merge.run.FinalRead;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.inspect.PartSizes;
-import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.PartStreams;
 import io.coppice.parts.scan.PartSummaries;
-import io.coppice.parts.scan.Runs;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.ScanReport;
 import io.coppice.parts.search.TextIndex;
@@ -32,6 +30,7 @@ import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.FixedRows;
+import io.coppice.query.exec.GroupResources;
 import io.coppice.query.exec.KeyOrder;
 import io.coppice.query.exec.MergedPartRows;
 import io.coppice.query.exec.MergedRows;
@@ -45,6 +44,7 @@ import io.coppice.query.exec.ScanRows;
 import io.coppice.query.exec.SortKey;
 import io.coppice.query.exec.SortRows;
 import io.coppice.query.exec.TopScanRows;
+import io.coppice.query.exec.WholeScanRows;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.ReadOrder;
 import io.coppice.query.plan.Source;
@@ -56,7 +56,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.Supplier;
 
 /** A MergeTree table as a source. Conditions go into its scan, which skips granules by them. */
 public final class TableSource implements Source {
@@ -364,20 +363,24 @@ public final class TableSource implements Source {
   }
 
   @Override
-  public <S extends BatchSink> Optional<Runs<S>> openRuns(
-      List<String> wanted, Optional<Expression> filter, boolean counting, Supplier<S> sinks)
+  public Rows openWhole(List<String> wanted, Optional<Expression> filter, boolean counting)
       throws IOException {
     Optional<TypedExpression> compiled =
         filter.map(condition -> Conditions.compile(context, condition, types));
     boolean ofRows = compiled.map(condition -> !condition.columns().isEmpty()).orElse(true);
     if (!ofRows || context.read().mayBreak()) {
-      return Optional.empty();
+      return open(wanted, filter);
     }
     Scan scan = filter.map(scan(wanted)::where).orElseGet(() -> scan(wanted));
     checkLimits(wanted, scan);
     long filterNanos = RowCosts.of(compiled.stream().toList());
-    return Optional.of(
-        scan.counting(counting).openRuns(sinks, context.allocator()).costing(filterNanos));
+    List<OutputColumn> read =
+        wanted.stream().map(name -> new OutputColumn(name, types.get(name))).toList();
+    GroupResources resources = context.groupResources();
+    return WholeScanRows.of(
+        read,
+        scan.counting(counting).openRuns(null, context.allocator()).costing(filterNanos),
+        resources);
   }
 
   @Override

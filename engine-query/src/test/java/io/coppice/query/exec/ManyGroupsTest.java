@@ -34,7 +34,7 @@ class ManyGroupsTest {
   private static final int ROWS = 200_000;
   private static final String SPILLING = " SETTINGS max_bytes_before_external_group_by = 1000000";
 
-  /** The same rows as a chain, which cannot be read again. */
+  /** The same rows in single batches. */
   private static final String CHAIN = "(SELECT * FROM t LIMIT 1000000)";
 
   /** Keys of every layout, with few values and with many. */

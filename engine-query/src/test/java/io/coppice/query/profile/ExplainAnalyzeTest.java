@@ -286,12 +286,12 @@ class ExplainAnalyzeTest {
   }
 
   @Test
-  void rowsThatAreReadAgainCountOnce() {
+  void manyGroupsReadTheirRowsOnce() {
     String plan =
         analyzed(
             "SELECT x, count() FROM d.big ARRAY JOIN [k] AS x GROUP BY x"
                 + " SETTINGS max_bytes_before_external_group_by = 1000000");
-    assertThat(step(plan, "ReadFromMergeTree")).contains("Restarts: 1");
+    assertThat(step(plan, "ReadFromMergeTree")).contains("Read: 400000 rows");
     assertRows(plan, "ArrayJoin", "400000 → 400000");
     assertRows(plan, "Aggregating", "400000 → 400000");
   }

@@ -1,0 +1,78 @@
+package io.coppice.query.exec;
+
+import io.coppice.base.check.Threshold;
+
+/**
+ * Tells from the first rows of a run that its groups are too many for one table. The answer depends
+ * only on those rows. Confined to one thread at a time.
+ */
+final class GroupTrial {
+  private static final int MIN_ROWS_OF_GROUP = 5;
+  private static final int INPUT_ROWS_OF_GROUP = 256;
+
+  /** The most groups in the first batch, and in the first two. */
+  private static final Threshold[] FIRST_BATCHES = {
+    Threshold.GROUP_FIRST_TRIAL, Threshold.GROUP_SECOND_TRIAL
+  };
+
+  /** How many batches are judged one by one. */
+  private static final int BATCHES = FIRST_BATCHES.length;
+
+  private final long toleratedGroups;
+  private int batch;
+  private long rowsBefore;
+  private int groupsBefore;
+
+  /**
+   * @param inputRows about the rows of all runs
+   * @param leading whether the run is among the first, which stand for the whole input
+   */
+  GroupTrial(long inputRows, boolean leading) {
+    this.toleratedGroups =
+        Math.min(2L * Threshold.GROUP_MANY.size(), inputRows / INPUT_ROWS_OF_GROUP);
+    this.batch =
+        leading && Threshold.GROUP_MANY.isExceededBy(inputRows) && !isLong(inputRows) ? 0 : BATCHES;
+  }
+
+  /** Whether the runs of an input are long enough to repay larger tables. */
+  private static boolean isLong(long inputRows) {
+    return Threshold.GROUP_MANY.isExceededBy(inputRows / INPUT_ROWS_OF_GROUP);
+  }
+
+  /** The batches of a leading run. */
+  static int batches(long inputRows) {
+    return isLong(inputRows) ? 8 * BATCHES : BATCHES;
+  }
+
+  /** Whether the groups are too many, and have too few rows each, to gain from one table. */
+  static boolean areMany(GroupStates states) {
+    return Threshold.GROUP_MANY.isExceededBy(states.count())
+        && states.count() > states.rowCount() / MIN_ROWS_OF_GROUP;
+  }
+
+  /** Judges the states after any piece of a batch. */
+  boolean failsAfterPiece(GroupStates states) {
+    return batch < BATCHES
+        ? FIRST_BATCHES[batch].isExceededBy(states.count())
+        : states.count() > toleratedGroups && areMany(states);
+  }
+
+  /** Judges the states after a whole batch. A batch without rows does not count. */
+  boolean failsAfterBatch(GroupStates states) {
+    if (batch == BATCHES || states.rowCount() == rowsBefore) {
+      return false;
+    }
+    int groups = states.count();
+    boolean keepsGrowing =
+        Threshold.GROUP_GROWING.isExceededBy(groups) && groups > 1.6 * groupsBefore;
+    rowsBefore = states.rowCount();
+    groupsBefore = groups;
+    return ++batch == BATCHES && (keepsGrowing || seldomRepeat(states));
+  }
+
+  /** Whether most of many rows have a group of their own. */
+  static boolean seldomRepeat(GroupStates states) {
+    return Threshold.GROUP_UNREPEATED.isExceededBy(states.count())
+        && states.count() > states.rowCount() / 2;
+  }
+}
