@@ -52,6 +52,11 @@ public final class CommitMarks {
     return session.get(prefix + key).isPresent();
   }
 
+  /** The operation that sets a mark, for a transaction that has several effects. */
+  public Op creation(String key) {
+    return Op.create(prefix + key, "");
+  }
+
   /** Names the transaction that is being prepared; empty when none is. */
   public void prepare(Optional<String> key) {
     pending = key;
@@ -59,7 +64,6 @@ public final class CommitMarks {
 
   /** The operations followed by the creation of the prepared mark, if there is one. */
   public List<Op> appendTo(List<Op> ops) {
-    return Stream.concat(ops.stream(), pending.map(key -> Op.create(prefix + key, "")).stream())
-        .toList();
+    return Stream.concat(ops.stream(), pending.map(this::creation).stream()).toList();
   }
 }

@@ -157,7 +157,7 @@ final class SimProcess {
   void stepped() {
     noticePower();
     long changes = transactionCount + disk.operations();
-    if (up() && changes != checkedChanges) {
+    if (world.checksEachStep() && up() && changes != checkedChanges) {
       checkedChanges = changes;
       try {
         engine().tables().stream()

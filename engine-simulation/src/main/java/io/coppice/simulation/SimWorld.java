@@ -70,6 +70,7 @@ public final class SimWorld implements AutoCloseable {
   private final List<ServerRules> servers = new ArrayList<>();
   private final LogCapture capture = new LogCapture(this::log);
   private Optional<Consumer<String>> tracer = Optional.empty();
+  private boolean checksEachStep = true;
 
   /** Something that goes on beside the story. */
   public final class Task<T> {
@@ -190,6 +191,15 @@ public final class SimWorld implements AutoCloseable {
   /** Sets how often things go wrong from now on. */
   public void setWeather(Weather weather) {
     faults.set(weather);
+  }
+
+  /** Whether invariants are checked after each step, as at first. That walks all parts. */
+  public void checkEachStep(boolean checking) {
+    checksEachStep = checking;
+  }
+
+  boolean checksEachStep() {
+    return checksEachStep;
   }
 
   /** Begins something beside the story, such as a statement that will wait. */

@@ -57,6 +57,7 @@ class FindingsTest {
     world.check();
     a.ensemble().afterNext(SimEnsemble.touching("/a/parts/all_0_1_1"), a.disk()::crash);
     b.sql("TRUNCATE TABLE t");
+    assertThat(world.runUntil(Duration.ofSeconds(1), a.disk()::crashed)).isTrue();
     for (int id = 3; id < 7; id++) {
       b.sql("INSERT INTO t VALUES (" + id + ", 0)");
     }

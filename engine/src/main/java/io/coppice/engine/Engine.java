@@ -870,6 +870,7 @@ public final class Engine implements AutoCloseable {
     Optional<List<ManagedStorage>> retired = registry.close();
     if (retired.isPresent()) {
       try {
+        retired.get().forEach(ManagedStorage::beginShutdown);
         retired.get().forEach(ManagedStorage::shutdown);
       } finally {
         resources.close();

@@ -1,11 +1,12 @@
 package io.coppice.base.duty;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.check.Internal;
 import io.coppice.base.duty.Scheduler.Lane;
 import io.coppice.base.thread.Lasting;
 import io.coppice.base.time.TimeSource;
 import java.time.Duration;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -30,7 +31,26 @@ public final class Duty {
   private boolean wanted;
 
   @GuardedBy("this")
-  private OptionalLong alarmNanos = OptionalLong.empty();
+  private Optional<Alarm> alarm = Optional.empty();
+
+  /** It stays with the scheduler until it is due, so one that is cancelled lets go of the duty. */
+  private static final class Alarm implements Runnable {
+    final long nanos;
+    volatile Duty duty;
+
+    Alarm(Duty duty, long nanos) {
+      this.duty = duty;
+      this.nanos = nanos;
+    }
+
+    @Override
+    public void run() {
+      Duty owner = duty;
+      if (owner != null) {
+        owner.ring(this);
+      }
+    }
+  }
 
   public Duty(Scheduler scheduler, TimeSource time, Lane lane, Runnable work) {
     this.scheduler = scheduler;
@@ -65,25 +85,37 @@ public final class Duty {
   /** Has it done after a while. Of several such wishes only the earliest counts. */
   public void wakeIn(Duration delay) {
     long at = time.monotonicNanos() + delay.toNanos();
+    Optional<Alarm> next;
     synchronized (this) {
-      if (alarmNanos.isPresent() && alarmNanos.getAsLong() - at <= 0) {
+      if (alarm.isPresent() && alarm.get().nanos - at <= 0) {
         return;
       }
-      alarmNanos = OptionalLong.of(at);
+      next = Optional.of(new Alarm(this, at));
+      cancelAlarm();
+      alarm = next;
     }
     try {
-      scheduler.execute(lane, delay, () -> ring(at));
+      scheduler.execute(lane, delay, next.get());
     } catch (OutOfMemoryError e) {
-      ring(at); // early, or else the alarm would stay set for ever
+      ring(next.get()); // early, or else the alarm would stay set for ever
     }
   }
 
-  private void ring(long at) {
+  /** Withdraws the wish of {@link #wakeIn}. */
+  @Internal
+  public synchronized void cancelAlarm() {
+    if (alarm.isPresent()) {
+      alarm.get().duty = null;
+      alarm = Optional.empty();
+    }
+  }
+
+  private void ring(Alarm due) {
     synchronized (this) {
-      if (alarmNanos.isEmpty() || alarmNanos.getAsLong() != at) {
+      if (due.duty == null) {
         return;
       }
-      alarmNanos = OptionalLong.empty();
+      cancelAlarm();
     }
     wake();
   }

@@ -86,7 +86,7 @@ public final class ReplicaKeys {
   public static final SettingKey<Long> FINISHED_MUTATIONS_TO_KEEP =
       KEYS.count("finished_mutations_to_keep", 100, "Finished mutations that are kept; 0 for all.");
   public static final SettingKey<Long> CLEANUP_DELAY_PERIOD =
-      KEYS.count("cleanup_delay_period", 30, "Seconds between two cleanups.");
+      KEYS.count("cleanup_delay_period", 30, "Seconds from a change to the cleanup.");
   public static final SettingKey<Long> MAX_REPLICATED_MERGES_IN_QUEUE =
       KEYS.count("max_replicated_merges_in_queue", 1000, "Queued merges at which planning pauses.");
   public static final SettingKey<Long> MAX_REPLICATED_MUTATIONS_IN_QUEUE =

@@ -308,6 +308,24 @@ public final class PartSet {
     }
   }
 
+  /** The parts of one partition that are not gone, in order. */
+  @Internal
+  public List<Part> partsIn(String partition) {
+    lock.lock();
+    try {
+      List<Part> found = new ArrayList<>();
+      for (Part part : parts.tailMap(new PartName(partition, 0, 0, 0)).values()) {
+        if (!part.name().partition().equals(partition)) {
+          break;
+        }
+        found.add(part);
+      }
+      return found;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** The active parts of one partition, in order. */
   @Internal
   public List<Part> activeIn(String partition) {

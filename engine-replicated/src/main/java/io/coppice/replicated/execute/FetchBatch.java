@@ -1,5 +1,6 @@
 package io.coppice.replicated.execute;
 
+import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.log.Action;
@@ -7,9 +8,11 @@ import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
+import io.coppice.replicated.replica.Quorums;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,15 +46,36 @@ final class FetchBatch {
   }
 
   /**
-   * Whether an entry is an insert of a Compact part without a quorum, and its own part is to be
-   * fetched.
+   * Whether an entry's own part is to be fetched, and is likely to be small: the Compact part of an
+   * insert without a quorum, or an unmerged part that this replica has asked for.
    */
   static boolean takes(QueueEntry entry, FetchExecutor fetches) {
     return entry.action() instanceof Action.GetPart get
         && entry.entry().quorum() == 0
-        && !entry.entry().sourceReplica().isEmpty()
-        && entry.entry().compact()
+        && (isWish(entry) ? get.part().level() == 0 : entry.entry().compact())
         && fetches.wanted(get.part()).equals(get.part());
+  }
+
+  private static boolean isWish(QueueEntry entry) {
+    return entry.entry().sourceReplica().isEmpty();
+  }
+
+  /** False if a part waits for its quorum or has failed it, which a wish does not tell. */
+  private boolean register(List<Op> creation) {
+    List<PartName> wished =
+        received.keySet().stream()
+            .filter(FetchBatch::isWish)
+            .map(entry -> entry.produces().get(0))
+            .toList();
+    if (wished.isEmpty()) {
+      tenure.commit(creation);
+      return true;
+    }
+    Quorums quorums = Quorums.read(tenure);
+    List<Op> ops = new ArrayList<>(creation);
+    wished.forEach(part -> ops.add(Op.checkAbsent(Quorums.failure(tenure.paths(), part))));
+    return wished.stream().allMatch(part -> quorums.required(part) == 0)
+        && tenure.multi(ops) instanceof Committed;
   }
 
   /** Whether an entry's part is committed, also after {@link #run} has thrown. */
@@ -62,8 +86,8 @@ final class FetchBatch {
   void run(Peer source) throws IOException {
     try {
       download(source);
-      if (!received.isEmpty()) {
-        fetches.commit(entries.get(0), List.copyOf(received.values()));
+      if (!received.isEmpty()
+          && fetches.commit(entries.get(0), List.copyOf(received.values()), this::register)) {
         committed = true;
         tenure.replica().hit(Probe.FETCHED_TOGETHER);
       }
@@ -91,6 +115,10 @@ final class FetchBatch {
       for (Op op : PartRegistry.creation(tenure.replica(), part.part(), part.header())) {
         requestBytes += op.sizeBytes();
       }
+      requestBytes +=
+          isWish(entries.get(i))
+              ? Op.checkAbsent(Quorums.failure(tenure.paths(), part.part())).sizeBytes()
+              : 0;
       if (requestBytes > tenure.session().requestLimitBytes() / 2) {
         tenure.replica().local().directory().deleteRecursively(part.directory());
         return;

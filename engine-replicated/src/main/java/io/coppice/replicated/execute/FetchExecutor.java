@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * Fetches a part from a replica that has it, or that has a larger part which covers it.
@@ -281,7 +282,7 @@ final class FetchExecutor {
 
   private boolean mostlyHere(PartName cover) {
     return 2
-            * PartRegistry.within(replica.parts().active(), cover).stream()
+            * PartRegistry.within(replica.parts().activeIn(cover.partition()), cover).stream()
                 .mapToLong(VirtualParts::blocks)
                 .sum()
         >= VirtualParts.blocks(cover);
@@ -289,6 +290,12 @@ final class FetchExecutor {
 
   /** Makes parts that have come the replica's, together with dropping what the entry drops. */
   void commit(QueueEntry entry, List<Downloads.Received> parts) throws IOException {
+    commit(entry, parts, creation -> register(entry, creation));
+  }
+
+  /** The same; false if {@code registration}, which creates their znodes, has refused them. */
+  boolean commit(QueueEntry entry, List<Downloads.Received> parts, Predicate<List<Op>> registration)
+      throws IOException {
     if (!parts.isEmpty() && replica.transactions().isPresent()) {
       replica.transactions().get().requireRecorded();
     }
@@ -303,7 +310,8 @@ final class FetchExecutor {
           ops.addAll(PartRegistry.creation(replica, part.part(), part.header()));
         }
       }
-      if (placed.isEmpty() || register(entry, ops)) {
+      boolean registered = placed.isEmpty() || registration.test(ops);
+      if (registered) {
         replica.registry().accept(placed, entry.drops());
         for (PartRegistry.Placed one : placed) {
           replica
@@ -326,6 +334,7 @@ final class FetchExecutor {
           }
         }
       }
+      return registered;
     } catch (IOException | RuntimeException e) {
       replica.local().fetchFailed();
       throw e;

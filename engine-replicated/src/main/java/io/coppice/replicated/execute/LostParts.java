@@ -114,7 +114,7 @@ final class LostParts {
       return true;
     }
     Optional<List<PartName>> pieces =
-        allPieces(PartRegistry.within(replica.parts().active(), part), part);
+        allPieces(PartRegistry.within(replica.parts().activeIn(part.partition()), part), part);
     for (Peer peer : others) {
       if (peer.active() ? peer.lost() || peer.logPointer() < logEnd : !peer.lost()) {
         throw waiting(
@@ -190,7 +190,7 @@ final class LostParts {
     if (!tenure.queue().open(other -> makes(other, part)).isEmpty()) {
       return true;
     }
-    List<PartName> pieces = PartRegistry.within(replica.parts().active(), part);
+    List<PartName> pieces = PartRegistry.within(replica.parts().activeIn(part.partition()), part);
     if (pieces.isEmpty()) {
       return false;
     }
@@ -235,7 +235,8 @@ final class LostParts {
       producers.noteLoss(tenure, Optional.of(entry));
       commit(part, ops);
       try {
-        for (PartName piece : PartRegistry.within(replica.parts().active(), part)) {
+        for (PartName piece :
+            PartRegistry.within(replica.parts().activeIn(part.partition()), part)) {
           replica.parts().detach(piece, Optional.of("covered-by-broken"));
         }
       } finally {

@@ -38,7 +38,8 @@ final class Ranges {
     if (drop.detach() && replica.shared().isPresent()) {
       replica.holds().mirrorDetachedOfLocalParts(tenure);
     } else if (drop.detach()) {
-      for (PartName part : PartRegistry.within(replica.parts().active(), drop.range())) {
+      for (PartName part :
+          PartRegistry.within(replica.parts().activeIn(drop.range().partition()), drop.range())) {
         if (replica.local().directory().exists(part.text())
             && !detachedAlready(part)
             && !detachAsItReads(part)) {

@@ -25,8 +25,11 @@ import io.coppice.replicated.znode.TableSchema;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Keeps a replica's definition as the table's znodes say it.
@@ -52,6 +55,7 @@ public final class SchemaFollower {
   private volatile Optional<TableSchema> announced = Optional.empty();
   private volatile boolean inPlace;
   private volatile boolean started;
+  private volatile boolean everNoticed;
 
   /** The schema of a table, and the versions of its two nodes. */
   public record Versioned(TableSchema schema, int metadataVersion, int columnsVersion) {}
@@ -65,7 +69,7 @@ public final class SchemaFollower {
     this.reshaping = tenure.duty("rewrite parts after an ALTER", Lane.MERGE, this::reshape);
   }
 
-  /** Follows by itself from now on. */
+  /** Follows by itself from now on. A call of {@link #follow()} has come before. */
   public void start() {
     started = true;
     tenure.onChange(
@@ -74,10 +78,13 @@ public final class SchemaFollower {
             reshaping.wake();
           }
         });
-    following.wake();
+    if (everNoticed) {
+      following.wake();
+    }
   }
 
   private void noticed() {
+    everNoticed = true;
     if (started) {
       following.wake();
     }
@@ -117,15 +124,16 @@ public final class SchemaFollower {
 
   private Versioned read() {
     Read metadata = Read.data(tenure.paths().metadata()).watched(watch);
-    Znode before = tenure.require(metadata);
+    Read ofColumns = Read.data(tenure.paths().columns()).watched(watch);
     while (true) {
-      Znode columns = tenure.require(Read.data(tenure.paths().columns()).watched(watch));
-      Znode after = tenure.require(metadata);
+      List<Znode> nodes = tenure.requireAll(List.of(metadata, ofColumns, metadata));
+      Znode before = nodes.get(0);
+      Znode columns = nodes.get(1);
+      Znode after = nodes.get(2);
       if (after.version() == before.version()) {
         return new Versioned(
             new TableSchema(after.text(), columns.text()), after.version(), columns.version());
       }
-      before = after;
     }
   }
 
@@ -160,10 +168,27 @@ public final class SchemaFollower {
             List.of(
                 Op.set(own.of("metadata"), schema.metadata()),
                 Op.set(own.of("columns"), schema.columns())));
-    if (tenure.session().get(own.metadataVersion()).isPresent()) {
+    List<Optional<Znode>> nodes =
+        tenure
+            .session()
+            .read(
+                Stream.of(own.of("metadata"), own.of("columns"), own.metadataVersion())
+                    .map(Read::data)
+                    .toList());
+    if (nodes.get(2).isPresent()) {
       ops.add(Op.set(own.metadataVersion(), Integer.toString(local.history().version())));
     }
-    tenure.commit(ops);
+    // An ALTER in 18.16's way waits for a write, even of the same texts.
+    if (inPlace
+        || IntStream.range(0, ops.size())
+            .anyMatch(
+                i ->
+                    nodes
+                        .get(i)
+                        .filter(node -> Arrays.equals(node.data(), ops.get(i).data()))
+                        .isEmpty())) {
+      tenure.commit(ops);
+    }
     announced = Optional.of(schema);
   }
 

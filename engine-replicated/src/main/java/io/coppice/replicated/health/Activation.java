@@ -23,6 +23,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** Says to the coordinator that a replica is active, and that it is not. Stateless. */
 public final class Activation {
@@ -61,14 +62,6 @@ public final class Activation {
   public static int begin(Replica replica, Coordinator session, ReplicaAddress address) {
     TablePaths.OfReplica own = replica.own();
     session.sync();
-    Znode host =
-        session
-            .get(own.host())
-            .orElseThrow(
-                () ->
-                    replica.error(
-                        ErrorCode.NO_SUCH_REPLICA,
-                        "its znodes are not there; check ZooKeeper's address, or SYSTEM RESTORE REPLICA"));
     boolean classic = replica.settings().classic();
     List<Op> layout = Membership.layout(replica.paths(), classic, replica.identity());
     layout.add(Op.create(own.mark(), ""));
@@ -77,10 +70,30 @@ public final class Activation {
           Op.create(own.metadataVersion(), Integer.toString(replica.local().history().version())));
     }
     Iterator<Optional<Znode>> there =
-        session.read(layout.stream().map(op -> Read.data(op.path())).toList()).iterator();
+        session
+            .read(
+                Stream.concat(Stream.of(own.host(), own.active()), layout.stream().map(Op::path))
+                    .map(Read::data)
+                    .toList())
+            .iterator();
+    Znode host =
+        there
+            .next()
+            .orElseThrow(
+                () ->
+                    replica.error(
+                        ErrorCode.NO_SUCH_REPLICA,
+                        "its znodes are not there; check ZooKeeper's address, or SYSTEM RESTORE REPLICA"));
+    boolean stale = Znodes.text(there.next()).equals(identity(replica));
     Znodes.each(session, layout.stream().filter(op -> there.next().isEmpty()).toList());
-    List<Op> ops = leaving(session, replica.paths(), replica.name(), identity(replica));
-    if (!ops.isEmpty()) {
+    List<Op> ops = new ArrayList<>();
+    if (stale) {
+      ops.addAll(
+          leaving(
+              session,
+              replica.paths(),
+              replica.name(),
+              session.children(replica.paths().leaderElection())));
       replica.hit(Probe.STALE_ACTIVE_NODE);
     }
     ops.add(Op.create(Op.Kind.CREATE_EPHEMERAL, own.active(), identity(replica)));
@@ -116,9 +129,15 @@ public final class Activation {
 
   static void end(Coordinator session, TablePaths paths, String replica, String identity) {
     String hostPath = paths.replica(replica).host();
-    Optional<Znode> host = session.get(hostPath);
-    List<Op> ops = leaving(session, paths, replica, identity);
-    if (!ops.isEmpty()) {
+    List<Optional<Znode>> nodes =
+        session.read(
+            List.of(
+                Read.data(hostPath),
+                Read.data(paths.replica(replica).active()),
+                Read.children(paths.leaderElection())));
+    Optional<Znode> host = nodes.get(0);
+    if (Znodes.text(nodes.get(1)).equals(identity)) {
+      List<Op> ops = leaving(session, paths, replica, Znodes.names(nodes.get(2)));
       // Arriving late, it must not take the nodes of the next tenure.
       host.ifPresent(node -> ops.add(Op.check(hostPath, node.version())));
       Znodes.answered(session.multi(ops));
@@ -126,20 +145,20 @@ public final class Activation {
   }
 
   private static List<Op> leaving(
-      Coordinator session, TablePaths paths, String replica, String identity) {
+      Coordinator session, TablePaths paths, String replica, List<String> candidates) {
     List<Op> ops = new ArrayList<>();
-    String active = paths.replica(replica).active();
-    if (Znodes.text(session.get(active)).equals(identity)) {
-      String election = paths.leaderElection();
-      Znodes.data(session, election)
-          .forEach(
-              (name, node) -> {
-                if (node.text().equals(replica)) {
-                  ops.add(Op.delete(election + "/" + name));
-                }
-              });
-      ops.add(Op.delete(active));
-    }
+    String election = paths.leaderElection();
+    Znodes.data(
+            session,
+            election,
+            candidates.stream().filter(name -> !name.equals(TablePaths.EVERYBODY_LEADS)).toList())
+        .forEach(
+            (name, node) -> {
+              if (node.text().equals(replica)) {
+                ops.add(Op.delete(election + "/" + name));
+              }
+            });
+    ops.add(Op.delete(paths.replica(replica).active()));
     return ops;
   }
 }

@@ -5,17 +5,21 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.replica.CoordinatorClock;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.function.LongSupplier;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /**
  * Deletes the deduplication ids of one directory that have left the window. It lists the directory
@@ -34,6 +38,7 @@ final class IdWindow {
   private static final int CLAIMS_PER_ID = 5;
 
   private final Tenure tenure;
+  private final CoordinatorClock clock;
   private final String path;
   private final boolean gathered;
   private final boolean claims;
@@ -43,15 +48,25 @@ final class IdWindow {
 
   private record Id(String name, long zxid, long millis) {}
 
-  IdWindow(Tenure tenure, String directory) {
+  IdWindow(Tenure tenure, String directory, CoordinatorClock clock) {
+    this.clock = clock;
     this.tenure = tenure;
     this.claims = directory.equals(TablePaths.CLAIMS);
     this.path = tenure.paths().of(directory);
     this.gathered = directory.equals("async_blocks");
   }
 
-  /** Deletes what is beyond the window, by a clock that is the coordinator's. */
-  void trim(boolean hasServers, LongSupplier nowMillis) {
+  String path() {
+    return path;
+  }
+
+  /**
+   * Deletes what is beyond the window.
+   *
+   * @param count of the directory's ids
+   * @return the time until more can go; empty if only new ids can bring that about
+   */
+  Optional<Duration> trim(int count, boolean hasServers) {
     boolean besideServers = hasServers && !claims;
     ReplicaSettings settings = tenure.replica().settings();
     long window =
@@ -61,25 +76,41 @@ final class IdWindow {
                     settings.number(ReplicaSettings.DEDUP_WINDOW),
                     settings.number(ReplicaSettings.ASYNC_DEDUP_WINDOW))
                 * (claims ? CLAIMS_PER_ID : 1));
-    int count = count();
     if (count == 0 || (besideServers && count - window <= window / 10)) {
-      return;
+
+      return Optional.empty();
     }
-    long sinceMillis =
-        besideServers
-            ? 0
-            : nowMillis.getAsLong()
-                - limit(
-                    settings.time(ReplicaSettings.DEDUP_SECONDS).toMillis(),
-                    settings.time(ReplicaSettings.ASYNC_DEDUP_SECONDS).toMillis());
-    if (deleteListed(window, sinceMillis)) {
-      Znodes.data(tenure.session(), path).entrySet().stream()
-          .map(
-              id -> new Id(id.getKey(), id.getValue().createdZxid(), id.getValue().createdMillis()))
-          .sorted(Comparator.comparingLong(Id::zxid))
-          .forEach(listed::add);
-      deleteListed(window, sinceMillis);
+    long ageMillis =
+        limit(
+            settings.time(ReplicaSettings.DEDUP_SECONDS).toMillis(),
+            settings.time(ReplicaSettings.ASYNC_DEDUP_SECONDS).toMillis());
+    Predicate<Id> expired =
+        id -> !besideServers && clock.untilOlder(id.millis(), ageMillis).isZero();
+    BooleanSupplier deleted =
+        () ->
+            listed.isEmpty()
+                || (count <= window && !expired.test(listed.getFirst()))
+                || deleteListed(window, expired);
+    boolean done = deleted.getAsBoolean();
+    if (listed.isEmpty()) {
+      list();
+      done = deleted.getAsBoolean();
     }
+    return done
+        ? listed.stream()
+            .findFirst()
+            .filter(any -> !besideServers)
+            .map(id -> clock.untilOlder(id.millis(), ageMillis))
+        : Optional.of(Duration.ZERO);
+  }
+
+  private void list() {
+    Map<String, Znode> ids = Znodes.data(tenure.session(), path);
+    ids.values().forEach(clock::see);
+    ids.entrySet().stream()
+        .map(id -> new Id(id.getKey(), id.getValue().createdZxid(), id.getValue().createdMillis()))
+        .sorted(Comparator.comparingLong(Id::zxid))
+        .forEach(listed::add);
   }
 
   /** A claim guards ids of both windows. */
@@ -91,8 +122,8 @@ final class IdWindow {
     return tenure.session().get(path).map(Znode::childCount).orElse(0);
   }
 
-  /** Returns whether no id of the listing is left. */
-  private boolean deleteListed(long window, long sinceMillis) {
+  /** False if another replica has come between. */
+  private boolean deleteListed(long window, Predicate<Id> expired) {
     TablePaths paths = tenure.paths();
     // Before the count: who deletes ids meanwhile makes these deletions fail.
     int version = tenure.require(Read.data(paths.blocks())).version();
@@ -100,13 +131,13 @@ final class IdWindow {
     while (!listed.isEmpty()) {
       List<Id> old = new ArrayList<>();
       for (Id id : listed) {
-        if (old.size() >= excess && id.millis() >= sinceMillis) {
+        if (old.size() >= excess && !expired.test(id)) {
           break;
         }
         old.add(id);
       }
       if (old.isEmpty()) {
-        return false;
+        return true;
       }
       Map<String, Znode> there =
           Znodes.data(tenure.session(), path, old.stream().map(Id::name).toList());

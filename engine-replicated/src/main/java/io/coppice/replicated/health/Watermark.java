@@ -224,6 +224,11 @@ public final class Watermark {
     return older(session);
   }
 
+  /** Whether the file is up to date. */
+  public boolean isStored() {
+    return seen().equals(stored);
+  }
+
   /** Writes the file if it is out of date. A failure is logged: a full disk must stop nothing. */
   public void store() {
     writing.take(

@@ -190,7 +190,12 @@ public final class DedupIds {
    * for one request, the oldest are forgotten here and now.
    */
   public static List<Op> forgetting(Tenure tenure, PartName range) {
-    return forgetting(tenure, find(tenure.session(), origins(tenure, range), id -> true));
+    return forgetting(tenure, List.of(range));
+  }
+
+  /** The same for several ranges. */
+  public static List<Op> forgetting(Tenure tenure, List<PartName> ranges) {
+    return forgetting(tenure, find(tenure.session(), origins(tenure, ranges), id -> true));
   }
 
   /**
@@ -198,7 +203,8 @@ public final class DedupIds {
    * but guard the rows of other parts too.
    */
   public static List<Op> forgettingAbandoned(Tenure tenure, PartName part) {
-    return forgetting(tenure, find(tenure.session(), origins(tenure, part), id -> !isClaim(id)));
+    return forgetting(
+        tenure, find(tenure.session(), origins(tenure, List.of(part)), id -> !isClaim(id)));
   }
 
   private static List<Op> forgetting(Tenure tenure, Found found) {
@@ -213,10 +219,11 @@ public final class DedupIds {
     return found.guarded(pieces.isEmpty() ? List.of() : pieces.get(pieces.size() - 1), done);
   }
 
-  private static List<MovedParts.Origin> origins(Tenure tenure, PartName range) {
-    List<MovedParts.Origin> origins =
-        new ArrayList<>(List.of(new MovedParts.Origin(0, range, tenure.paths(), Long.MAX_VALUE)));
-    origins.addAll(MovedParts.within(tenure.session(), tenure.paths(), range));
+  private static List<MovedParts.Origin> origins(Tenure tenure, List<PartName> ranges) {
+    List<MovedParts.Origin> origins = new ArrayList<>();
+    ranges.forEach(
+        range -> origins.add(new MovedParts.Origin(0, range, tenure.paths(), Long.MAX_VALUE)));
+    origins.addAll(MovedParts.within(tenure.session(), tenure.paths(), ranges));
     return origins;
   }
 
@@ -228,7 +235,7 @@ public final class DedupIds {
    */
   public static List<Op> forgettingLost(Tenure tenure, PartName lost) {
     Coordinator session = tenure.session();
-    List<MovedParts.Origin> origins = origins(tenure, lost);
+    List<MovedParts.Origin> origins = origins(tenure, List.of(lost));
     for (TablePaths table : origins.stream().map(MovedParts.Origin::table).distinct().toList()) {
       List<MovedParts.Origin> parts =
           origins.stream().filter(one -> one.table().equals(table)).toList();
@@ -374,12 +381,10 @@ public final class DedupIds {
   /** The ids that a table has in the partitions of some parts. 1 RTT. */
   private static List<String> list(
       Coordinator session, TablePaths table, List<MovedParts.Origin> parts) {
-    List<String> prefixes =
-        Stream.concat(Stream.of(ANY_PARTITION), parts.stream().map(one -> one.part().partition()))
-            .map(partition -> partition + "_")
-            .distinct()
-            .toList();
-    return list(session, table, id -> prefixes.stream().anyMatch(id::startsWith));
+    Set<String> partitions = new HashSet<>(Set.of(ANY_PARTITION));
+    parts.forEach(one -> partitions.add(one.part().partition()));
+    return list(
+        session, table, id -> partitions.contains(id.substring(0, Math.max(0, id.indexOf('_')))));
   }
 
   private static List<String> list(

@@ -5,17 +5,18 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.replica.CoordinatorClock;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.ZnodeText;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.LongSupplier;
 
 /**
  * Records where the parts that came from other shards were inserted. Their deduplication ids stay
@@ -58,7 +59,7 @@ public final class MovedParts {
     blocks.forEach((part, block) -> append(text, block, part, source));
     List<Op> ops = new ArrayList<>();
     for (Map.Entry<String, Znode> record :
-        records(tenure.session(), source, partition).entrySet()) {
+        records(tenure.session(), source, names(tenure.session(), source), partition).entrySet()) {
       for (Origin earlier : parse(record.getValue())) {
         blocks.forEach(
             (part, block) -> {
@@ -95,11 +96,11 @@ public final class MovedParts {
   }
 
   private static Map<String, Znode> records(
-      Coordinator session, TablePaths table, String partition) {
+      Coordinator session, TablePaths table, List<String> names, String partition) {
     return Znodes.data(
         session,
         table.movedParts(),
-        names(session, table).stream().filter(name -> name.startsWith(partition + "_")).toList());
+        names.stream().filter(name -> name.startsWith(partition + "_")).toList());
   }
 
   private static List<String> names(Coordinator session, TablePaths table) {
@@ -110,12 +111,17 @@ public final class MovedParts {
     return range.minBlock() <= origin.block() && origin.block() <= range.maxBlock();
   }
 
-  /** The origins of the rows in a range. 1 RTT if there are none. */
-  static List<Origin> within(Coordinator session, TablePaths table, PartName range) {
-    return records(session, table, range.partition()).values().stream()
-        .flatMap(record -> parse(record).stream())
-        .filter(origin -> holds(range, origin))
-        .toList();
+  /** The origins of the rows in some ranges. 1 RTT if there are none. */
+  static List<Origin> within(Coordinator session, TablePaths table, List<PartName> ranges) {
+    List<String> names = names(session, table);
+    List<Origin> origins = new ArrayList<>();
+    for (PartName range : ranges) {
+      records(session, table, names, range.partition()).values().stream()
+          .flatMap(record -> parse(record).stream())
+          .filter(origin -> holds(range, origin))
+          .forEach(origins::add);
+    }
+    return origins;
   }
 
   /** The origins of all moved rows of a table. */
@@ -125,30 +131,35 @@ public final class MovedParts {
         .toList();
   }
 
-  /** Deletes the records that are older than any id, by a clock that is the coordinator's. */
-  public static void trim(Tenure tenure, LongSupplier nowMillis) {
+  /** Deletes the records that are older than any id. Returns the time until the next may go. */
+  public static Optional<Duration> trim(Tenure tenure, CoordinatorClock clock) {
     TablePaths table = tenure.paths();
     List<String> names = new ArrayList<>(names(tenure.session(), table));
-    if (names.isEmpty()) {
-      return;
-    }
     names.sort(Comparator.comparing(name -> name.substring(name.lastIndexOf('_') + 1)));
     ReplicaSettings settings = tenure.replica().settings();
-    long sinceMillis =
-        nowMillis.getAsLong()
-            - Math.max(
-                settings.time(ReplicaSettings.DEDUP_SECONDS).toMillis(),
-                settings.time(ReplicaSettings.ASYNC_DEDUP_SECONDS).toMillis());
+    Optional<Duration> next = Optional.empty();
+    long ageMillis =
+        Math.max(
+            settings.time(ReplicaSettings.DEDUP_SECONDS).toMillis(),
+            settings.time(ReplicaSettings.ASYNC_DEDUP_SECONDS).toMillis());
     for (String name : names) {
       String path = table.movedParts() + "/" + name;
       Optional<Znode> record = tenure.session().get(path);
-      if (record.filter(one -> one.createdMillis() >= sinceMillis).isPresent()) {
-        return; // the later ones are younger, so an idle table reads only one
+      if (record.isEmpty()) {
+        continue;
+      }
+      clock.see(record.get());
+      Duration left = clock.untilOlder(record.get().createdMillis(), ageMillis);
+      if (!left.isZero()) {
+        return Optional.of(next.orElse(left)); // the later ones are younger
       }
       // The source may have a longer window, or its cleanup may be stopped.
-      if (record.isPresent() && !DedupIds.anyLeft(tenure.session(), parse(record.get()))) {
+      if (DedupIds.anyLeft(tenure.session(), parse(record.get()))) {
+        next = Optional.of(Duration.ZERO);
+      } else {
         tenure.multi(List.of(Op.delete(path)));
       }
     }
+    return next;
   }
 }

@@ -32,6 +32,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -56,9 +57,18 @@ public final class Alters {
    *
    * @param mutation what parts have to go through; none if they stay
    * @param partitions the ids of the only partitions that the mutation can change
+   * @param untouched the ids of partitions in which it can change no row, present or future
    */
   public record Change(
-      CreateTable create, List<Command> mutation, Optional<Set<String>> partitions) {
+      CreateTable create,
+      List<Command> mutation,
+      Optional<Set<String>> partitions,
+      Set<String> untouched) {
+    /** A change that may touch all of these partitions. */
+    public Change(CreateTable create, List<Command> mutation, Optional<Set<String>> partitions) {
+      this(create, mutation, partitions, Set.of());
+    }
+
     /** A change of all partitions. */
     public Change(CreateTable create, List<Command> mutation) {
       this(create, mutation, Optional.empty());
@@ -274,7 +284,8 @@ public final class Alters {
       }
       int firstOfMutation = ops.size();
       if (!mutation.isEmpty()
-          && !addMutation(tenure, locks, mutation, change.partitions(), alterVersion, ops)) {
+          && !addMutation(
+              tenure, locks, mutation, reach(tenure, change, classic), alterVersion, ops)) {
         return Optional.empty();
       }
       if (!(tenure.multiMarked(ops) instanceof Committed committed)) {
@@ -340,23 +351,43 @@ public final class Alters {
     return commands.stream().filter(command -> !SchemaHistory.keeps(command)).toList();
   }
 
+  /** Tells the partitions in which a mutation gets a version. */
+  private Predicate<String> reach(Tenure tenure, Change change, boolean classic) {
+    Set<String> leftOut =
+        change.untouched().isEmpty() || classic || isServerMutating(tenure)
+            ? Set.of()
+            : change.untouched();
+    return partition ->
+        !leftOut.contains(partition)
+            && change
+                .partitions()
+                .map(ids -> ids.contains(partition))
+                .orElseGet(() -> !partition.startsWith("patch-"));
+  }
+
+  /**
+   * A server may finish a mutation of few partitions before an earlier one. Its pointer would then
+   * say that both are done.
+   */
+  private boolean isServerMutating(Tenure tenure) {
+    NavigableMap<String, MutationEntry> earlier = tenure.log().mutations().entries();
+    return !earlier.isEmpty()
+        && tenure.peers().stream()
+            .anyMatch(
+                peer -> peer.server() && peer.mutationPointer().compareTo(earlier.lastKey()) < 0);
+  }
+
   private boolean addMutation(
       Tenure tenure,
       BlockLocks locks,
       List<Command> commands,
-      Optional<Set<String>> only,
+      Predicate<String> reach,
       int alterVersion,
       List<Op> ops) {
     Znode counters = tenure.require(Read.children(paths.blockNumbers()));
     tenure.partitions().addAll(counters.children());
     SortedMap<String, Long> numbers = new TreeMap<>();
-    List<String> partitions =
-        counters.children().stream()
-            .filter(
-                partition ->
-                    only.map(ids -> ids.contains(partition))
-                        .orElseGet(() -> !partition.startsWith("patch-")))
-            .toList();
+    List<String> partitions = counters.children().stream().filter(reach).toList();
     List<Op> noNewPartition = List.of(Op.check(paths.blockNumbers(), counters.version()));
     for (Optional<BlockLocks.Lock> lock :
         locks.take(

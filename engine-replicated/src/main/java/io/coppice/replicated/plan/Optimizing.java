@@ -70,18 +70,26 @@ public record Optimizing(
         decided = tenures.during(tenure -> attempt(tenure, one, patient, entries, reasons));
       }
     }
-    entries.forEach(new Waiting(tenures, awaited)::forEntry);
+    new Waiting(tenures, awaited).forEntries(entries);
     return reasons.stream().findFirst();
   }
 
   private static Predicate<Tenure> awaiting(String partition) {
-    return tenure ->
-        tenure
-            .queue()
-            .open(
-                entry ->
-                    entry.touches().stream().anyMatch(part -> part.partition().equals(partition)))
-            .isEmpty();
+    return tenure -> tenure.queue().openIn(partition).isEmpty();
+  }
+
+  private MergeDecision choose(Tenure tenure, Optional<String> one, ReplicaMergePredicate predicate)
+      throws IOException {
+    return tenure
+        .replica()
+        .local()
+        .choose(
+            predicate.parts(),
+            predicate,
+            (chooser, now) ->
+                one.isPresent()
+                    ? chooser.wholePartition(now, one.get(), last, skipMerged)
+                    : chooser.optimize(now));
   }
 
   private boolean attempt(
@@ -92,22 +100,27 @@ public record Optimizing(
       List<String> reasons)
       throws IOException {
     List<Op> fence = Leader.requireNoServer(tenure, "optimize");
-    ReplicaMergePredicate predicate = ReplicaMergePredicate.read(tenure);
-    MergeDecision decision =
-        tenure
-            .replica()
-            .local()
-            .choose(
-                predicate.parts(),
-                predicate,
-                (chooser, now) ->
-                    one.isPresent()
-                        ? chooser.wholePartition(now, one.get(), last, skipMerged)
-                        : chooser.optimize(now));
+    List<String> partitions =
+        one.map(List::of).orElseGet(() -> ReplicaMergePredicate.allPartitions(tenure));
+    List<String> likely = partitions;
+    if (one.isEmpty()) {
+      MergeDecision hope = choose(tenure, one, ReplicaMergePredicate.hoped(tenure, partitions));
+      if (hope instanceof MergeDecision.Nothing nothing) {
+        reasons.add(nothing.reason());
+        return true;
+      }
+      likely = hope.merge().map(merge -> List.of(merge.range().partition())).orElse(partitions);
+    }
+    ReplicaMergePredicate predicate = ReplicaMergePredicate.read(tenure, likely);
+    MergeDecision decision = choose(tenure, one, predicate);
+    if (decision.merge().isEmpty() && likely.size() < partitions.size()) {
+      predicate = ReplicaMergePredicate.read(tenure, partitions);
+      decision = choose(tenure, one, predicate);
+    }
     if (decision instanceof MergeDecision.Nothing nothing) {
       if (patient
           && (!awaiting(one.orElseThrow()).test(tenure)
-              || !predicate.parts().equals(tenure.replica().parts().active()))) {
+              || !predicate.parts().equals(ReplicaMergePredicate.active(tenure, partitions)))) {
         return false;
       }
       reasons.add(nothing.reason());

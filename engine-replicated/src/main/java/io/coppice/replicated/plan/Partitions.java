@@ -38,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -50,6 +51,12 @@ import java.util.stream.Stream;
 public final class Partitions {
   /** The mutation in the name of a range, since 19.x: it holds parts whatever they went through. */
   private static final long ANY_MUTATION = 999_999_999;
+
+  /** In one transaction. */
+  private static final int MAX_RANGES = 100;
+
+  /** More than the operations of one range take, without the table's path. */
+  private static final int RANGE_BYTES = 2000;
 
   private final Tenures tenures;
   private final Replica replica;
@@ -95,60 +102,99 @@ public final class Partitions {
       boolean dropping,
       Function<PartName, LogEntry> entry,
       Awaited awaited) {
-    List<String> known = ids();
+    Set<String> known = new HashSet<>(ids());
     List<Waiting.Logged> entries = new ArrayList<>();
-    List<String> chosen = partitions.stream().filter(known::contains).toList();
-    for (String partition : chosen) {
-      boolean last = partition.equals(chosen.get(chosen.size() - 1));
+    List<String> chosen = partitions.stream().filter(known::contains).distinct().toList();
+    int step = tenures.during(this::rangesAtOnce);
+    for (int from = 0; from < chosen.size(); from += step) {
+      List<String> batch = chosen.subList(from, Math.min(chosen.size(), from + step));
       tenures
           .once(
-              "change partition " + partition,
-              last ? CommitMarks.LAST : "_" + partition,
-              tenure -> {
-                try (BlockLocks locks = new BlockLocks(tenure)) {
-                  List<Op> ops =
-                      new ArrayList<>(
-                          Leader.requireNoServer(tenure, "change partition " + partition));
-                  PartName range = below(tenure, locks, partition);
-                  ops.addAll(
-                      dropping ? forgetting(tenure, range) : List.of(Op.set(paths.log(), "")));
-                  ops.addAll(locks.release());
-                  LogEntry logged = entry.apply(range);
-                  if (logged.action() instanceof Action.DropRange drop) {
-                    ops.addAll(SharedParts.removal(tenure, range, drop.detach()));
-                  }
-                  ops.add(replica.append(logged));
-                  if (!(tenure.multiMarked(ops) instanceof Committed committed)) {
-                    return Optional.empty();
-                  }
-                  locks.usedAll();
-                  tenure.log().wake();
-                  return Optional.of(Waiting.Logged.last(ops, committed));
-                }
-              })
-          .ifPresent(entries::add);
+              "change partition " + batch.get(0),
+              from + step >= chosen.size() ? CommitMarks.LAST : "_" + batch.get(batch.size() - 1),
+              tenure -> commitRanges(tenure, batch, dropping, entry))
+          .ifPresent(entries::addAll);
     }
-    entries.forEach(new Waiting(tenures, awaited)::forEntry);
+    new Waiting(tenures, awaited).forEntries(entries);
+  }
+
+  /** Ids take up to half of a request. The range of a shared table lists all its parts. */
+  private int rangesAtOnce(Tenure tenure) {
+    int fitting =
+        tenure.session().requestLimitBytes() / 4 / (RANGE_BYTES + 3 * paths.root().length());
+    return replica.shared().isPresent() ? 1 : Math.max(1, Math.min(MAX_RANGES, fitting));
+  }
+
+  /** The caller has prepared the mark of the last partition. Each other one gets its own. */
+  private Optional<List<Waiting.Logged>> commitRanges(
+      Tenure tenure, List<String> batch, boolean dropping, Function<PartName, LogEntry> entry) {
+    List<Op> ops =
+        new ArrayList<>(Leader.requireNoServer(tenure, "change partition " + batch.get(0)));
+    List<String> partitions = new ArrayList<>(batch.subList(0, batch.size() - 1));
+    CommitMarks.of(replica.ensemble())
+        .ifPresent(
+            marks -> {
+              partitions.removeIf(partition -> marks.has(tenure.session(), "_" + partition));
+              partitions.forEach(partition -> ops.add(marks.creation("_" + partition)));
+            });
+    partitions.add(batch.get(batch.size() - 1));
+    try (BlockLocks locks = new BlockLocks(tenure)) {
+      List<PartName> ranges = below(tenure, locks, partitions);
+      ops.addAll(dropping ? forgetting(tenure, ranges) : List.of(Op.set(paths.log(), "")));
+      ops.addAll(locks.release());
+      List<LogEntry> logged = ranges.stream().map(entry).toList();
+      for (LogEntry one : logged) {
+        if (one.action() instanceof Action.DropRange drop) {
+          ops.addAll(SharedParts.removal(tenure, drop.range(), drop.detach()));
+        }
+      }
+      int first = ops.size();
+      logged.forEach(one -> ops.add(replica.append(one)));
+      if (!(tenure.multiMarked(ops) instanceof Committed committed)) {
+        return Optional.empty();
+      }
+      locks.usedAll();
+      tenure.log().wake();
+      return Optional.of(
+          IntStream.range(first, ops.size())
+              .mapToObj(i -> Waiting.Logged.at(i, ops, committed))
+              .toList());
+    }
   }
 
   /** Takes a number, and names all that is below it. */
   PartName below(Tenure tenure, BlockLocks locks, String partition) {
-    BlockLocks.Lock lock = locks.take(partition);
-    locks.overtake(lock);
-    long mutation = ANY_MUTATION;
-    if (replica.settings().classic()) {
-      tenure.log().pull();
-      mutation = tenure.log().mutations().version(partition);
-    }
-    return new PartName(
-        partition, 0, Math.max(0, lock.number() - 1), PartName.LEGACY_MAX_LEVEL, mutation);
+    return below(tenure, locks, List.of(partition)).get(0);
   }
 
-  /** What goes with a range: the ids of its rows, its quorums, and plans that are being made. */
+  private List<PartName> below(Tenure tenure, BlockLocks locks, List<String> partitions) {
+    List<BlockLocks.Lock> taken = locks.takeInEach(partitions);
+    locks.overtake(taken);
+    boolean classic = replica.settings().classic();
+    if (classic) {
+      tenure.log().pull();
+    }
+    return taken.stream()
+        .map(
+            lock ->
+                new PartName(
+                    lock.partition(),
+                    0,
+                    Math.max(0, lock.number() - 1),
+                    PartName.LEGACY_MAX_LEVEL,
+                    classic ? tenure.log().mutations().version(lock.partition()) : ANY_MUTATION))
+        .toList();
+  }
+
   private List<Op> forgetting(Tenure tenure, PartName range) {
-    List<Op> ops = new ArrayList<>(DedupIds.forgetting(tenure, range));
-    ops.addAll(Quorums.read(tenure).ending(range));
-    if (VirtualParts.range(range)) {
+    return forgetting(tenure, List.of(range));
+  }
+
+  /** What goes with ranges: the ids of their rows, their quorums, and plans that are being made. */
+  private List<Op> forgetting(Tenure tenure, List<PartName> ranges) {
+    List<Op> ops = new ArrayList<>(DedupIds.forgetting(tenure, ranges));
+    ops.addAll(Quorums.read(tenure).ending(ranges));
+    if (ranges.stream().anyMatch(VirtualParts::range)) {
       ops.add(Op.set(paths.log(), ""));
     }
     if (!replica.settings().classic()) {
@@ -170,7 +216,8 @@ public final class Partitions {
             CommitMarks.LAST,
             tenure -> {
               List<Op> ops = new ArrayList<>(Leader.requireNoServer(tenure, "drop a part"));
-              ReplicaMergePredicate predicate = ReplicaMergePredicate.read(tenure);
+              ReplicaMergePredicate predicate =
+                  ReplicaMergePredicate.read(tenure, List.of(part.partition()));
               if (predicate.parts().stream().noneMatch(there -> there.name().equals(part))) {
                 throw replica.error(
                     ErrorCode.NO_SUCH_DATA_PART, "there is no active part %s", part);
@@ -349,7 +396,8 @@ public final class Partitions {
                                       && entry.touches().stream()
                                           .anyMatch(part -> !part.disjoint(range)))
                           .isEmpty()
-                      && PartRegistry.within(replica.parts().active(), range).stream()
+                      && PartRegistry.within(replica.parts().activeIn(range.partition()), range)
+                          .stream()
                           .allMatch(part -> tenure.log().mutations().pending(part).isEmpty());
                 });
     if (!whole) {

@@ -25,13 +25,12 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Tells which parts of this replica may be merged or mutated. It is read in this order: the parts,
- * the block numbers in use, the log. So a number between two of these parts is in use, or in the
- * log, or will never be a part. Confined to one thread.
+ * Tells which parts of some partitions may be merged or mutated. It is read in this order: the
+ * parts, the block numbers in use, the log. So a number between two of these parts is in use, or in
+ * the log, or will never be a part. Confined to one thread.
  *
  * @param logVersion that a transaction requires which acts on this
  * @param held parts that a quorum keeps as they are
@@ -50,35 +49,55 @@ record ReplicaMergePredicate(
     implements MergePredicate {
 
   /** Without asking the coordinator: what is not possible by this is not at all. */
-  static ReplicaMergePredicate hoped(Tenure tenure) {
+  static ReplicaMergePredicate hoped(Tenure tenure, Collection<String> partitions) {
     return of(
-        tenure, tenure.replica().parts().active(), Map.of(), Op.ANY, part -> false, List.of());
+        tenure, partitions, active(tenure, partitions), Map.of(), Op.ANY, part -> false, List.of());
   }
 
-  /** 3 RTT. */
-  static ReplicaMergePredicate read(Tenure tenure) {
-    List<Part> parts = tenure.replica().parts().active();
-    Set<String> partitions = new TreeSet<>();
-    parts.forEach(part -> partitions.add(part.name().partition()));
+  /** The active parts of some partitions, in order. */
+  static List<Part> active(Tenure tenure, Collection<String> partitions) {
+    return partitions.stream()
+        .sorted()
+        .flatMap(id -> tenure.replica().parts().activeIn(id).stream())
+        .toList();
+  }
+
+  /** The partitions that have active parts. */
+  static List<String> allPartitions(Tenure tenure) {
+    return tenure.replica().parts().active().stream()
+        .map(part -> part.name().partition())
+        .distinct()
+        .toList();
+  }
+
+  /** 3 RTT, with a request for each partition. */
+  static ReplicaMergePredicate read(Tenure tenure, Collection<String> partitions) {
+    List<Part> parts = active(tenure, partitions);
     Map<String, NavigableSet<Long>> inUse = BlockLocks.inUse(tenure, partitions);
     int logVersion = tenure.log().pull();
     Quorums quorums = Quorums.read(tenure);
 
     Collection<PartName> last =
         tenure.replica().settings().classic() ? quorums.lastParts().values() : List.of();
-    return of(tenure, parts, inUse, logVersion, part -> quorums.required(part) > 0, last);
+    return of(
+        tenure, partitions, parts, inUse, logVersion, part -> quorums.required(part) > 0, last);
   }
 
   private static ReplicaMergePredicate of(
       Tenure tenure,
+      Collection<String> partitions,
       List<Part> parts,
       Map<String, NavigableSet<Long>> inUse,
       int logVersion,
       Predicate<PartName> held,
       Collection<PartName> unmerged) {
     Set<String> patched = new HashSet<>();
-    List<QueueEntry> open = tenure.queue().open(entry -> true);
-    parts.forEach(part -> part.name().patchedPartition().ifPresent(patched::add));
+    List<QueueEntry> open =
+        partitions.stream().flatMap(id -> tenure.queue().openIn(id).stream()).toList();
+    // After the queue: a part is active before its entry is done.
+    partitions.stream()
+        .filter(id -> !tenure.replica().parts().patchesOf(id).isEmpty())
+        .forEach(patched::add);
     open.forEach(
         entry -> entry.produces().forEach(part -> part.patchedPartition().ifPresent(patched::add)));
     List<PartName> ranges =
@@ -87,7 +106,7 @@ record ReplicaMergePredicate(
         parts.stream().filter(part -> !part.name().patch()).toList(),
         inUse,
         logVersion,
-        tenure.queue().virtualParts(),
+        tenure.queue().virtualParts(partitions),
         tenure.log().mutations(),
         held,
         unmerged,

@@ -3,6 +3,7 @@ package io.coppice.replicated.plan;
 import io.coppice.base.duty.Signal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
@@ -18,12 +19,16 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Waits until replicas have done what a statement has asked of them. Thread-safe. */
 public final class Waiting {
+  private static final int ENTRIES_AT_ONCE = 100;
+
   private final Tenures tenures;
   private final Replica replica;
   private final Awaited awaited;
@@ -54,32 +59,53 @@ public final class Waiting {
    * @throws EngineException UNFINISHED naming who has not done it
    */
   public void forEntry(Logged entry) {
+    forEntries(List.of(entry));
+  }
+
+  /** Waits for entries that were appended in this order. */
+  void forEntries(List<Logged> entries) {
+    if (entries.isEmpty()) {
+      return;
+    }
+    Logged entry = entries.get(entries.size() - 1);
+    Set<String> texts = entries.stream().map(Logged::text).collect(Collectors.toSet());
     String what =
         LogEntry.parse(entry.text()).action().type()
             + " "
-            + replica.paths().logEntry(entry.number());
+            + replica.paths().logEntry(entry.number())
+            + (entries.size() > 1 ? " with the statement's earlier entries" : "");
     here(
         what,
         tenure ->
             tenure.log().pointer() > entry.number()
-                && tenure.log().isThrough(queued -> queued.text().equals(entry.text())));
-    everywhere(
-        what,
-        false,
-        (tenure, peer) -> {
-          List<Optional<Znode>> nodes =
-              tenure
-                  .session()
-                  .read(
-                      List.of(
-                          tenure.watched(Read.data(peer.paths().logPointer())),
-                          tenure.watched(Read.children(peer.paths().queue()))));
-          return Znodes.number(nodes.get(0)) > entry.number()
-              && Znodes.data(tenure.session(), peer.paths().queue(), Znodes.names(nodes.get(1)))
-                  .values()
-                  .stream()
-                  .noneMatch(node -> node.text().equals(entry.text()));
-        });
+                && tenure.log().isThrough(queued -> texts.contains(queued.text())));
+    // Each hundred entries get the whole limit.
+    for (int from = 0; from < entries.size(); from += ENTRIES_AT_ONCE) {
+      List<Logged> some = entries.subList(from, Math.min(entries.size(), from + ENTRIES_AT_ONCE));
+      everywhere(what, false, (tenure, peer) -> isThrough(tenure, peer, some));
+    }
+  }
+
+  /** It watches the pointer, or else the last of the entries that the replica has queued. */
+  private static boolean isThrough(Tenure tenure, Peer peer, List<Logged> entries) {
+    Coordinator session = tenure.session();
+    Read pointer = tenure.watched(Read.data(peer.paths().logPointer()));
+    if (Znodes.number(session.read(List.of(pointer)).get(0))
+        <= entries.get(entries.size() - 1).number()) {
+      return false;
+    }
+    Set<String> texts = entries.stream().map(Logged::text).collect(Collectors.toSet());
+    String queue = peer.paths().queue();
+    for (Map.Entry<String, Znode> node : Znodes.data(session, queue).descendingMap().entrySet()) {
+      if (texts.contains(node.getValue().text())
+          && session
+              .read(List.of(tenure.watched(Read.data(queue + "/" + node.getKey()))))
+              .get(0)
+              .isPresent()) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Waits for something that this replica knows without asking. */

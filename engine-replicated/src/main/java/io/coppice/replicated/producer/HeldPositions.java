@@ -178,6 +178,14 @@ public final class HeldPositions {
         .ifPresent(now -> now.duty.wake());
   }
 
+  /**
+   * Whether the file is old, or there are positions: these can move without an entry of the log.
+   */
+  public boolean needsRefresh() {
+    return !last.equals(stored)
+        || following.filter(now -> now.positionCount > 0 || now.rootVersion.isEmpty()).isPresent();
+  }
+
   /** Reads the positions now, if the epoch is followed. */
   public void read(Tenure tenure) {
     following.filter(now -> now.tenure.equals(tenure)).ifPresent(this::read);
@@ -217,7 +225,10 @@ public final class HeldPositions {
     }
     now.positions.endRead(start, read);
     expected.removeAll(read.keySet());
-    now.positionCount = read.size();
+    if (now.positionCount != read.size()) {
+      now.positionCount = read.size();
+      now.tenure.changed(); // for the cleanup, which refreshes them
+    }
     now.rootVersion = version;
     return now;
   }

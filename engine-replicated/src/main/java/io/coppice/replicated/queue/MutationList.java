@@ -5,6 +5,7 @@ import io.coppice.replicated.log.MutationEntry;
 import java.util.Collections;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The mutations of a table at one moment. Each has a block number of its own in each partition: its
@@ -34,6 +35,13 @@ public record MutationList(NavigableMap<String, MutationEntry> entries) {
       }
     }
     return pending;
+  }
+
+  /** The mutations that another list lacks. */
+  public Stream<MutationEntry> notIn(MutationList other) {
+    return entries.keySet().stream()
+        .filter(name -> !other.entries.containsKey(name))
+        .map(entries::get);
   }
 
   /** The highest version in a partition; 0 if there is none. */

@@ -17,6 +17,7 @@ public final class QueueEntry {
   private final String text;
   private final LogEntry entry;
   private final List<PartName> produces;
+  private final List<String> partitions;
 
   /** The names that nobody else works on while it runs. */
   final List<PartName> claimed = new ArrayList<>();
@@ -51,6 +52,10 @@ public final class QueueEntry {
             : action instanceof Action.DropRange || clears().isPresent()
                 ? List.of()
                 : action.virtualParts();
+    this.partitions =
+        touches().isEmpty()
+            ? List.of(EntriesByPartition.WHOLE_TABLE)
+            : touches().stream().map(EntriesByPartition::partition).distinct().toList();
   }
 
   /** An entry of the log that has no znode in the queue yet. */
@@ -156,6 +161,10 @@ public final class QueueEntry {
     return ofOnePart()
         ? produces
         : Stream.concat(produces.stream(), drops().or(this::clears).stream()).toList();
+  }
+
+  List<String> partitions() {
+    return partitions;
   }
 
   Lane lane() {

@@ -12,6 +12,7 @@ import io.coppice.parts.set.PartSet;
 import io.coppice.replicated.log.Action;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -51,7 +53,16 @@ public final class ReplicationQueue {
   private final Map<Lane, Set<QueueEntry>> open = new EnumMap<>(Lane.class);
 
   @GuardedBy("this")
-  private final Set<QueueEntry> barriers = new LinkedHashSet<>();
+  private final EntriesByPartition byPartition = new EntriesByPartition();
+
+  @GuardedBy("this")
+  private final EntriesByPartition barriers = new EntriesByPartition();
+
+  @GuardedBy("this")
+  private final Map<Class<?>, Integer> openCounts = new HashMap<>();
+
+  @GuardedBy("this")
+  private Consumer<String> partitionListener = partition -> {};
 
   @GuardedBy("this")
   private final Set<QueueEntry> running = new LinkedHashSet<>();
@@ -102,6 +113,8 @@ public final class ReplicationQueue {
       for (QueueEntry entry : entries) {
         entry.notBeforeNanos = time.monotonicNanos();
         open.get(entry.lane()).add(entry);
+        byPartition.add(entry);
+        count(entry, 1);
         entry.produces().forEach(part -> awaited.merge(part, 1, Integer::sum));
         if (!entry.ofOnePart()) {
           barriers.add(entry);
@@ -112,14 +125,46 @@ public final class ReplicationQueue {
     changed.run();
   }
 
+  /** Has a listener told, under the lock, of each partition in which an entry comes or is done. */
+  public synchronized void onPartitionChange(Consumer<String> listener) {
+    partitionListener = listener;
+  }
+
+  @GuardedBy("this")
+  private void count(QueueEntry entry, int change) {
+    openCounts.merge(entry.action().getClass(), change, Integer::sum);
+    entry.partitions().forEach(partitionListener);
+  }
+
+  /** How many entries of a kind are not done. */
+  public synchronized int openCount(Class<? extends Action> kind) {
+    return openCounts.getOrDefault(kind, 0);
+  }
+
+  /** The entries that are not done and touch a partition or its patches. */
+  public synchronized List<QueueEntry> openIn(String partition) {
+    return List.copyOf(byPartition.in(partition));
+  }
+
   /** Cancels fetches, merges and mutations inside a range; what waits there looks again at once. */
   public synchronized void cancelWithin(PartName range) {
-    retry(entry -> entry.produces().stream().anyMatch(part -> VirtualParts.holds(range, part)));
+    retryAll(
+        byPartition
+            .beside(range)
+            .filter(
+                entry ->
+                    entry.produces().stream().anyMatch(part -> VirtualParts.holds(range, part)))
+            .toList());
   }
 
   /** Cancels some entries if they run, and ends their back-off. */
   public synchronized void retry(Predicate<QueueEntry> which) {
-    for (QueueEntry entry : open(which)) {
+    retryAll(open(which));
+  }
+
+  @GuardedBy("this")
+  private void retryAll(List<QueueEntry> entries) {
+    for (QueueEntry entry : entries) {
       entry.cancelled = entry.executing;
       entry.failure = Optional.empty();
       entry.notBeforeNanos = time.monotonicNanos();
@@ -158,7 +203,8 @@ public final class ReplicationQueue {
             .anyMatch(name -> name.covers(cover));
     boolean free =
         !meet(claims, wanted)
-            && barriers.stream()
+            && barriers
+                .beside(cover)
                 .noneMatch(
                     other ->
                         other != entry
@@ -298,10 +344,11 @@ public final class ReplicationQueue {
         return Optional.of("an entry for the same blocks is running: " + other.node());
       }
     }
-    for (QueueEntry other : entry.clears().isPresent() ? open(any -> true) : barriers) {
-      if (other != entry && before(other, entry)) {
-        return Optional.of("waits for " + other.action().type() + " " + other.node());
-      }
+    Optional<QueueEntry> earlier =
+        (entry.clears().isPresent() ? byPartition : barriers)
+            .firstBeside(entry, other -> other != entry && before(other, entry));
+    if (earlier.isPresent()) {
+      return earlier.map(other -> "waits for " + other.action().type() + " " + other.node());
     }
     return entry.sources().stream()
         .filter(source -> awaits(source) && parts.covering(source).isEmpty())
@@ -357,6 +404,9 @@ public final class ReplicationQueue {
   private void close(QueueEntry entry) {
     end(entry);
     open.get(entry.lane()).remove(entry);
+    if (byPartition.remove(entry)) {
+      count(entry, -1);
+    }
     doneBarriers += barriers.remove(entry) ? 1 : 0;
     for (PartName part : entry.produces()) {
       awaited.computeIfPresent(part, (name, count) -> count == 1 ? null : count - 1);
@@ -373,15 +423,15 @@ public final class ReplicationQueue {
     List<QueueEntry> dropped;
     synchronized (this) {
       dropped =
-          entry
-              .drops()
-              .map(
-                  range ->
-                      open(
-                          other ->
-                              other.ofOnePart()
-                                  && VirtualParts.holds(range, other.produces().get(0))))
-              .orElse(List.of());
+          entry.drops().isEmpty()
+              ? List.of()
+              : byPartition
+                  .beside(entry.drops().get())
+                  .filter(
+                      other ->
+                          other.ofOnePart()
+                              && VirtualParts.holds(entry.drops().get(), other.produces().get(0)))
+                  .toList();
       for (QueueEntry other : dropped) {
         close(other);
       }
@@ -456,8 +506,12 @@ public final class ReplicationQueue {
 
   /** Whether such an entry is open, or done without the znodes telling so. */
   public synchronized boolean has(Predicate<QueueEntry> which) {
-    return done.stream().anyMatch(which)
-        || open.values().stream().anyMatch(lane -> lane.stream().anyMatch(which));
+    return hasOpen(which) || done.stream().anyMatch(which);
+  }
+
+  /** Whether such an entry is not done. */
+  public synchronized boolean hasOpen(Predicate<QueueEntry> which) {
+    return open.values().stream().anyMatch(lane -> lane.stream().anyMatch(which));
   }
 
   /** Whether an entry is running that has not failed before. */
@@ -481,7 +535,8 @@ public final class ReplicationQueue {
 
   /** Whether an open entry drops a part. */
   public synchronized boolean drops(PartName part) {
-    return barriers.stream()
+    return barriers
+        .beside(part)
         .anyMatch(
             entry -> entry.drops().filter(range -> VirtualParts.holds(range, part)).isPresent());
   }
@@ -489,9 +544,12 @@ public final class ReplicationQueue {
   /** The last of the parts that open merges and mutations make of a part; else that part. */
   public synchronized PartName future(PartName part) {
     PartName widest = part;
-    for (QueueEntry entry : open.get(Lane.MERGE)) {
+    if (open.get(Lane.MERGE).isEmpty()) {
+      return widest;
+    }
+    for (QueueEntry entry : byPartition.in(EntriesByPartition.partition(part))) {
       for (PartName made : entry.produces()) {
-        widest = made.covers(widest) ? made : widest;
+        widest = entry.lane() == Lane.MERGE && made.covers(widest) ? made : widest;
       }
     }
     return widest;
@@ -499,8 +557,22 @@ public final class ReplicationQueue {
 
   /** The active parts and what open entries make of them. */
   public synchronized VirtualParts virtualParts() {
-    VirtualParts virtual = VirtualParts.of(parts.active().stream().map(Part::name).toList());
-    for (QueueEntry entry : open(any -> true)) {
+    return virtualParts(parts.active(), open(any -> true));
+  }
+
+  /** The same for some partitions. */
+  public synchronized VirtualParts virtualParts(Collection<String> partitions) {
+    return virtualParts(
+        partitions.stream().flatMap(id -> parts.activeIn(id).stream()).toList(),
+        partitions.stream()
+            .flatMap(id -> openIn(id).stream())
+            .sorted(Comparator.comparing(QueueEntry::lane))
+            .toList());
+  }
+
+  private static VirtualParts virtualParts(List<Part> active, List<QueueEntry> entries) {
+    VirtualParts virtual = VirtualParts.of(active.stream().map(Part::name).toList());
+    for (QueueEntry entry : entries) {
       entry.produces().forEach(virtual::add);
       entry.drops().ifPresent(virtual::add);
     }

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -134,6 +135,7 @@ public final class BlockLocks implements AutoCloseable {
   }
 
   private Op number(Wish wish) {
+    tenure.replica().shard().numberedPartitions().add(wish.partition());
     return Op.create(
         Op.Kind.CREATE_EPHEMERAL_SEQUENTIAL,
         tenure.paths().blockNumbers(wish.partition()) + "/block-",
@@ -151,18 +153,26 @@ public final class BlockLocks implements AutoCloseable {
     throw Znodes.overtaken("take a block number of partition " + partition);
   }
 
+  /** Such a number in each of some partitions. Mostly 1 RTT. */
+  public List<Lock> takeInEach(List<String> partitions) {
+    Iterator<Optional<Lock>> taken =
+        take(partitions.stream().map(id -> new Wish(id, false, List.of())).toList()).iterator();
+    List<Lock> locks = new ArrayList<>();
+    partitions.forEach(id -> locks.add(taken.next().orElseGet(() -> take(id))));
+    return locks;
+  }
+
   /** Takes away the numbers below one from inserts that have not committed: they take new ones. */
   public void overtake(Lock lock) {
-    String counter = tenure.paths().blockNumbers(lock.partition());
-    List<Op> ops = new ArrayList<>();
-    Znodes.data(tenure.session(), counter)
-        .forEach(
-            (name, node) -> {
-              if (SequentialName.number(name) < lock.number() && ofInsert(node.text())) {
-                ops.add(Op.delete(counter + "/" + name));
-              }
-            });
-    Znodes.each(tenure.session(), ops);
+    overtake(List.of(lock));
+  }
+
+  /** The same in several partitions. 1 RTT if there is nothing to take away. */
+  public void overtake(List<Lock> locks) {
+    Map<String, NavigableSet<Long>> lower =
+        inUse(tenure, locks.stream().map(Lock::partition).toList());
+    locks.forEach(lock -> lower.get(lock.partition()).tailSet(lock.number()).clear());
+    delete(tenure, lower, node -> ofInsert(node.text()));
   }
 
   /** The oldest servers do not say what a number is for; then it counts as an insert's. */
@@ -187,10 +197,22 @@ public final class BlockLocks implements AutoCloseable {
    * from being used.
    */
   public static void releaseOf(Tenure tenure, long sessionId) {
+    Set<String> partitions = tenure.replica().shard().numberedPartitions();
+    if (!partitions.isEmpty()) {
+      delete(
+          tenure,
+          inUse(tenure, List.copyOf(partitions)),
+          node -> node.ephemeralOwner() == sessionId);
+      partitions.clear();
+    }
+  }
+
+  private static void delete(
+      Tenure tenure, Map<String, NavigableSet<Long>> among, Predicate<Znode> which) {
     Coordinator session = tenure.session();
     String counters = tenure.paths().blockNumbers();
     List<String> locks = new ArrayList<>();
-    new TreeMap<>(inUse(tenure, session.children(counters)))
+    new TreeMap<>(among)
         .forEach(
             (partition, numbers) ->
                 numbers.forEach(
@@ -198,7 +220,7 @@ public final class BlockLocks implements AutoCloseable {
     Znodes.each(
         session,
         Znodes.data(session, counters, locks).entrySet().stream()
-            .filter(lock -> lock.getValue().ephemeralOwner() == sessionId)
+            .filter(lock -> which.test(lock.getValue()))
             .map(lock -> Op.delete(counters + "/" + lock.getKey()))
             .toList());
   }

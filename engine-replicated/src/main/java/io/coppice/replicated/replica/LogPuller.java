@@ -63,6 +63,7 @@ public final class LogPuller {
 
   private volatile ObjLongConsumer<List<QueueEntry>> listener = (entries, next) -> {};
   private volatile boolean started;
+  private volatile boolean everNoticed;
   private volatile long pointer;
   private volatile int length;
   private volatile String mutationPointer = "";
@@ -138,11 +139,13 @@ public final class LogPuller {
     this.listener = listener;
   }
 
-  /** Follows the log by itself from now on. */
+  /** Follows the log by itself from now on. A pull has come before. */
   public void start() {
     started = true;
     tenure.onChange(this::storeSoon);
-    pulling.wake();
+    if (everNoticed) {
+      pulling.wake();
+    }
   }
 
   private boolean delaysStoring() {
@@ -158,6 +161,7 @@ public final class LogPuller {
   }
 
   private void noticed() {
+    everNoticed = true;
     if (isBusy() && !pace.hasQuorums()) {
       pulling.wakeIn(BUSY_REST);
     } else if (started) {
@@ -321,9 +325,18 @@ public final class LogPuller {
         });
   }
 
+  /** Sets a clock by this replica's last writes. 1 RTT. */
+  public void adjust(CoordinatorClock clock) {
+    turn.take(
+        () -> {
+          znodes.adjust(clock);
+          return clock;
+        });
+  }
+
   /** Whether some entries are done. If they are, their znodes tell so when this returns. */
   public boolean isThrough(Predicate<QueueEntry> which) {
-    if (!tenure.queue().open(which).isEmpty()) {
+    if (tenure.queue().hasOpen(which)) {
       return false;
     }
     if (tenure.queue().has(which)) {

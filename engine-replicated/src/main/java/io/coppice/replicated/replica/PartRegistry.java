@@ -26,8 +26,8 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -44,7 +44,7 @@ public final class PartRegistry {
   private final LocalTable local;
   private final Optional<SharedParts> shared;
   private final Optional<SharedHolds> holds;
-  private final Set<PartName> registered = ConcurrentHashMap.newKeySet();
+  private final NavigableSet<PartName> registered = new ConcurrentSkipListSet<>();
   private final Map<PartName, Placed> undecided = new ConcurrentSkipListMap<>();
   private final AtomicLong directories = new AtomicLong();
   private final AtomicLong restores = new AtomicLong();
@@ -183,7 +183,10 @@ public final class PartRegistry {
       local
           .parts()
           .replace(
-              fresh, dropped.map(range -> within(local.parts().active(), range)).orElse(List.of()));
+              fresh,
+              dropped
+                  .map(range -> within(local.parts().activeIn(range.partition()), range))
+                  .orElse(List.of()));
     } finally {
       parts.forEach(placed -> decide(placed, true));
     }
@@ -271,6 +274,11 @@ public final class PartRegistry {
     known = true;
   }
 
+  /** Whether a part that is not active still has its znode. */
+  public boolean hasOutdated() {
+    return registered.size() > local.parts().active().size();
+  }
+
   /** The parts that have znodes, in order. */
   public NavigableSet<PartName> registered() {
     return new TreeSet<>(registered);
@@ -284,9 +292,12 @@ public final class PartRegistry {
   public void forget(Tenure tenure, Collection<PartName> parts) throws IOException {
     List<String> paths =
         parts.stream().filter(registered::contains).map(tenure.replica().own()::part).toList();
+    // Only the form of 18.16 has children, so the first attempt does not look for any.
+    boolean deleted =
+        !tenure.replica().settings().classic()
+            && commit(tenure, paths.stream().map(Op::delete).toList());
     for (int attempt = 0;
-        !tenure.pieces(Znodes.deletion(tenure.session(), paths)).stream()
-            .allMatch(ops -> tenure.multi(ops) instanceof Committed);
+        !deleted && !commit(tenure, Znodes.deletion(tenure.session(), paths));
         attempt++) {
       if (attempt == Znodes.MOST_ATTEMPTS) {
         throw Znodes.overtaken("delete the znodes of " + parts);
@@ -308,6 +319,10 @@ public final class PartRegistry {
         }
       }
     }
+  }
+
+  private static boolean commit(Tenure tenure, List<Op> ops) {
+    return tenure.pieces(ops).stream().allMatch(piece -> tenure.multi(piece) instanceof Committed);
   }
 
   /** Notes, durably, that a part is about to get other files under its name. */
@@ -341,11 +356,14 @@ public final class PartRegistry {
     Set<PartName> gone =
         new TreeSet<>(
             within(
-                local.parts().parts().stream()
+                local.parts().partsIn(range.partition()).stream()
                     .filter(part -> part.state() == PartState.OUTDATED)
                     .toList(),
                 range));
-    registered.stream().filter(name -> VirtualParts.holds(range, name)).forEach(gone::add);
+    registered.tailSet(new PartName(range.partition(), 0, 0, 0)).stream()
+        .takeWhile(name -> name.partition().equals(range.partition()))
+        .filter(name -> VirtualParts.holds(range, name))
+        .forEach(gone::add);
     forget(tenure, gone);
   }
 }

@@ -67,7 +67,11 @@ public record Peer(
 
   /** All replicas of a table but those that are being dropped. 2 RTT. */
   public static List<Peer> all(Coordinator session, TablePaths table) {
-    List<String> names = session.children(table.replicas());
+    return of(session, table, session.children(table.replicas()));
+  }
+
+  /** The same for replicas that were listed. 1 RTT. */
+  static List<Peer> of(Coordinator session, TablePaths table, List<String> names) {
     List<Read> reads = new ArrayList<>();
     for (String name : names) {
       TablePaths.OfReplica of = table.replica(name);
@@ -161,6 +165,16 @@ public record Peer(
 
   /** The checksums that it has of each of some parts. 1 RTT. */
   public List<Optional<PartHeader>> headers(Coordinator session, List<PartName> parts) {
+    if (!classic) {
+      List<Optional<Znode>> nodes =
+          session.read(parts.stream().map(paths::part).map(Read::data).toList());
+      // A second round trip if a part still has the form of 18.16.
+      if (nodes.stream().flatMap(Optional::stream).allMatch(node -> node.childCount() == 0)) {
+        return nodes.stream()
+            .map(node -> parseHeader(node, Optional.empty(), Optional.empty()))
+            .toList();
+      }
+    }
     List<Read> reads = new ArrayList<>();
     for (PartName part : parts) {
       String path = paths.part(part);

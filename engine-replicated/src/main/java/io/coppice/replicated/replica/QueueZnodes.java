@@ -28,6 +28,11 @@ final class QueueZnodes {
   private final TablePaths.OfReplica own;
   private final UnrecordedTransactions unrecorded;
   private long pointer;
+  private int pointerVersion;
+
+  /** A moment after the pointer got that version, and after the replica became active. */
+  private long pointerNanos;
+
   private long oldestOpen = -1;
   private long newestDone;
 
@@ -41,10 +46,27 @@ final class QueueZnodes {
   long load() {
     Znode node = tenure.require(Read.data(own.logPointer()));
     pointer = Znodes.number(Optional.of(node));
+    pointerVersion = node.version();
     if (node.text().isEmpty()) {
       tenure.commit(List.of(Op.set(own.logPointer(), "0")));
+      pointerVersion++;
     }
+    pointerNanos = tenure.replica().time().monotonicNanos();
     return pointer;
+  }
+
+  /** Shows a clock the znodes of which this replica knows when it has written them. */
+  void adjust(CoordinatorClock clock) {
+    List<Optional<Znode>> nodes =
+        tenure.session().read(List.of(Read.data(own.host()), Read.data(own.logPointer())));
+    nodes
+        .get(0)
+        .filter(host -> host.version() == tenure.fence().version())
+        .ifPresent(host -> clock.see(host, pointerNanos));
+    nodes
+        .get(1)
+        .filter(node -> node.version() == pointerVersion)
+        .ifPresent(node -> clock.see(node, pointerNanos));
   }
 
   /** The operation that gives an entry its znode. */
@@ -88,6 +110,10 @@ final class QueueZnodes {
           unnamed.next().storedAs(TablePaths.name(paths.get(i)));
         }
       }
+    }
+    if (next != pointer) {
+      pointerVersion++;
+      pointerNanos = tenure.replica().time().monotonicNanos();
     }
     pointer = next;
     if (!changes.done().isEmpty()) {

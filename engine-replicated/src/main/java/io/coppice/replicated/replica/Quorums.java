@@ -15,6 +15,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * The inserts that wait for their quorum, as they were at one moment, and the operations that move
@@ -125,11 +126,18 @@ public final class Quorums {
 
   /** What ends the waiting of all parts in a range, and forgets those that had their quorum. */
   public List<Op> ending(PartName range) {
+    return ending(List.of(range));
+  }
+
+  /** The same for several ranges. */
+  public List<Op> ending(List<PartName> ranges) {
+    Predicate<PartName> within =
+        part -> ranges.stream().anyMatch(range -> VirtualParts.holds(range, part));
     List<Op> ops = new ArrayList<>();
     SortedMap<String, PartName> parts = lastParts();
-    boolean changed = parts.values().removeIf(part -> VirtualParts.holds(range, part));
+    boolean changed = parts.values().removeIf(within);
     for (Pending one : pending.values()) {
-      if (VirtualParts.holds(range, one.entry().part())) {
+      if (within.test(one.entry().part())) {
         ops.add(Op.delete(one.path(), one.version()));
         changed |= inLine(one);
       }

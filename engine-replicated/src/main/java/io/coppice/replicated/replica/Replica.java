@@ -87,6 +87,7 @@ public record Replica(
    * @param host and {@code port}: where others fetch parts
    * @param receiveTimeout how long a peer may be silent during a fetch
    * @param merging whether merges are planned without OPTIMIZE
+   * @param yielding for work that nobody waits for
    */
   public record Services(
       Scheduler scheduler,
@@ -96,7 +97,30 @@ public record Replica(
       int port,
       Duration receiveTimeout,
       boolean merging,
-      Consumer<Probe> probes) {}
+      Consumer<Probe> probes,
+      Scheduler yielding) {
+    /** Services that give such work a share of the scheduler's threads. */
+    public Services(
+        Scheduler scheduler,
+        TimeSource time,
+        PartTransport transport,
+        String host,
+        int port,
+        Duration receiveTimeout,
+        boolean merging,
+        Consumer<Probe> probes) {
+      this(
+          scheduler,
+          time,
+          transport,
+          host,
+          port,
+          receiveTimeout,
+          merging,
+          probes,
+          new YieldingScheduler(scheduler));
+    }
+  }
 
   /** A replica that is not active yet. */
   public static Replica of(

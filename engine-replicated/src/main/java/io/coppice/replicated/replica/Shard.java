@@ -13,9 +13,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 
 /**
  * What a replica knows about the other replicas without asking: which are ClickHouse servers, and
@@ -33,6 +35,7 @@ public final class Shard {
   /** The newest forms among the parts that each server was seen to have. */
   private final Map<String, PartForms> shown = new ConcurrentHashMap<>();
 
+  private final Set<String> numberedPartitions = new ConcurrentSkipListSet<>();
   private volatile Optional<Map<String, Peer>> peers = Optional.empty();
   private volatile Optional<String> leader = Optional.empty();
   private volatile Optional<Boolean> statistics = Optional.empty();
@@ -75,18 +78,14 @@ public final class Shard {
             }
             // No watch stays on a znode that is not there yet, so its parent is watched too.
             reads.add(Read.children(paths.root()).watched(watch));
+            reads.add(Read.children(paths.leaderElection()).watched(watch));
             reads.add(RestoresZnode.read(paths).watched(watch));
             List<Optional<Znode>> nodes = tenure.session().read(reads);
             lostParts.update(nodes);
             restores.update(tenure, nodes.get(nodes.size() - 1));
             Map<String, Peer> now = new TreeMap<>();
-            tenure.peers().forEach(peer -> now.put(peer.name(), peer));
-            List<String> candidates =
-                Znodes.names(
-                    tenure
-                        .session()
-                        .read(List.of(Read.children(paths.leaderElection()).watched(watch)))
-                        .get(0));
+            Peer.of(tenure.session(), paths, names).forEach(peer -> now.put(peer.name(), peer));
+            List<String> candidates = Znodes.names(nodes.get(nodes.size() - 2));
             leader =
                 candidates.stream()
                     .findFirst()
@@ -103,6 +102,7 @@ public final class Shard {
             shown.keySet().retainAll(servers());
             return now;
           });
+      tenure.changed();
     }
   }
 
@@ -124,6 +124,11 @@ public final class Shard {
   /** The RESTORE statements that have not finished with the table. */
   public RestoresZnode restores() {
     return restores;
+  }
+
+  /** The partitions in which the replica's last session has asked for a block number. */
+  Set<String> numberedPartitions() {
+    return numberedPartitions;
   }
 
   boolean allCurrent() {

@@ -2,6 +2,7 @@ package io.coppice.replicated.replica;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.duty.Duty;
+import io.coppice.base.duty.Scheduler;
 import io.coppice.base.duty.Scheduler.Lane;
 import io.coppice.base.time.Backoff;
 import io.coppice.coordination.CommitMarks;
@@ -60,6 +61,7 @@ public final class Tenure {
   private final String partPrefix;
   private final AtomicLong partChanges = new AtomicLong();
   private volatile long partChangeMillis;
+  private volatile Runnable commitListener = () -> {};
 
   @GuardedBy("this")
   private int users = 1;
@@ -148,6 +150,11 @@ public final class Tenure {
     listeners.add(listener);
   }
 
+  /** Has something run, which must not wait, after each transaction that it commits. */
+  public void onCommit(Runnable listener) {
+    commitListener = listener;
+  }
+
   /** Says that there may be something new to do. */
   public void changed() {
     listeners.forEach(Runnable::run);
@@ -231,6 +238,7 @@ public final class Tenure {
     for (int i = 0; i < results.size(); i++) {
       if (results.get(i) instanceof Committed) {
         transactions.get(i).forEach(this::countPartChange);
+        commitListener.run();
       }
     }
     return results;
@@ -254,6 +262,7 @@ public final class Tenure {
         tenure.end(unknown.why());
       } else if (result instanceof Committed && others.contains(tenure)) {
         ops.forEach(tenure::countPartChange);
+        tenure.commitListener.run();
       }
     }
     return result;
@@ -335,12 +344,18 @@ public final class Tenure {
 
   /** A node that must be there; if it is not, the tenure ends. */
   public Znode require(Read read) {
-    Optional<Znode> node = session.read(List.of(read)).get(0);
-    if (node.isEmpty()) {
-      end(read.path() + " is gone");
+    return requireAll(List.of(read)).get(0);
+  }
+
+  /** The same for several, which are read in this order. 1 RTT. */
+  public List<Znode> requireAll(List<Read> reads) {
+    List<Optional<Znode>> nodes = session.read(reads);
+    int missing = nodes.indexOf(Optional.<Znode>empty());
+    if (missing >= 0) {
+      end(reads.get(missing).path() + " is gone");
       requireGoing();
     }
-    return node.orElseThrow();
+    return nodes.stream().map(Optional::orElseThrow).toList();
   }
 
   /** All replicas, this one too. 2 RTT. */
@@ -355,11 +370,20 @@ public final class Tenure {
 
   /** A duty that runs while this lasts, and again after a while when it has failed. */
   public Duty duty(String what, Lane lane, Work work) {
+    return duty(replica.services().scheduler(), what, lane, work);
+  }
+
+  /** The same for work with the coordinator that gives way to all other. */
+  public Duty yieldingDuty(String what, Work work) {
+    return duty(replica.services().yielding(), what, Lane.COORDINATION, work);
+  }
+
+  private Duty duty(Scheduler scheduler, String what, Lane lane, Work work) {
     AtomicReference<Duty> duty = new AtomicReference<>();
     AtomicInteger failures = new AtomicInteger();
     duty.set(
         new Duty(
-            replica.services().scheduler(),
+            scheduler,
             replica.time(),
             lane,
             () -> {

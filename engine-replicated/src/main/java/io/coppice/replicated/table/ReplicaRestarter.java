@@ -4,6 +4,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Duty;
 import io.coppice.base.duty.Scheduler.Lane;
 import io.coppice.base.duty.Signal;
+import io.coppice.base.duty.Turn;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.Backoff;
@@ -34,6 +35,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -54,6 +56,7 @@ final class ReplicaRestarter implements Tenures {
   private final Restoration restoration;
   private final Optional<SharedCleanup> sharedCleanup;
   private final Duty activating;
+  private final Turn releasing;
   private final AtomicLong begun = new AtomicLong();
 
   /** How often somebody has asked for a new tenure. */
@@ -86,6 +89,7 @@ final class ReplicaRestarter implements Tenures {
   ReplicaRestarter(Replica replica, Downloads downloads) {
     this.replica = replica;
     this.downloads = downloads;
+    this.releasing = new Turn(replica.services().scheduler(), "close the replica");
     this.checks = new PartChecks(this);
     this.watermark = new Watermark(replica);
     this.positions = new HeldPositions(replica);
@@ -241,11 +245,12 @@ final class ReplicaRestarter implements Tenures {
       restoration.beforeRecovery(tenure);
       new Recovery(tenure, watermark).run(checks.broken());
       Optional<Duty> collecting = sharedCleanup.map(cleanup -> cleanup.duty(tenure));
-      Runnable periodic =
+      BooleanSupplier periodic =
           () -> {
             watermark.store();
             positions.refresh();
             collecting.ifPresent(Duty::wake);
+            return collecting.isPresent() || !watermark.isStored() || positions.needsRefresh();
           };
       Wired next =
           new Wired(
@@ -375,12 +380,44 @@ final class ReplicaRestarter implements Tenures {
     replica.news().raise();
   }
 
+  /** Does the work of {@link #close} in the background, unless something still runs. */
+  void beginClose() {
+    halt();
+    replica
+        .services()
+        .scheduler()
+        .execute(
+            Lane.COORDINATION,
+            Duration.ZERO,
+            () -> {
+              if (isAtRest()) {
+                release();
+              }
+            });
+  }
+
   /** Waits for what runs, and tells the coordinator if it can be told. */
   void close() {
     halt();
-    replica
-        .progress()
-        .await(LIMIT, () -> concluded == begun.get() && last.map(Tenure::vacant).orElse(true));
+    replica.progress().await(LIMIT, this::isAtRest);
+    release();
+  }
+
+  private boolean isAtRest() {
+    return concluded == begun.get() && last.map(Tenure::vacant).orElse(true);
+  }
+
+  private void release() {
+    releasing.take(
+        () -> {
+          if (last.isPresent()) {
+            releaseAlone();
+          }
+          return last;
+        });
+  }
+
+  private void releaseAlone() {
     stopServing.run();
     stopServing = () -> {};
     watermark.store();

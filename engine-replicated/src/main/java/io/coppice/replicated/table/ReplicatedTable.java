@@ -721,6 +721,12 @@ public final class ReplicatedTable {
     restarter.halt();
   }
 
+  /** Halts, and begins the work of {@link #close} in the background. */
+  @Internal
+  public void beginClose() {
+    restarter.beginClose();
+  }
+
   /** Halts, waits for what runs, and ceases to be active. Closing twice is harmless. */
   public void close() {
     restarter.close();

@@ -287,6 +287,7 @@ class OperatorStoriesTest extends TwoReplicas {
                   }
                 });
     c.sql(table("t"));
+    world.keeper().apply(Op.set("/t/replicas/c/columns", "")); // so that the attempt writes it
     c.ensemble()
         .beforeNext(
             SimEnsemble.touching("/replicas/c/columns"),

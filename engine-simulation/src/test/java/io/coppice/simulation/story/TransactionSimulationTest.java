@@ -54,7 +54,7 @@ class TransactionSimulationTest {
   @Test
   void aCommitInOneMultiForEachTableIsCaught() {
     isCaught(
-        TransactionRun.TORN + "|" + TransactionRun.TWICE,
+        TransactionRun.TORN + "|" + TransactionRun.TWICE + "|have some inserts of this transaction",
         sound ->
             new ForwardingCoordinator(sound) {
               @Override

@@ -29,6 +29,7 @@ import io.coppice.engine.store.RestoreList;
 import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.table.CheckedDefaults;
+import io.coppice.engine.table.MutationPartitions;
 import io.coppice.engine.table.PartFileRules;
 import io.coppice.engine.table.ReplicaHooks;
 import io.coppice.engine.table.RestoredParts;
@@ -43,6 +44,9 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.SyncedFiles;
@@ -79,6 +83,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -254,6 +259,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     } catch (SessionLostException e) {
       replica.log(Level.WARNING, "queries of the dropped table may fail: %s", e.getMessage());
     }
+  }
+
+  @Override
+  public void beginShutdown() {
+    protocol.beginClose();
   }
 
   @Override
@@ -791,9 +801,31 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                 protocol.sync(SyncMode.LIGHTWEIGHT, awaited.limit());
               }
               changed.find(table, commands);
-              return new Alters.Change(table.create(), commands, namedPartitions(commands));
+              return new Alters.Change(
+                  table.create(),
+                  commands,
+                  namedPartitions(commands),
+                  untouchedPartitions(commands));
             },
             awaited);
+  }
+
+  /** Only a part tells the key of its partition, so one without a part here is never among them. */
+  private Set<String> untouchedPartitions(List<Command> commands) {
+    MutationPartitions reach =
+        new MutationPartitions(table.definition(), commands, table.allocator());
+    Set<String> seen = new HashSet<>();
+    Set<String> untouched = new HashSet<>();
+    try (PartSnapshot snapshot = table.partSet().snapshot()) {
+      for (Part part : snapshot.parts()) {
+        LoadedPart loaded = part.loaded().orElseThrow();
+        String partition = part.name().partition();
+        if (loaded.rowCount() > 0 && seen.add(partition) && !reach.mayTouch(part.name(), loaded)) {
+          untouched.add(partition);
+        }
+      }
+    }
+    return untouched;
   }
 
   /** The partitions that commands name with IN PARTITION; empty if one is about the whole table. */

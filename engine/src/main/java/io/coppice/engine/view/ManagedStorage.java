@@ -131,6 +131,9 @@ public interface ManagedStorage extends Storage, WorkSource {
   /** Deletes files that are due. Called about once a second. */
   default void clean() {}
 
+  /** Begins the work of {@link #shutdown} and does not wait, so that tables stop side by side. */
+  default void beginShutdown() {}
+
   /** Throws if the table cannot be dropped now. No lock is held. */
   default void checkDrop() {}
 
