@@ -241,7 +241,7 @@ public final class Replicas {
   }
 
   /** How long each took, in nanoseconds, sorted. */
-  static long[] send(List<Callable<Long>> inserts, int threads) throws Exception {
+  public static long[] send(List<Callable<Long>> inserts, int threads) throws Exception {
     ExecutorService clients = Executors.newFixedThreadPool(threads);
     try {
       long[] nanos = new long[inserts.size()];

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.bench.embedding.ParquetScans;
 import io.coppice.bench.size.ManyParts;
+import io.coppice.bench.size.ManyTables;
 import io.coppice.engine.Durability;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -231,6 +232,17 @@ class BenchmarksRunTest {
         .run();
     assertThat(out.toString(StandardCharsets.UTF_8))
         .contains("1 thread: inserts/s", "16 threads: p99", "catch-up");
+  }
+
+  @Test
+  void manyTablesRunAndCheckTheirAnswers() throws Exception {
+    System.setProperty("coppice.bench.dir", data.toString());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    String options = "--tables 3 --partitions 3 --idle 0 --only coppice";
+    new ManyTables(new PrintStream(out, true, StandardCharsets.UTF_8), options.split(" ", -1))
+        .run();
+    assertThat(out.toString(StandardCharsets.UTF_8))
+        .contains("| delete one row", "| idle: live heap", "| recovery", "| start until writable");
   }
 
   @Test

@@ -18,7 +18,7 @@ import java.util.function.IntFunction;
  * A minimal ZooKeeper client for {@link Keepers}. ZooKeeper's own would take as much of the
  * processor as the servers. Confined to one thread.
  */
-final class KeeperLoad implements Closeable {
+public final class KeeperLoad implements Closeable {
   static final int CREATE = 1;
   static final int GET_DATA = 4;
   static final int SET_DATA = 5;
@@ -49,7 +49,7 @@ final class KeeperLoad implements Closeable {
     in.readFully(answer, 0, in.readInt());
   }
 
-  static String word(int port, String word) {
+  public static String word(int port, String word) {
     try (Socket asking = new Socket(InetAddress.getLoopbackAddress(), port)) {
       asking.setSoTimeout(5000);
       asking.getOutputStream().write(word.getBytes(UTF_8));
