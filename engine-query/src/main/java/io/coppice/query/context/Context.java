@@ -1,5 +1,6 @@
 package io.coppice.query.context;
 
+import java.util.Set;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -476,11 +477,12 @@ public record Context(
   public SystemTables.Asked asked(Optional<Expression> filter) {
     Map<String, String> values = new HashMap<>();
     settings.forEach((name, value) -> values.put(name, SettingType.text(value)));
-    return new SystemTables.Asked(
+    Map<String, Optional<Set<String>>> confined = new HashMap<>();
+return new SystemTables.Asked(
         engine,
         client.map(Caller::server),
         values,
-        column -> filter.flatMap(condition -> Conditions.values(this, condition, column)),
+        column -> confined.computeIfAbsent(column, any -> filter.flatMap(condition -> Conditions.values(this, condition, column))),
         column -> true,
         login,
         access,

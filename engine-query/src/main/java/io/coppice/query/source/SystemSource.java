@@ -77,7 +77,8 @@ public final class SystemSource implements Source {
         .map(condition -> Conditions.compile(context, condition, types))
         .ifPresent(compiled -> compiled.columns().forEach(name -> addTo(wanted, name)));
     if (wanted.isEmpty()) {
-      wanted.add(table.columns().get(0).name());
+      // Rows are only counted. A name is known without reading a file.
+wanted.add(types.containsKey("name") ? "name" : table.columns().get(0).name());
     }
     Rows rows = new TextRows(read(wanted, filter), columns(wanted), context.allocator());
     return filter.isPresent()

@@ -21,11 +21,11 @@ final class DatabaseReplicaTables {
 
   static List<SystemRow> rows(SystemTables.Asked asked) {
     return asked.engine().ddl().databases().statuses().stream()
-        .map(DatabaseReplicaTables::row)
+        .filter(status -> asked.allows("database", status.name())).map(status -> row(asked, status))
         .toList();
   }
 
-  private static SystemRow row(ReplicatedDatabases.Status status) {
+  private static SystemRow row(SystemTables.Asked asked, ReplicatedDatabases.Status status) {
     boolean connected = status.replica().filter(DatabaseReplica::connected).isPresent();
     SystemRow row =
         new SystemRow()
@@ -35,17 +35,18 @@ final class DatabaseReplicaTables {
             .set(
                 "zookeeper_exception",
                 status.problem().map(DatabaseReplica.Problem::message).orElse(""));
-    status.identity().ifPresent(identity -> describe(identity, row));
+    status.identity().ifPresent(identity -> describe(asked, identity, row));
     return row;
   }
 
-  private static void describe(DatabaseReplica.Identity identity, SystemRow row) {
+  private static void describe(SystemTables.Asked asked, DatabaseReplica.Identity identity, SystemRow row) {
     DatabaseNodes nodes = identity.nodes();
     row.set("zookeeper_path", nodes.root())
         .set("replica_path", nodes.replica(identity.fullName()))
         .set("shard_name", identity.shard())
         .set("replica_name", identity.replica());
-    try {
+    if (!asked.wants("total_replicas", "max_log_ptr", "log_ptr", "zookeeper_exception")) { return; }
+try {
       Coordinator session = identity.ensemble().session();
       session.sync();
       List<DatabaseNodes.Member> members = nodes.members(session);
@@ -62,7 +63,7 @@ final class DatabaseReplicaTables {
    * What fills the row of each host of a cluster. It asks ZooKeeper once, if the cluster is that of
    * a Replicated database, and leaves the states unknown if that does not answer.
    */
-  static BiConsumer<Cluster.Replica, SystemRow> columns(Engine engine, Cluster cluster) {
+  static BiConsumer<Cluster.Replica, SystemRow> columns(SystemTables.Asked asked, Cluster cluster) { Engine engine = asked.engine();
     Optional<ReplicatedDatabases.Status> status =
         engine.ddl().databases().statuses().stream()
             .filter(one -> one.name().equals(cluster.name()) && one.replica().isPresent())
@@ -73,7 +74,7 @@ final class DatabaseReplicaTables {
     }
     DatabaseReplica own = status.get().replica().orElseThrow();
     DatabaseReplica.Identity identity = status.get().identity().orElseThrow();
-    OptionalLong newest = refresh(own, identity);
+    OptionalLong newest = asked.wants("is_active", "replication_lag") ? refresh(own, identity) : OptionalLong.empty();
     List<DatabaseNodes.Member> members = own.members();
     return (replica, row) ->
         members.stream()

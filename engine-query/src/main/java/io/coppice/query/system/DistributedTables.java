@@ -19,14 +19,14 @@ final class DistributedTables {
   static void addTo(Map<String, SystemTables.Source> sources) {
     sources.put("clusters", DistributedTables::clusters);
     sources.put("database_replicas", DatabaseReplicaTables::rows);
-    sources.put("distribution_queue", asked -> queues(asked.engine()));
+    sources.put("distribution_queue", asked -> queues(asked));
   }
 
   private static List<SystemRow> clusters(SystemTables.Asked asked) {
     List<SystemRow> rows = new ArrayList<>();
-    for (Cluster cluster : asked.engine().distribution().clusters().all()) {
+    for (Cluster cluster : asked.engine().distribution().clusters().all()) { if (!asked.allows("cluster", cluster.name())) { continue; }
       BiConsumer<Cluster.Replica, SystemRow> ofDatabase =
-          DatabaseReplicaTables.columns(asked.engine(), cluster);
+          DatabaseReplicaTables.columns(asked, cluster);
       for (int s = 0; s < cluster.shards().size(); s++) {
         Cluster.Shard shard = cluster.shards().get(s);
         for (int r = 0; r < shard.replicas().size(); r++) {
@@ -79,9 +79,10 @@ final class DistributedTables {
     }
   }
 
-  private static List<SystemRow> queues(Engine engine) {
+  private static List<SystemRow> queues(SystemTables.Asked asked) {
     List<SystemRow> rows = new ArrayList<>();
-    for (DistributedTable table : engine.distribution().tables()) {
+    for (DistributedTable table : asked.engine().distribution().tables()) {
+if (!asked.allows("table", table.name())) { continue; }
       for (QueueStatus queue : table.queues()) {
         rows.add(
             new SystemRow()

@@ -18,7 +18,7 @@ final class ObjectTables {
     sources.put(
         "dictionaries",
         asked ->
-            asked.engine().storages().stream()
+            asked.storages("name").stream()
                 .filter(table -> table.create().dictionary().isPresent())
                 .map(table -> dictionary(asked.engine().objects().lookups(), table))
                 .toList());
@@ -31,7 +31,7 @@ final class ObjectTables {
     sources.put(
         "view_refreshes",
         asked ->
-            asked.engine().storages().stream()
+            asked.storages("view").stream()
                 .flatMap(
                     table ->
                         asked

@@ -1,5 +1,6 @@
 package io.coppice.query.system;
 
+import java.util.stream.Stream;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
@@ -57,15 +58,18 @@ import org.apache.arrow.vector.FieldVector;
 /** The tables parts, parts_columns, detached_parts and data_skipping_indices. Stateless. */
 final class PartTables {
 
-  private PartTables() {}
+  private static final String[] TTL_COLUMNS = Stream.concat(Stream.of("delete_ttl_info_min", "delete_ttl_info_max"),
+Stream.of("move", "recompression", "group_by", "rows_where").flatMap(kind -> Stream.of("expression", "min", "max").map(fact -> kind + "_ttl_info." + fact))).toArray(String[]::new);
+
+private PartTables() {}
 
   static void addTo(Map<String, SystemTables.Source> sources) {
-    sources.put("parts", asked -> eachPart(asked, PartTables::part));
-    sources.put("parts_columns", asked -> eachPart(asked, PartTables::columns));
-    sources.put("projection_parts", asked -> eachPart(asked, PartTables::projections));
+    sources.put("parts", asked -> eachPart(asked, "name", PartTables::part));
+    sources.put("parts_columns", asked -> eachPart(asked, "name", PartTables::columns));
+    sources.put("projection_parts", asked -> eachPart(asked, "parent_name", PartTables::projections));
     sources.put("projections", ProjectionTables::rows);
-    sources.put("detached_parts", asked -> detached(asked.engine()));
-    sources.put("data_skipping_indices", asked -> indexes(asked.engine()));
+    sources.put("detached_parts", asked -> ServedTables.rows(asked.tables(), (table, rows) -> detached(asked, table, rows)));
+    sources.put("data_skipping_indices", asked -> ServedTables.rows(asked.tables(), (table, rows) -> indexes(asked, table, rows)));
   }
 
   private interface OfPart {
@@ -73,14 +77,16 @@ final class PartTables {
   }
 
   /** A part's place. */
-  private record At(Engine engine, Table table, Part part, boolean active, ZoneId zone) {
+  private record At(SystemTables.Asked asked, Table table, Part part, boolean active, ZoneId zone) {
+Engine engine() { return asked.engine(); }
+
     TableDefinition definition() {
       return table.definition();
     }
   }
 
-  private static List<SystemRow> eachPart(SystemTables.Asked asked, OfPart of) throws IOException {
-    Engine engine = asked.engine();
+  private static List<SystemRow> eachPart(SystemTables.Asked asked, String nameColumn, OfPart of) throws IOException {
+    
     String named = asked.settings().getOrDefault(QueryKeys.SESSION_TIMEZONE.name(), "");
     ZoneId zone = named.isEmpty() ? ZoneOffset.UTC : ZoneId.of(named);
     return ServedTables.rows(
@@ -88,7 +94,9 @@ final class PartTables {
         (table, rows) -> {
           Set<Part> active = Set.copyOf(table.activeParts());
           for (Part part : table.allParts()) {
-            add(new At(engine, table, part, active.contains(part), zone), of, rows);
+            if (asked.allows(nameColumn, part.name().text()) && asked.allows("partition_id", part.name().partition())) {
+add(new At(asked, table, part, active.contains(part), zone), of, rows);
+}
           }
         });
   }
@@ -109,25 +117,29 @@ final class PartTables {
   }
 
   private static void part(At at, LoadedPart part, List<SystemRow> rows) throws IOException {
-    PartSizes sizes = PartSizes.of(part);
-    SystemRow row = common(at, part, sizes);
+    
+    SystemRow row = common(at, part);
     row.set("files", part.checksums().map(c -> c.files().size()).orElse(part.files().size()));
-    row.set("primary_key_size", sizes.primaryIndex());
+    row.lazy("primary_key_size", () -> PartSizes.of(part).primaryIndex());
     long granuleBytes = Long.BYTES * (part.granuleCount() + 1L); // the first row of each
     row.set("index_granularity_bytes_in_memory", granuleBytes);
     row.set("index_granularity_bytes_in_memory_allocated", granuleBytes);
-    IndexSizes indexes =
+    if (at.asked().wants("secondary_indices_compressed_bytes", "secondary_indices_uncompressed_bytes", "secondary_indices_marks_bytes")) {
+IndexSizes indexes =
         IndexSizes.of(part, indexNames(at.table())).values().stream()
             .reduce(IndexSizes.NONE, IndexSizes::plus);
     row.set("secondary_indices_compressed_bytes", indexes.compressed());
     row.set("secondary_indices_uncompressed_bytes", indexes.uncompressed());
     row.set("secondary_indices_marks_bytes", indexes.marks());
-    row.set("default_compression_codec", codec(part));
+}
+    row.lazy("default_compression_codec", () -> codec(part));
     row.set("visible", at.active());
     hashes(part, row);
     row.set("has_lightweight_delete", part.columns().containsKey("_row_exists"));
     row.set("projections", part.projections());
-    ttl(part, row);
+    if (at.asked().wants(TTL_COLUMNS)) {
+ttl(part, row);
+}
     rows.add(row);
   }
 
@@ -138,37 +150,40 @@ final class PartTables {
     Map<String, Long> granularities = new LinkedHashMap<>();
     Projection.supported(at.definition())
         .forEach(one -> granularities.put(one.name(), one.table().settings().indexGranularity()));
-    PartSizes parent = PartSizes.of(part);
+    
     for (String name : part.projections()) {
-      SystemRow row = common(at, part, parent);
+      SystemRow row = common(at, part);
       row.set("name", name);
       row.set("parent_name", part.name());
       row.set("parent_uuid", Optional.of(row.text("uuid")).filter(uuid -> !uuid.isEmpty()));
       row.set("parent_part_type", part.compact() ? "Compact" : "Wide");
-      sizes("parent_", part, parent, row);
+      sizes(at, "parent_", part, row);
       row.set("path", part.disk().describe(LoadedPart.projectionDirectory(name)) + "/");
-      long granularity =
+      if (at.asked().wants("is_broken", "part_type", "marks", "rows", "bytes_on_disk", "data_compressed_bytes", "data_uncompressed_bytes", "marks_bytes", "default_compression_codec", "hash_of_all_files", "hash_of_uncompressed_files", "uncompressed_hash_of_compressed_files", "primary_key_bytes_in_memory", "primary_key_bytes_in_memory_allocated")) {
+long granularity =
           granularities.getOrDefault(name, at.definition().settings().indexGranularity());
       Optional<LoadedPart> own = part.projection(name, granularity, at.engine().allocator());
       row.set("is_broken", own.isEmpty());
       if (own.isPresent()) {
         row.set("part_type", own.get().compact() ? "Compact" : "Wide");
-        sizes("", own.get(), PartSizes.of(own.get()), row);
-        row.set("default_compression_codec", codec(own.get()));
+        sizes(at, "", own.get(), row);
+        row.lazy("default_compression_codec", () -> codec(own.get()));
         hashes(own.get(), row);
         indexMemory(at, own.get(), row);
       }
+}
       rows.add(row);
     }
   }
 
-  private static void sizes(String prefix, LoadedPart part, PartSizes sizes, SystemRow row) {
+  private static void sizes(At at, String prefix, LoadedPart part, SystemRow row) {
     row.set(prefix + "marks", marks(part));
     row.set(prefix + "rows", part.rowCount());
-    row.set(prefix + "bytes_on_disk", sizes.onDisk());
+    if (at.asked().wants(prefix + "bytes_on_disk", prefix + "data_compressed_bytes", prefix + "data_uncompressed_bytes", prefix + "marks_bytes")) { PartSizes sizes = PartSizes.of(part);
+row.set(prefix + "bytes_on_disk", sizes.onDisk());
     row.set(prefix + "data_compressed_bytes", sizes.data().compressed());
     row.set(prefix + "data_uncompressed_bytes", sizes.data().uncompressed());
-    row.set(prefix + "marks_bytes", sizes.marks());
+    row.set(prefix + "marks_bytes", sizes.marks()); }
   }
 
   private static void indexMemory(At at, LoadedPart part, SystemRow row) {
@@ -180,10 +195,9 @@ final class PartTables {
   private static void hashes(LoadedPart part, SystemRow row) {
     if (part.checksums().isPresent()) {
       ChecksumsFile sums = part.checksums().get();
-      row.set("hash_of_all_files", sums.hashOfAllFiles().numberHex());
-      row.set("hash_of_uncompressed_files", sums.hashOfUncompressedFiles().numberHex());
-      row.set(
-          "uncompressed_hash_of_compressed_files",
+      row.lazy("hash_of_all_files", () -> sums.hashOfAllFiles().numberHex());
+      row.lazy("hash_of_uncompressed_files", () -> sums.hashOfUncompressedFiles().numberHex());
+      row.lazy("uncompressed_hash_of_compressed_files", () ->
           sums.uncompressedHashOfCompressedFiles().numberHex());
     }
   }
@@ -218,18 +232,20 @@ final class PartTables {
   }
 
   /** What parts and parts_columns both tell of a part. */
-  private static SystemRow common(At at, LoadedPart part, PartSizes sizes) throws IOException {
+  private static SystemRow common(At at, LoadedPart part) throws IOException {
     PartName name = at.part().name();
     SystemRow row = new SystemRow();
-    row.set("partition", partition(at, part));
+    if (at.asked().wants("partition")) {
+row.set("partition", partition(at, part));
+}
     row.set("name", name.text());
-    if (part.files().containsKey(UuidFile.NAME)) {
+    if (part.files().containsKey(UuidFile.NAME) && at.asked().wants("uuid", "parent_uuid")) {
       byte[] uuid = part.readAll(UuidFile.NAME, UuidFile.LIMIT_BYTES);
       row.set("uuid", UuidFile.read(uuid, UuidFile.NAME).uuid());
     }
     row.set("part_type", part.compact() ? "Compact" : "Wide");
     row.set("active", at.active());
-    sizes("", part, sizes, row);
+    sizes(at, "", part, row);
     row.set("refcount", 1 + at.part().leaseCount());
     row.set("is_frozen", at.part().isFrozen());
     if (at.part().state() == PartState.OUTDATED) {
@@ -247,10 +263,16 @@ final class PartTables {
     row.set("database", at.table().name().database());
     row.set("table", at.table().name().table());
     row.set("engine", engineName(at.table()));
-    row.set("disk_name", at.table().diskOf(at.part()));
-    row.set("path", part.disk().describe("") + "/");
-    modified(at.engine(), part.disk()).ifPresent(millis -> row.time("modification_time", millis));
-    extremes(at, part, row);
+    if (at.asked().wants("disk_name")) {
+row.set("disk_name", at.table().diskOf(at.part()));
+}
+    if (at.asked().wants("path")) {
+row.set("path", part.disk().describe("") + "/");
+}
+    if (at.asked().wants("modification_time", "column_modification_time")) { modified(at.engine(), part.disk()).ifPresent(millis -> row.time("modification_time", millis).time("column_modification_time", millis)); }
+    if (at.asked().wants("min_date", "max_date", "min_time", "max_time")) {
+extremes(at, part, row);
+}
     return row;
   }
 
@@ -409,19 +431,25 @@ final class PartTables {
   }
 
   private static void columns(At at, LoadedPart part, List<SystemRow> rows) throws IOException {
-    PartSizes sizes = PartSizes.of(part);
-    Map<String, PartSizes.OfColumn> bytes = PartSizes.columns(part, at.engine().allocator());
-    Map<String, List<String>> listed = part.compact() ? listedStreams(part) : Map.of();
+    
+    SystemRow ofPart = common(at, part);
+boolean withStreams = at.asked().wants("substreams", "filenames");
+boolean withSubcolumns = PartSubcolumns.areWanted(at.asked());
+Map<String, PartSizes.OfColumn> bytes = withStreams || withSubcolumns || at.asked().wants("column_bytes_on_disk", "column_data_compressed_bytes", "column_data_uncompressed_bytes", "column_marks_bytes") ? PartSizes.columns(part, at.engine().allocator()) : Map.of();
+    Map<String, List<String>> listed = part.compact() && withStreams ? listedStreams(part) : Map.of();
     Map<String, TtlFile.Times> ttls = new LinkedHashMap<>();
-    part.ttl()
+    if (at.asked().wants("column_ttl_min", "column_ttl_max")) {
+part.ttl()
         .ifPresent(ttl -> ttl.columns().forEach(rule -> ttls.put(rule.subject(), rule.times())));
+}
     int position = 0;
     for (Map.Entry<String, DataType> column : part.columns().entrySet()) {
-      SystemRow row = common(at, part, sizes);
+      position++; if (!at.asked().allows("column", column.getKey())) { continue; }
+SystemRow row = ofPart.copy();
       String name = column.getKey();
       row.set("column", name);
-      row.set("type", column.getValue().text());
-      row.set("column_position", ++position);
+      row.lazy("type", column.getValue()::text);
+      row.set("column_position", position);
       at.definition()
           .column(name)
           .flatMap(ColumnDefinition::expression)
@@ -439,7 +467,7 @@ final class PartTables {
         List<String> streams =
             part.compact() ? listed.getOrDefault(name, List.of()) : wideStreams(part, name);
         row.set("substreams", streams);
-        if (ArrowMapping.readable(column.getValue())) {
+        if (withSubcolumns && ArrowMapping.readable(column.getValue())) {
           PartSubcolumns.addTo(row, part, name);
         }
         row.set(
@@ -455,17 +483,14 @@ final class PartTables {
               .map(info -> info.kind() == SerializationFile.Kind.SPARSE)
               .orElse(false);
       row.set("serialization_kind", sparse ? "Sparse" : "Default");
-      modified(at.engine(), part.disk())
-          .ifPresent(millis -> row.time("column_modification_time", millis));
+      
       rows.add(row);
     }
   }
 
-  private static List<SystemRow> detached(Engine engine) throws IOException {
-    return ServedTables.rows(engine.tables(), (table, rows) -> detached(engine, table, rows));
-  }
+  
 
-  private static void detached(Engine engine, Table table, List<SystemRow> rows)
+  private static void detached(SystemTables.Asked asked, Table table, List<SystemRow> rows)
       throws IOException {
     Disk directory = table.directory();
     if (!directory.exists("detached")) {
@@ -482,12 +507,14 @@ final class PartTables {
       String path = "detached/" + entry.name();
       row.set("disk", table.diskOf(path));
       row.set("path", directory.describe(path));
-      long bytes = 0;
+      if (asked.wants("bytes_on_disk")) {
+long bytes = 0;
       for (Disk.Entry file : directory.list(path)) {
         bytes += file.sizeBytes();
       }
       row.set("bytes_on_disk", bytes);
-      if (engine.config().path().isPresent()) {
+}
+      if (asked.wants("modification_time") && asked.engine().config().path().isPresent()) {
         directory.modifiedMillis(path).ifPresent(millis -> row.time("modification_time", millis));
       }
       DetachedName.tryParse(entry.name())
@@ -503,9 +530,7 @@ final class PartTables {
     }
   }
 
-  private static List<SystemRow> indexes(Engine engine) throws IOException {
-    return ServedTables.rows(engine.tables(), PartTables::indexes);
-  }
+  
 
   private static List<String> indexNames(Table table) {
     return table.definition().indexes().stream().map(CreateTable.Index::name).toList();
@@ -526,8 +551,8 @@ final class PartTables {
     return sums;
   }
 
-  private static void indexes(Table table, List<SystemRow> rows) throws IOException {
-    Map<String, IndexSizes> sums = indexSizes(table);
+  private static void indexes(SystemTables.Asked asked, Table table, List<SystemRow> rows) throws IOException {
+    Map<String, IndexSizes> sums = asked.wants("data_compressed_bytes", "data_uncompressed_bytes", "marks_bytes") ? indexSizes(table) : Map.of();
     List<String> written = table.create().indexes().stream().map(CreateTable.Index::name).toList();
     for (CreateTable.Index index : table.definition().indexes()) {
       SystemRow row = new SystemRow();

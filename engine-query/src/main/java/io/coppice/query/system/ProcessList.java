@@ -249,8 +249,7 @@ public final class ProcessList {
           .set("result_bytes", now.resultBytes())
           .set("peak_memory_usage", now.peakMemoryBytes())
           .set("query_kind", kind)
-          .set(
-              "normalized_query_hash",
+          .lazy("normalized_query_hash", () ->
               Long.toUnsignedString(Functions.normalizedQueryHash(origin.query())));
     }
 

@@ -51,7 +51,7 @@ final class SchemaTables {
     sources.put("tables", asked -> tables(asked, showsUuid(asked)));
     sources.put(
         "columns",
-        asked -> columns(asked.engine(), asked.temporary(), asked.only().apply("table")));
+        SchemaTables::columns);
   }
 
   private static List<SystemRow> databases(Engine engine) {
@@ -94,18 +94,18 @@ final class SchemaTables {
     Map<String, UUID> databases = new HashMap<>();
     engine.databaseEntries().forEach(database -> databases.put(database.name(), database.uuid()));
     List<SystemRow> rows =
-        ServedTables.rows(
-            open,
+        ServedTables.rows(open.stream().filter(table -> isAsked(asked, table.name())).toList(),
             (table, to) -> {
-              SystemRow row = table(engine, table, views, withUuid);
+              SystemRow row = table(asked, table, views, withUuid);
               UUID database = databases.get(table.name().database().orElseThrow());
-              if (database != null) {
+              if (database != null && asked.wants("metadata_path", "metadata_modification_time")) {
                 addFile(asked, Layout.tableFile(database, table.name().table()), row);
               }
               loading.addTo(row, table.name());
               to.add(row);
             });
-    closed.forEach(
+    closed.keySet().removeIf(name -> !isAsked(asked, name));
+closed.forEach(
         (name, table) ->
             rows.add(
                 table
@@ -114,19 +114,24 @@ final class SchemaTables {
                     .orElseGet(() -> named(name))));
     for (TableName name : BuiltInTables.all(engine)) {
 
-      rows.add(named(name).set("engine", BuiltInTables.engineName(name)));
+      if (isAsked(asked, name)) {
+rows.add(named(name).set("engine", BuiltInTables.engineName(name)));
+}
     }
     for (Storage table : asked.temporary()) {
       String text = oneLine(new CreateTemporaryTable(table.create()).text());
       rows.add(
-          table(engine, table, Map.of(), false)
+          table(asked, table, Map.of(), false)
               .set("is_temporary", true)
               .set("create_table_query", Secrets.maskDefinition(text)));
     }
     return rows;
   }
 
-  private static void addFile(SystemTables.Asked asked, String file, SystemRow row)
+  /** In {@code system.tables}, the column {@code table} is an alias of {@code name}. */
+private static boolean isAsked(SystemTables.Asked asked, TableName table) { return asked.allows("name", table) && asked.allows("table", table.table()); }
+
+private static void addFile(SystemTables.Asked asked, String file, SystemRow row)
       throws IOException {
     row.set("metadata_path", file);
     EngineConfig config = asked.engine().config();
@@ -173,11 +178,8 @@ final class SchemaTables {
     SystemRow row = named(name);
     row.set("uuid", uuid);
     row.set("engine", create.engineName());
-    String text = oneLine(create.text());
-    row.set(
-        "create_table_query",
-        Secrets.maskDefinition(withUuid ? oneLine(create.withUuid(uuid).text()) : text));
-    row.set("engine_full", create.source().isPresent() ? "" : engineFull(create, text));
+    row.lazy("create_table_query", () -> Secrets.maskDefinition(oneLine((withUuid ? create.withUuid(uuid) : create).text())));
+row.lazy("engine_full", () -> create.source().isPresent() ? "" : engineFull(create, oneLine(create.text())));
     row.set("comment", create.comment().orElse(""));
     row.set("definer", create.view().flatMap(view -> ViewSecurity.of(view).definer()));
     row.set(
@@ -189,13 +191,15 @@ final class SchemaTables {
     return row;
   }
 
-  private static SystemRow table(
-      Engine engine, Storage table, Map<TableName, List<TableName>> views, boolean withUuid) {
-    SystemRow row = defined(table.name(), table.uuid(), table.create(), withUuid);
+  private static SystemRow table(SystemTables.Asked asked, Storage table, Map<TableName, List<TableName>> views, boolean withUuid) {
+    Engine engine = asked.engine();
+SystemRow row = defined(table.name(), table.uuid(), table.create(), withUuid);
     boolean onDisk = table.table().isPresent() || table instanceof DistributedTable;
     if (table.table().isPresent()) {
-      row.set(
+      if (asked.wants("data_paths")) {
+row.set(
           "data_paths", table.table().get().dataPaths().stream().map(path -> path + "/").toList());
+}
       row.set("storage_policy", table.table().get().storagePolicy().name());
     } else if (onDisk) {
       row.set(
@@ -208,14 +212,18 @@ final class SchemaTables {
         "dependencies_database", fed.stream().map(name -> name.database().orElseThrow()).toList());
     row.set("dependencies_table", fed.stream().map(TableName::table).toList());
     if (table instanceof ViewTable view) {
-      if (view.create().columns().isEmpty()) {
+      if (view.create().columns().isEmpty() && asked.wants("parameterized_view_parameters")) {
         row.tuples("parameterized_view_parameters", parameters(view.create()));
       }
-      row.set("as_select", Secrets.maskDefinition(oneLine(view.query().text(0))));
-      engine
+      if (asked.wants("as_select")) {
+row.set("as_select", Secrets.maskDefinition(oneLine(view.query().text(0))));
+}
+      if (asked.wants("total_rows")) {
+engine
           .findTable(view.name())
           .map(inner -> inner.storage().reader().knownRowCount())
           .ifPresent(known -> known.ifPresent(rows -> row.set("total_rows", rows)));
+}
       view.target()
           .ifPresent(
               target ->
@@ -225,8 +233,8 @@ final class SchemaTables {
     if (table instanceof MemoryTable memory) {
       row.set("total_rows", memory.rowCount()).set("total_bytes", memory.sizeBytes());
     }
-    table.table().ifPresent(mergeTree -> addParts(mergeTree, row));
-    if (table instanceof DistributedTable distributed) {
+    table.table().ifPresent(mergeTree -> addParts(asked, mergeTree, row));
+    if (table instanceof DistributedTable distributed && asked.wants("total_bytes")) {
       row.set(
           "total_bytes",
           distributed.queues().stream().mapToLong(queue -> queue.pending().sizeBytes()).sum());
@@ -234,14 +242,14 @@ final class SchemaTables {
     return row;
   }
 
-  private static void addParts(Table table, SystemRow row) {
+  private static void addParts(SystemTables.Asked asked, Table table, SystemRow row) {
     CreateTable create = table.create();
     TableDefinition definition = table.definition();
     row.set("engine", PartTables.engineName(table));
-    row.set("partition_key", create.partitionBy().map(Expression::text).orElse(""));
-    row.set("sorting_key", texts(definition.sortingKey()));
-    row.set("primary_key", texts(definition.primaryKey()));
-    row.set("sampling_key", create.sampleBy().map(Expression::text).orElse(""));
+    row.lazy("partition_key", () -> create.partitionBy().map(Expression::text).orElse(""));
+    row.lazy("sorting_key", () -> texts(definition.sortingKey()));
+    row.lazy("primary_key", () -> texts(definition.primaryKey()));
+    row.lazy("sampling_key", () -> create.sampleBy().map(Expression::text).orElse(""));
     row.set(
         "metadata_version",
         table
@@ -250,7 +258,11 @@ final class SchemaTables {
             .present()
             .flatMap(now -> now.history())
             .map(history -> history.version()));
-    long rowsTotal = 0;
+    if (asked.wants("total_rows", "total_bytes", "total_bytes_uncompressed", "parts", "active_parts", "total_marks")) { addTotals(table, asked.wants("total_bytes", "total_bytes_uncompressed"), row); }
+}
+
+private static void addTotals(Table table, boolean withBytes, SystemRow row) {
+long rowsTotal = 0;
     long bytes = 0;
     long uncompressed = 0;
     long marks = 0;
@@ -261,10 +273,11 @@ final class SchemaTables {
         continue;
       }
       LoadedPart loaded = part.loaded().get();
-      PartSizes sizes = PartSizes.of(loaded);
+      
       rowsTotal += loaded.rowCount();
-      bytes += sizes.onDisk();
-      uncompressed += sizes.uncompressed();
+      if (withBytes) { PartSizes sizes = PartSizes.of(loaded);
+bytes += sizes.onDisk();
+      uncompressed += sizes.uncompressed(); }
       marks += PartTables.marks(loaded);
       active++;
     }
@@ -303,16 +316,11 @@ final class SchemaTables {
     return full.endsWith(comment) ? full.substring(0, full.length() - comment.length()) : full;
   }
 
-  private static List<SystemRow> columns(
-      Engine engine, List<Storage> temporary, Optional<Set<String>> names) throws IOException {
-    List<Storage> asked =
-        Stream.concat(engine.storages().stream(), temporary.stream())
-            .filter(table -> names.isEmpty() || names.get().contains(table.name().table()))
-            .toList();
-    List<SystemRow> rows = ServedTables.rows(asked, (table, to) -> columns(engine, table, to));
-    for (TableName table : BuiltInTables.all(engine)) {
-      if (names.isPresent() && !names.get().contains(table.table())) {
-        continue;
+  private static List<SystemRow> columns(SystemTables.Asked asked) throws IOException {
+List<Storage> tables = Stream.concat(asked.storages("table").stream(), asked.temporary().stream()).toList();
+List<SystemRow> rows = ServedTables.rows(tables, (table, to) -> columns(asked, table, to));
+for (TableName table : BuiltInTables.all(asked.engine())) {
+if (!asked.allows("table", table)) { continue;
       }
       int position = 0;
       for (SystemTables.SystemColumn column : BuiltInTables.columns(table)) {
@@ -330,13 +338,13 @@ final class SchemaTables {
     return rows;
   }
 
-  private static void columns(Engine engine, Storage table, List<SystemRow> rows)
+  private static void columns(SystemTables.Asked asked, Storage table, List<SystemRow> rows)
       throws IOException {
     TableDefinition definition = table.definition();
     Map<String, Column> written = new HashMap<>();
     table.create().columns().forEach(column -> written.put(column.name(), column));
     Map<String, long[]> sizes =
-        table.table().isPresent() ? sizes(engine, table.table().get()) : Map.of();
+        table.table().isPresent() && asked.wants("data_compressed_bytes", "data_uncompressed_bytes", "marks_bytes") ? sizes(asked.engine(), table.table().get()) : Map.of();
     Set<String> partition = named(definition.partitionKey());
     Set<String> sorting = named(definition.sortingKey());
     Set<String> primary = named(definition.primaryKey());
@@ -411,7 +419,7 @@ final class SchemaTables {
 
   private static void described(SystemRow row, String name, DataType type) {
     row.set("name", name);
-    row.set("type", type.text());
+    row.lazy("type", type::text);
     DataType bare = type.withoutNullable();
     if (bare.isFixedString()) {
       row.set("character_octet_length", bare.widthBytes());

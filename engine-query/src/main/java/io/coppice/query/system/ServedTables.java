@@ -17,14 +17,11 @@ final class ServedTables {
    * errors would fail the query and name them.
    */
   static boolean isAsked(SystemTables.Asked asked, TableName table) {
-    return allows(asked, "table", table.table())
-        && allows(asked, "database", table.database().orElse(""))
+    return asked.allows("table", table)
         && SystemAccess.seesParts(asked, table);
   }
 
-  private static boolean allows(SystemTables.Asked asked, String column, String value) {
-    return asked.only().apply(column).map(values -> values.contains(value)).orElse(true);
-  }
+  
 
   /** Adds what there is to say of a table. */
   interface OfTable<T> {

@@ -36,10 +36,10 @@ final class StatisticsTables {
     RemoteTables.addTo(sources);
     sources.put("errors", asked -> errors(asked.engine()));
     sources.put("events", asked -> events(asked.engine()));
-    sources.put("merges", asked -> merges(asked.engine()));
+    sources.put("merges", asked -> merges(asked));
     sources.put("metrics", asked -> metrics(asked.engine()));
-    sources.put("mutations", asked -> mutations(asked.engine()));
-    sources.put("part_log", asked -> partLog(asked.engine()));
+    sources.put("mutations", asked -> mutations(asked));
+    sources.put("part_log", asked -> partLog(asked));
   }
 
   private static List<SystemRow> waiting(Engine engine) {
@@ -159,17 +159,15 @@ final class StatisticsTables {
             row.set("error", failure.code().number()).set("exception", failure.getMessage()));
   }
 
-  private static List<SystemRow> merges(Engine engine) throws IOException {
-    return ServedTables.rows(
-        engine.tables(),
+  private static List<SystemRow> merges(SystemTables.Asked asked) throws IOException { return ServedTables.rows(asked.tables(),
         (table, rows) -> {
           for (MergeInfo merge : table.merges()) {
-            rows.add(withSources(engine, table, merge, merge(table, merge)));
+            rows.add(withSources(asked, table, merge, merge(table, merge)));
           }
         });
   }
 
-  private static SystemRow withSources(Engine engine, Table table, MergeInfo merge, SystemRow row)
+  private static SystemRow withSources(SystemTables.Asked asked, Table table, MergeInfo merge, SystemRow row)
       throws IOException {
     Set<PartName> names = Set.copyOf(merge.sources());
     List<LoadedPart> sources =
@@ -182,11 +180,11 @@ final class StatisticsTables {
         "total_size_bytes_uncompressed",
         sources.stream().mapToLong(part -> PartSizes.of(part).uncompressed()).sum());
     try {
-      return sources.isEmpty()
+      return sources.isEmpty() || !asked.wants("partition")
           ? row
           : row.set(
               "partition",
-              PartTables.partition(engine, table.definition(), sources.get(0), ZoneOffset.UTC));
+              PartTables.partition(asked.engine(), table.definition(), sources.get(0), ZoneOffset.UTC));
     } catch (NoSuchFileException e) {
       return row; // the merge has ended, and its sources are deleted
     }
@@ -217,9 +215,7 @@ final class StatisticsTables {
             .set("merge_algorithm", merge.progress().vertical() ? "Vertical" : "Horizontal");
   }
 
-  private static List<SystemRow> mutations(Engine engine) throws IOException {
-    return ServedTables.rows(
-        engine.tables(),
+  private static List<SystemRow> mutations(SystemTables.Asked asked) throws IOException { return ServedTables.rows(asked.tables(),
         (table, rows) ->
             table
                 .mutations()
@@ -263,10 +259,11 @@ final class StatisticsTables {
     return table.directory().describe(part.text()) + "/";
   }
 
-  private static List<SystemRow> partLog(Engine engine) {
+  private static List<SystemRow> partLog(SystemTables.Asked asked) {
     List<SystemRow> rows = new ArrayList<>();
-    String host = ContextFunctions.readHostName();
-    for (PartEvent event : engine.statistics().parts()) {
+    String host = asked.wants("hostname") ? ContextFunctions.readHostName() : "";
+    for (PartEvent event : asked.engine().statistics().parts()) {
+if (!asked.allows("table", event.table())) { continue; }
       SystemRow row =
           new SystemRow()
               .set("hostname", host)

@@ -24,7 +24,7 @@ final class StorageTables {
         "disks",
         asked -> asked.engine().disks().stream().map(disk -> disk(asked.engine(), disk)).toList());
     sources.put("storage_policies", asked -> policies(asked.engine()));
-    sources.put("moves", asked -> moves(asked.engine()));
+    sources.put("moves", asked -> moves(asked));
   }
 
   private static SystemRow disk(Engine engine, DiskInfo disk) {
@@ -71,9 +71,9 @@ final class StorageTables {
     return rows;
   }
 
-  private static List<SystemRow> moves(Engine engine) throws IOException {
+  private static List<SystemRow> moves(SystemTables.Asked asked) throws IOException {
     return ServedTables.rows(
-        engine.tables(), (table, rows) -> table.moves().forEach(one -> rows.add(move(table, one))));
+        asked.tables(), (table, rows) -> table.moves().forEach(one -> rows.add(move(table, one))));
   }
 
   private static SystemRow move(Table table, MoveInfo move) {

@@ -1,5 +1,6 @@
 package io.coppice.query.system;
 
+import java.util.function.Supplier;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.text.Quoted;
 import java.time.Instant;
@@ -18,7 +19,7 @@ import java.util.stream.Collectors;
 
 /**
  * One row of a system table: the values of some columns; the others have their types' defaults.
- * Confined to one thread.
+ * A value is printed only when it is read, so it must not change. Confined to one thread.
  */
 public final class SystemRow {
   private static final DateTimeFormatter SECONDS =
@@ -26,13 +27,15 @@ public final class SystemRow {
   private static final DateTimeFormatter MICROS =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSS");
 
-  private final Map<String, String> fields = new LinkedHashMap<>();
+  private final Map<String, Supplier<String>> fields = new LinkedHashMap<>();
 
   /** Sets a column to a text, a number, a UUID or what else prints as ClickHouse reads it. */
   SystemRow set(String column, Object value) {
-    fields.put(column, escaped(String.valueOf(value)));
-    return this;
-  }
+    fields.put(column, () -> escaped(String.valueOf(value))); return this; }
+
+/** Sets a column whose value is computed from immutable objects, and only if it is read. */
+SystemRow lazy(String column, Supplier<?> value) {
+fields.put(column, () -> escaped(String.valueOf(value.get()))); return this; }
 
   /** Sets a flag. */
   SystemRow set(String column, boolean value) {
@@ -53,9 +56,8 @@ public final class SystemRow {
 
   /** Sets an array of texts. */
   SystemRow set(String column, Collection<String> texts) {
-    fields.put(
-        column,
-        texts.stream()
+    List<String> copy = List.copyOf(texts);
+fields.put(column, () -> copy.stream()
             .map(Secrets::maskDefinition)
             .map(Identifiers::quoteString)
             .collect(Collectors.joining(",", "[", "]")));
@@ -64,9 +66,7 @@ public final class SystemRow {
 
   /** Sets an array of tuples of texts. */
   SystemRow tuples(String column, List<List<String>> tuples) {
-    fields.put(
-        column,
-        tuples.stream()
+    fields.put(column, () -> tuples.stream()
             .map(
                 tuple ->
                     tuple.stream()
@@ -84,12 +84,12 @@ public final class SystemRow {
 
   /** Sets a DateTime, milliseconds since 1970. */
   SystemRow time(String column, long millis) {
-    return set(column, SECONDS.format(utc(millis)));
+    return lazy(column, () -> SECONDS.format(utc(millis)));
   }
 
   /** Sets a DateTime64(6), milliseconds since 1970. */
   SystemRow micros(String column, long millis) {
-    return set(column, MICROS.format(utc(millis)));
+    return lazy(column, () -> MICROS.format(utc(millis)));
   }
 
   private static LocalDateTime utc(long millis) {
@@ -98,16 +98,22 @@ public final class SystemRow {
 
   /** The field as TSV has it; {@code \N} where nothing was set. */
   public String field(String column) {
-    return fields.getOrDefault(column, "\\N");
+    return fields.getOrDefault(column, () -> "\\N").get();
   }
 
   /** The value of a column of strings. */
   String text(String column) {
-    String field = fields.getOrDefault(column, "");
+    return unescaped(fields.getOrDefault(column, () -> "").get());
+}
+
+private static String unescaped(String field) {
     return field.contains("\\") ? Quoted.value("'" + field.replace("'", "''") + "'") : field;
   }
 
-  /** Forgets the values of all other columns. */
+  /** Another row that begins with the same values. */
+SystemRow copy() { SystemRow copy = new SystemRow(); copy.fields.putAll(fields); return copy; }
+
+/** Forgets the values of all other columns. */
   SystemRow only(Predicate<String> kept) {
     fields.keySet().removeIf(kept.negate());
     return this;
@@ -115,29 +121,26 @@ public final class SystemRow {
 
   /** Hides the keys and passwords in the definitions and errors that the row quotes. */
   void hideSecrets(Set<String> textColumns) {
-    for (Map.Entry<String, String> field : fields.entrySet()) {
-      if (field.getValue().indexOf('(') >= 0 && textColumns.contains(field.getKey())) {
-        String text = text(field.getKey());
-        String masked = Secrets.maskDefinition(text);
-        if (!masked.equals(text)) {
-          field.setValue(escaped(masked));
-        }
-      }
-    }
-  }
+    fields.replaceAll((column, field) -> textColumns.contains(column) ? () -> masked(field.get()) : field);
+}
 
-  private static String escaped(String text) {
+private static String masked(String field) {
+if (field.indexOf('(') < 0) { return field; }
+String text = unescaped(field);
+String masked = Secrets.maskDefinition(text);
+return masked.equals(text) ? field : escaped(masked);
+}
+
+private static String escaped(String text) {
     return text.replace("\\", "\\\\")
         .replace("\t", "\\t")
         .replace("\n", "\\n")
         .replace("\r", "\\r");
   }
 
-  /** Sets a column that maps strings to 0 or 1. */
+  /** Sets a column that maps strings to strings. */
   SystemRow texts(String column, Map<String, String> texts) {
-    fields.put(
-        column,
-        texts.entrySet().stream()
+    fields.put(column, () -> texts.entrySet().stream()
             .map(
                 e ->
                     Identifiers.quoteString(e.getKey())
@@ -149,9 +152,7 @@ public final class SystemRow {
 
   /** A map of names to 0 or 1. */
   SystemRow flags(String column, Map<String, Boolean> flags) {
-    fields.put(
-        column,
-        flags.entrySet().stream()
+    fields.put(column, () -> flags.entrySet().stream()
             .map(e -> Identifiers.quoteString(e.getKey()) + (e.getValue() ? ":1" : ":0"))
             .collect(Collectors.joining(",", "{", "}")));
     return this;

@@ -1,5 +1,6 @@
 package io.coppice.query.system;
 
+import io.coppice.language.statement.TableName;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -114,13 +115,31 @@ public final class SystemTables {
           engine, server, settings, only, Set.copyOf(columns)::contains, login, access, temporary);
     }
 
-    /** The tables that the column {@code table} may name: rows of others need not be made. */
-    List<Table> tables() {
-      Optional<Set<String>> names = only.apply("table");
-      return engine.tables().stream()
-          .filter(table -> names.isEmpty() || names.get().contains(table.name().table()))
-          .toList();
-    }
+    /** Whether any of some columns is read. Files and other servers are asked only then. */
+boolean wants(String... columns) {
+for (String column : columns) { if (wanted.test(column)) { return true; } }
+return false;
+}
+
+/** Whether a row with a value in a column of strings can meet the condition. */
+boolean allows(String column, String value) {
+return only.apply(column).map(values -> values.contains(value)).orElse(true);
+}
+
+/** The same for a table, whose database is in {@code database}. */
+boolean allows(String column, TableName table) {
+return allows(column, table.table()) && allows("database", table.database().orElse(""));
+}
+
+/** The open tables that a column may name: rows of others need not be made. */
+List<Storage> storages(String column) {
+return engine.storages().stream().filter(table -> allows(column, table.name())).toList();
+}
+
+/** The MergeTree tables that the column {@code table} may name. */
+List<Table> tables() {
+return storages("table").stream().flatMap(storage -> storage.table().stream()).toList();
+}
   }
 
   /** Where the rows of a table come from. */
@@ -232,7 +251,7 @@ public final class SystemTables {
 
   private static List<SystemRow> removalMarks(Asked asked) {
     List<SystemRow> rows = new ArrayList<>();
-    for (Storage table : asked.engine().storages()) {
+    for (Storage table : asked.storages("table")) {
       ((ManagedStorage) table)
           .removalMark()
           .ifPresent(
