@@ -15,11 +15,11 @@ SELECT deltaSumTimestamp(1, 'noon');
 -- error 407
 -- error 43
 
--- case overlapping_rises: a state within another keeps its rises, and no projection changes the sum
+-- case overlapping_rises: a state with falls within another is refused, and no projection changes the sum
 SELECT deltaSumTimestampMerge(s) FROM (SELECT deltaSumTimestampState(number % 7, number) AS s FROM numbers(30) GROUP BY number IN (0, 29));
 CREATE TABLE p (g UInt8, v UInt64, t UInt64, PROJECTION q (SELECT g, deltaSumTimestamp(v, t) GROUP BY g)) ENGINE = MergeTree ORDER BY t;
 -- expect:
--- 25
+-- error 36
 -- error 48
 
 -- case states_of_rises_and_lines: the bytes are those that 26.7 gives
@@ -229,3 +229,99 @@ SHOW CREATE TABLE system.one;
 SELECT simpleLinearRegression(1700000000 + number, 2 * number) FROM numbers(10);
 -- expect:
 -- (nan,nan)
+
+-- case falls_among_rises: states that overlap fail if their counter falls meanwhile, and a table can take a lower bound
+SELECT deltaSumTimestampMerge(s) FROM (SELECT deltaSumTimestampState(number + number % 2 * 100, number) AS s FROM numbers(10) GROUP BY number % 2);
+SELECT deltaSumTimestampMerge(s) FROM (SELECT deltaSumTimestampState(number % 10, number) AS s FROM numbers(20) GROUP BY number < 10, number % 2);
+SELECT round(deltaSumTimestampMerge(s), 6) FROM (SELECT deltaSumTimestampState(number / 10, number) AS s FROM numbers(100) GROUP BY number % 3);
+CREATE TABLE m (k UInt8, s AggregateFunction(deltaSumTimestamp, UInt8, UInt64)) ENGINE = AggregatingMergeTree ORDER BY k SETTINGS allow_wrapped_averages = 1;
+INSERT INTO m SELECT 1, deltaSumTimestampState(number % 7, number) FROM numbers(30) GROUP BY number IN (0, 29);
+SELECT finalizeAggregation(s) FROM m FINAL;
+-- expect:
+-- error 36
+-- 18
+-- 9.9
+-- 25
+
+-- case zeros_in_documents: a join told -0 from 0 inside a JSON or a Variant, although they are equal
+CREATE TABLE z (j JSON, v Variant(Float64, String), d Dynamic) ENGINE = Memory;
+INSERT INTO z SELECT '{"a":' || x || '}', toFloat64(x), toFloat64(x) FROM (SELECT arrayJoin(['0.0', '-0.0', '0.5', '-0.5']) AS x);
+INSERT INTO z SELECT '{"a":"x"}', 'x', 'x';
+SELECT count() FROM z AS a JOIN z AS b ON a.j = b.j;
+SELECT count() FROM z AS a, z AS b WHERE [a.j] = [b.j];
+SELECT count() FROM z AS a JOIN z AS b USING v;
+SELECT count() FROM z AS a JOIN z AS b ON a.d = b.d;
+SET standard_sql = 1;
+SELECT DISTINCT j FROM z;
+SELECT count(DISTINCT d) FROM z;
+-- expect:
+-- 7
+-- 7
+-- 7
+-- error 44
+-- error 48
+-- error 48
+
+-- case sample_conditions: the estimate of rows ignored aliases and subqueries
+CREATE TABLE visits (site UInt8, who UInt16) ENGINE = MergeTree PARTITION BY site ORDER BY who SAMPLE BY who;
+INSERT INTO visits SELECT number % 2, intDiv(number, 2) * 256 FROM numbers(512);
+SELECT site AS s, count() FROM visits SAMPLE 64 WHERE s = 1 GROUP BY s;
+WITH 1 AS wanted SELECT count() FROM visits SAMPLE 64 WHERE site = wanted;
+SELECT count() FROM visits SAMPLE 64 WHERE site = (SELECT 1);
+SELECT count() FROM visits SAMPLE 64 WHERE site IN (SELECT 1);
+SELECT 7 AS site, count() FROM visits SAMPLE 64 WHERE site = 7;
+SELECT count() FROM visits AS v SAMPLE 64 WHERE EXISTS (SELECT 1 FROM numbers(2) WHERE number = v.site);
+SELECT count() FROM visits AS v SAMPLE 64 JOIN numbers(2) AS n ON n.number = v.site WHERE n.number IN (SELECT 1) AND v.site = 1;
+-- expect:
+-- 1	64
+-- 64
+-- 64
+-- 64
+-- 7	64
+-- 64
+-- 64
+
+-- case forgotten_keys: an engine that combines rows kept one row; a temporary copy keeps all
+CREATE TABLE a (n Int8) ENGINE = ReplacingMergeTree;
+CREATE TEMPORARY TABLE a (n Int8) ENGINE = SummingMergeTree;
+CREATE TABLE a ENGINE = CollapsingMergeTree(n) AS SELECT toInt8(1) AS n;
+CREATE TABLE r (n Int8 PRIMARY KEY) ENGINE = ReplacingMergeTree;
+CREATE MATERIALIZED VIEW a ENGINE = AggregatingMergeTree AS SELECT n FROM r;
+CREATE TABLE a (n Int8) ENGINE = ReplacingMergeTree SETTINGS allow_suspicious_primary_key = 1;
+CREATE TABLE IF NOT EXISTS a (n Int8) ENGINE = ReplacingMergeTree;
+CREATE TEMPORARY TABLE staged AS r;
+INSERT INTO staged VALUES (1), (1);
+SELECT count() FROM staged;
+-- expect:
+-- error 36
+-- error 36
+-- error 36
+-- error 36
+-- 2
+
+-- case settings_of_restarts: persistent and the stop of refreshable views were ignored
+CREATE TABLE s (n Int8) ENGINE = Join(ANY, LEFT, n) SETTINGS persistent = false;
+CREATE TABLE kept (n Int8) ENGINE = Set SETTINGS persistent = 1;
+SET coppice_ignore_persistent = 1, stop_refreshable_materialized_views_on_startup = 1;
+CREATE TABLE s (n Int8) ENGINE = Set SETTINGS persistent = 0;
+CREATE MATERIALIZED VIEW v REFRESH EVERY 1 YEAR ENGINE = MergeTree ORDER BY n AS SELECT 1 AS n;
+SELECT status, (SELECT count() FROM v) FROM system.view_refreshes;
+-- expect:
+-- error 48
+-- Disabled	0
+
+-- case bounded_numbers: a condition ends the endless table
+SET max_rows_to_read = 1000;
+SELECT count() FROM system.numbers WHERE number < 10;
+SELECT count() FROM system.numbers_mt WHERE 2.5 > number OR number IN (7, 9);
+SELECT count() FROM numbers() WHERE number BETWEEN 1e12 AND 1000000000000 + 9 AND number % 2;
+SELECT count() FROM (SELECT number AS n FROM system.numbers) WHERE n < -1;
+SELECT number FROM system.numbers WHERE number = 18446744073709551000;
+SELECT count() FROM (SELECT * FROM system.numbers LIMIT 5) WHERE number > 2;
+-- expect:
+-- 10
+-- 5
+-- 5
+-- 0
+-- 18446744073709551000
+-- 2

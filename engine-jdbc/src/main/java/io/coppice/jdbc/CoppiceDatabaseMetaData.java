@@ -136,10 +136,13 @@ final class CoppiceDatabaseMetaData extends Capabilities {
     Predicate<String> schema = like(schemas);
     Predicate<String> name = like(names);
     Permissions access = connection.session().permissions();
-    return ListedTable.all(connection.engine())
-        .filter(table -> SystemAccess.shows(access, List.of(table.database(), table.name())))
-        .filter(table -> isOurs(catalog) && schema.test(table.database()))
-        .filter(table -> name.test(table.name()));
+    return ListedTable.all(
+        connection.engine(),
+        (database, table) ->
+            isOurs(catalog)
+                && schema.test(database)
+                && name.test(table)
+                && SystemAccess.shows(access, List.of(database, table)));
   }
 
   @Override

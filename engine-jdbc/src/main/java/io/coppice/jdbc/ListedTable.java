@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 
 /**
@@ -32,11 +33,17 @@ record ListedTable(
   static final String ORDINARY = "TABLE";
   static final String VIEW = "VIEW";
 
-  /** The tables of an engine and the system tables, by database and name. */
-  static Stream<ListedTable> all(Engine engine) {
+  /** The wanted tables of an engine and system tables, by database and name. */
+  static Stream<ListedTable> all(Engine engine, BiPredicate<String, String> wanted) {
     return Stream.concat(
-            engine.storages().stream().map(ListedTable::of),
-            SystemTables.all().stream().map(ListedTable::of))
+            engine.storages().stream()
+                .filter(
+                    table ->
+                        wanted.test(table.name().database().orElseThrow(), table.name().table()))
+                .map(ListedTable::of),
+            SystemTables.all().stream()
+                .filter(table -> wanted.test(SystemTables.DATABASE, table.name()))
+                .map(ListedTable::of))
         .sorted(Comparator.comparing(ListedTable::database).thenComparing(ListedTable::name));
   }
 

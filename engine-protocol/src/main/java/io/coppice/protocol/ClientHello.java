@@ -19,9 +19,20 @@ import java.util.List;
  * @param database empty for the default one
  */
 public record ClientHello(
-    String name, int revision, String database, String user, String password) {
+    String name,
+    int revision,
+    String database,
+    String user,
+    String password,
+    long major,
+    long minor) {
   /** Coppice does not cut packets into chunks, which is ClickHouse's default too. */
   static final String NOT_CHUNKED = "notchunked";
+
+  /** With Coppice's version. */
+  public ClientHello(String name, int revision, String database, String user, String password) {
+    this(name, revision, database, user, password, Revision.MAJOR, Revision.MINOR);
+  }
 
   /** That of Coppice's client. */
   public ClientHello(int revision, String database, String user, String password) {
@@ -39,14 +50,20 @@ public record ClientHello(
   /** Reads what follows the packet's number. */
   public static ClientHello read(WireReader in) throws IOException {
     String name = in.name();
-    in.varUInt();
-    in.varUInt();
+    long major = in.varUInt();
+    long minor = in.varUInt();
     long revision = in.varUInt();
     String database = in.name();
     String user = in.name();
     String password = in.name();
     return new ClientHello(
-        name, Revision.agreed(revision, Revision.OLDEST_CLIENT), database, user, password);
+        name,
+        Revision.agreed(revision, Revision.OLDEST_CLIENT),
+        database,
+        user,
+        password,
+        major,
+        minor);
   }
 
   /** Reads what the client adds after the server's answer. */
@@ -81,8 +98,8 @@ public record ClientHello(
     return new ByteWriter()
         .varUInt(ClientPacket.HELLO.number())
         .string(name)
-        .varUInt(Revision.MAJOR)
-        .varUInt(Revision.MINOR)
+        .varUInt(major)
+        .varUInt(minor)
         .varUInt(revision)
         .string(database)
         .string(user)

@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.keeper.Keeper;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.query.Caller;
 import io.coppice.query.ClusterDdl;
 import io.coppice.query.Session;
@@ -67,7 +68,11 @@ public final class CoppiceServer implements AutoCloseable {
         shutdown.before("leaving ZooKeeper and the other replicas", links.get()::close);
         local = local.withReplication(links.get().replication());
       }
-      engine = Engine.open(adjusted.apply(local));
+      engine =
+          Engine.open(
+              adjusted.apply(local),
+              ChangeKeys.STOP_REFRESHABLE_MATERIALIZED_VIEWS_ON_STARTUP.inTexts(
+                  config.below("profiles/default")));
       shutdown.before("closing the tables, which needs the disk and ZooKeeper", engine::close);
       engine.access().limitSources(settings.sources());
       engine.columnCache().setLimitBytes(settings.columnCacheBytes());

@@ -484,10 +484,48 @@ class HttpInterfaceTest {
             client
                 .sql(
                     "SELECT type, exception_code, written_rows, query LIKE '%secret%' FROM"
-                        + " system.query_log")
+                        + " system.query_log WHERE type != 'QueryStart'")
                 .lines())
         .containsExactly(
             "ExceptionWhileProcessing\t394\t0\t0", "QueryFinish\t0\t0\t0", "QueryFinish\t0\t1\t0");
+  }
+
+  /** Regression: the rows before an error looked like the whole answer. */
+  @Test
+  void anAnswerOverHttp10IsWholeOrAnError() throws IOException {
+    start("");
+    for (int failing : List.of(-1, 2999)) {
+      try (Socket socket = new Socket(client.address().getHost(), client.address().getPort())) {
+        socket
+            .getOutputStream()
+            .write(
+                bytes(
+                    "GET /?max_block_size=100&query=SELECT+repeat('x',997),throwIf(equals(number,%d))+FROM+numbers(3000) HTTP/1.0\r\n\r\n"
+                        .formatted(failing)));
+        String[] answer =
+            new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+                .split("\r\n\r\n", 2);
+        if (failing < 0) {
+          assertThat(answer[0]).contains(" 200 ", "Content-Length: 3000000");
+          assertThat(answer[1].length()).isEqualTo(3_000_000);
+        } else {
+          assertThat(answer[0]).contains(" 500 ");
+          assertThat(answer[1]).startsWith("Code: 395");
+        }
+      }
+    }
+  }
+
+  @Test
+  void theDefaultProfileStartsRefreshableViewsStopped() throws IOException {
+    start("");
+    client.sql(
+        "CREATE MATERIALIZED VIEW v REFRESH AFTER 1 YEAR APPEND TO t EMPTY AS SELECT 'a' AS s");
+    server.close();
+    start("profiles: {default: {stop_refreshable_materialized_views_on_startup: true}}");
+    assertThat(client.sql("SELECT status FROM system.view_refreshes")).isEqualTo("Disabled\n");
+    client.sql("SYSTEM START VIEWS");
+    assertThat(client.sql("SELECT status FROM system.view_refreshes")).isEqualTo("Scheduled\n");
   }
 
   private String form(String target, String parts) {

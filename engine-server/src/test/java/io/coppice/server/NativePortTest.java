@@ -159,13 +159,14 @@ class NativePortTest {
     start("");
     ask("SELECT 1 SETTINGS log_comment = 'native'");
     Client http = new Client(server.addresses().get(0));
-    http.sql("SELECT 2 SETTINGS log_comment = 'http'");
+    http.sql("SELECT 2 SETTINGS log_comment = 'http', log_queries_min_type = 'QUERY_FINISH'");
     Shard.eventually(
         () ->
             assertThat(
                     http.sql(
-                        "SELECT log_comment FROM system.query_log WHERE log_comment != '' ORDER BY 1"))
-                .isEqualTo("http\nnative\n"));
+                        "SELECT log_comment, type FROM system.query_log WHERE log_comment != '' ORDER BY ALL"))
+                .isEqualTo("http\tQueryFinish\nnative\tQueryStart\nnative\tQueryFinish\n"));
+    assertThat(ask("SELECT max(client_version_major) FROM system.processes")).startsWith("26");
   }
 
   @Test

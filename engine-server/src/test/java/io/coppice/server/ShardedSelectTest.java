@@ -141,7 +141,7 @@ class ShardedSelectTest {
     return Long.parseLong(
         http(server)
             .sql(
-                "SELECT anyLast(result_rows) FROM system.query_log WHERE NOT is_initial_query OR query LIKE '%\\_\\_c1%' AND query NOT LIKE '%query_log%'")
+                "SELECT anyLast(result_rows) FROM system.query_log WHERE type != 'QueryStart' AND (NOT is_initial_query OR query LIKE '%\\_\\_c1%' AND query NOT LIKE '%query_log%')")
             .strip());
   }
 
@@ -488,6 +488,10 @@ class ShardedSelectTest {
   void aShardThatFailsIsNamedAndSkippedOnlyWhenUnavailableAndAskedTo() throws IOException {
     assertThatThrownBy(() -> ask("SELECT count() FROM lame"))
         .hasMessageContainingAll("shard 3 of cluster lame", "127.0.0.1:" + closedPort);
+    assertThat(
+            ask(
+                "SELECT errors_count > 0, estimated_recovery_time > 0 FROM system.clusters WHERE cluster = 'lame' AND shard_num = 3"))
+        .isEqualTo("1\t1");
     ask("SET skip_unavailable_shards = 1");
     assertThat(ask("SELECT count() FROM lame")).isEqualTo("1334");
     assertThatThrownBy(() -> ask("SELECT intDiv(1, id - 1999) FROM t"))

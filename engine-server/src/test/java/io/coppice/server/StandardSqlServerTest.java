@@ -146,6 +146,9 @@ class StandardSqlServerTest {
         cluster.admin(
             "SET standard_sql = 1",
             "CREATE TABLE r (id INT, s VARCHAR(3)) ENGINE = ReplicatedMergeTree('/standard/r', 'a') ORDER BY id");
+    assertThatThrownBy(
+            () -> OneHostCluster.run(session, "ALTER TABLE r ADD COLUMN n INT MATERIALIZED 1 / id"))
+        .hasMessageContaining("other servers have or are inserting");
     assertThatThrownBy(() -> OneHostCluster.run(session, "ALTER TABLE r ADD COLUMN n INT NOT NULL"))
         .hasMessageContaining("other servers");
     OneHostCluster.run(session, "INSERT INTO r VALUES (1, 'a')");

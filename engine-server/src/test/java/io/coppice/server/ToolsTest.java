@@ -319,7 +319,7 @@ class ToolsTest {
     client.sql("SELECT number FROM numbers(1000) ORDER BY -number", "query_id=measured");
     assertThat(
             client.sql(
-                "SELECT query_kind, memory_usage >= 8000, result_bytes BETWEEN 8000 AND 9000, normalized_query_hash = normalizedQueryHash(query) FROM system.query_log WHERE query_id = 'measured'"))
+                "SELECT query_kind, memory_usage >= 8000, result_bytes BETWEEN 8000 AND 9000, normalized_query_hash = normalizedQueryHash(query) FROM system.query_log WHERE query_id = 'measured' AND type = 'QueryFinish'"))
         .isEqualTo("Select\t1\t1\t1\n");
   }
 

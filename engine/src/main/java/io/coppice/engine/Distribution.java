@@ -7,6 +7,7 @@ import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.cluster.Clusters;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.distributed.link.NativeConnector;
+import io.coppice.distributed.link.ReplicaErrors;
 import io.coppice.distributed.link.ShardConnection;
 import io.coppice.distributed.link.ShardConnector;
 import io.coppice.distributed.send.SpoolServices;
@@ -42,6 +43,7 @@ public final class Distribution {
   private final NativeConnector network;
   private final Optional<ThreadScheduler> threads;
   private final SpoolServices services;
+  private final ReplicaErrors errors;
 
   /** The tables whose senders may be running. */
   private final Set<UUID> spools = ConcurrentHashMap.newKeySet();
@@ -54,6 +56,7 @@ public final class Distribution {
     DistributionConfig config = engine.distribution();
 
     this.tables = tables;
+    errors = new ReplicaErrors(engine.time());
     configured = config.clusters();
     engine.replication().ifPresent(replication -> macros.putAll(replication.macros()));
     macros.putAll(config.macros());
@@ -223,5 +226,11 @@ public final class Distribution {
   public void close() {
     threads.ifPresent(ThreadScheduler::close);
     network.close();
+  }
+
+  /** The failures of queries at other servers, for {@code system.clusters}. */
+  @Internal
+  public ReplicaErrors errors() {
+    return errors;
   }
 }

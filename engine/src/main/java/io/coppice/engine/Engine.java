@@ -105,10 +105,16 @@ public final class Engine implements AutoCloseable {
    *     opened is no reason: it is listed by {@link #unserved}
    */
   public static Engine open(EngineConfig config) {
+    return open(config, false);
+  }
+
+  /** The same, with a choice whether refreshable views wait for SYSTEM START VIEW. */
+  @Internal
+  public static Engine open(EngineConfig config, boolean viewsStopped) {
     ClassPreloading.start();
     try {
       for (int attempt = 1; ; attempt++) {
-        Engine engine = new Engine(config);
+        Engine engine = new Engine(config, viewsStopped);
         engine.housekeeping.start();
         engine.registry.start();
         if (!config.readOnly()
@@ -129,7 +135,7 @@ public final class Engine implements AutoCloseable {
     }
   }
 
-  private Engine(EngineConfig config) throws IOException {
+  private Engine(EngineConfig config, boolean viewsStopped) throws IOException {
     this.config = config;
     this.openedNanos = config.time().monotonicNanos();
     resources =
@@ -138,6 +144,7 @@ public final class Engine implements AutoCloseable {
             () -> registry().open(),
             () -> registry().moves(),
             made -> new Distribution(made, this::registry));
+    resources.startViewsStopped(viewsStopped);
     ddl = new DdlQueue(this, resources, this::registry);
     boolean opened = false;
     // Finishing what a crash has interrupted can need room.

@@ -26,7 +26,24 @@ public record PartEvent(
     long bytes,
     Optional<Merge> merge,
     String disk,
-    Optional<Move> move) {
+    Optional<Move> move,
+    long uncompressedBytes) {
+  /** An event without the size before compression. */
+  public PartEvent(
+      Kind kind,
+      long atMillis,
+      TableName table,
+      UUID tableUuid,
+      PartName part,
+      boolean compact,
+      String path,
+      long rows,
+      long bytes,
+      Optional<Merge> merge,
+      String disk,
+      Optional<Move> move) {
+    this(kind, atMillis, table, tableUuid, part, compact, path, rows, bytes, merge, disk, move, 0);
+  }
 
   /** An event of a part in the data directory. */
   public PartEvent(
@@ -77,7 +94,20 @@ public record PartEvent(
       List<PartName> sources,
       long durationMillis,
       long rowsRead,
-      Optional<EngineException> failure) {}
+      Optional<EngineException> failure,
+      long bytesRead,
+      long peakMemoryBytes) {
+    /** Without sizes. */
+    public Merge(
+        String reason,
+        String algorithm,
+        List<PartName> sources,
+        long durationMillis,
+        long rowsRead,
+        Optional<EngineException> failure) {
+      this(reason, algorithm, sources, durationMillis, rowsRead, failure, 0, 0);
+    }
+  }
 
   /** What happened. */
   public enum Kind {

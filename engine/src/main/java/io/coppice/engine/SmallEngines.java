@@ -45,7 +45,17 @@ public final class SmallEngines {
   private static final CreateTable.Constraint ANY_JOIN =
       new CreateTable.Constraint("_join_any", true, Literal.IntegerLiteral.of(1));
 
+  private static final String PERSISTENT = "persistent";
+
   private SmallEngines() {}
+
+  /** Whether a new table asks to lose its rows at a restart, which none of these does. */
+  public static boolean asksToForget(CreateTable create) {
+    Literal persistent = create.settings().get(PERSISTENT);
+    return persistent != null
+        && NAMES.contains(create.engineName())
+        && !persistent.text().matches("(?i)'?(1|true)'?");
+  }
 
   /** The MergeTree table for a new table of these engines; any other as it is. */
   public static CreateTable stored(CreateTable create) {
@@ -81,7 +91,7 @@ public final class SmallEngines {
       }
     }
     Map<String, Literal> settings = new LinkedHashMap<>(create.settings());
-    settings.remove("persistent"); // the rows always are
+    settings.remove(PERSISTENT);
     if (!key.isEmpty()) {
       settings.put(TableKeys.ALLOW_NULLABLE_KEY.name(), Literal.IntegerLiteral.of(1));
     }

@@ -90,6 +90,7 @@ public final class ViewRefresh {
   public ViewRefresh(ViewStorage view, StorageContext context) {
     this.view = view;
     this.context = context;
+    this.stopped = context.resources().viewsStartStopped();
     this.nextMillis = next(schedule(), millis());
   }
 

@@ -16,7 +16,9 @@ import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.expression.Values;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -115,15 +117,62 @@ final class CounterRises extends Aggregator {
         count < 2
             ? new int[count]
             : MultiKeySort.permutation(new MultiKeySort.Key[] {byTime}, count);
+    Arrays.setAll(order, i -> start + order[i] * SPAN);
     long[] whole = new long[SPAN];
-    for (int i = 0; i < count; i++) {
-      if (i == 0) {
-        System.arraycopy(all, start + order[i] * SPAN, whole, 0, SPAN);
-      } else {
-        extend(whole, all, start + order[i] * SPAN);
+    long[] run = new long[SPAN];
+    int from = 0;
+    while (from < count) {
+      System.arraycopy(all, order[from], run, 0, SPAN);
+      int to = from + 1;
+      while (to < count && compare(all[order[to] + FIRST_TIME], run[LAST_TIME], time) < 0) {
+        extend(run, all, order[to++]);
       }
+      if (to > from + 1 && !wraps) {
+        requireNoFall(all, Arrays.copyOfRange(order, from, to));
+      }
+      if (from == 0) {
+        System.arraycopy(run, 0, whole, 0, SPAN);
+      } else {
+        extend(whole, run, 0);
+      }
+      from = to;
     }
     return whole;
+  }
+
+  /** Spans that overlap have a known sum only if their counter does not fall meanwhile. */
+  private void requireNoFall(long[] all, int[] overlapping) {
+    record End(long time, long value) {}
+    List<End> ends = new ArrayList<>();
+    boolean falls = false;
+    for (int at : overlapping) {
+      falls |= exceedsItsEnds(all, at);
+      ends.add(new End(all[at + FIRST_TIME], all[at + FIRST]));
+      ends.add(new End(all[at + LAST_TIME], all[at + LAST]));
+    }
+    Comparator<End> byTime = (one, other) -> compare(one.time(), other.time(), time);
+    Comparator<End> byValue = (one, other) -> compare(one.value(), other.value(), type());
+    ends.sort(byTime.thenComparing(byValue));
+    for (int i = 1; i < ends.size(); i++) {
+      falls |= byValue.compare(ends.get(i - 1), ends.get(i)) > 0;
+    }
+    if (falls) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "deltaSumTimestamp: the counter falls in states whose times overlap, so its rises are unknown; aggregate the rows, or merge each counter by itself. With %s = 1 the merges of a table keep a lower bound",
+          MergeKeys.ALLOW_WRAPPED_AVERAGES);
+    }
+  }
+
+  /** Whether a span has risen by more than from its first value to its last, beyond rounding. */
+  private boolean exceedsItsEnds(long[] all, int at) {
+    long direct = withRise(0, all[at + FIRST], all[at + LAST]);
+    if (!type().isFloat()) {
+      return all[at + SUM] != direct;
+    }
+    double rounding = type().widthBytes() == Double.BYTES ? 1e-9 : 1e-5;
+    return Double.longBitsToDouble(all[at + SUM])
+        > Double.longBitsToDouble(direct) * (1 + rounding);
   }
 
   /**

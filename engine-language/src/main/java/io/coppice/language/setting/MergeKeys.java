@@ -178,7 +178,7 @@ public final class MergeKeys {
       KEYS.flag(
               "allow_wrapped_averages",
               false,
-              "A merge or FINAL joins states of avg even if their sum wraps.")
+              "A merge or FINAL joins states of avg even if their sum wraps, and states of deltaSumTimestamp even if their sum wraps or is unknown.")
           .with(SettingKey.Trait.OWN);
 
   private MergeKeys() {}

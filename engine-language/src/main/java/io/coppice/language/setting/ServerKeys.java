@@ -22,6 +22,12 @@ public final class ServerKeys {
 
   public static final SettingKey<Boolean> LOG_QUERIES =
       KEYS.flag("log_queries", true, "A server keeps the statement in system.query_log.");
+  public static final SettingKey<String> LOG_QUERIES_MIN_TYPE =
+      KEYS.choice(
+          "log_queries_min_type",
+          "LogQueriesType",
+          "QUERY_START|QUERY_FINISH|EXCEPTION_BEFORE_START|EXCEPTION_WHILE_PROCESSING",
+          "The first of these types of rows that system.query_log shows for the statement.");
   public static final SettingKey<Duration> RECEIVE_TIMEOUT =
       KEYS.seconds(
           "receive_timeout",

@@ -4,6 +4,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
+import io.coppice.merge.run.MergeTask;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartChange;
@@ -137,6 +138,11 @@ public final class MutationChain implements AutoCloseable {
   /** How far the running step is. Any thread may ask. */
   public MutationTask.Progress progress() {
     return task.progress();
+  }
+
+  /** As {@link MutationTask#usage}. */
+  public MergeTask.Usage usage() {
+    return task.usage();
   }
 
   /** As {@link MutationTask#isUntouched}. */

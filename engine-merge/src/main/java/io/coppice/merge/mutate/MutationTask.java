@@ -11,6 +11,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.merge.run.MergeOptions;
+import io.coppice.merge.run.MergeTask;
 import io.coppice.merge.run.ProjectionTask;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.format.TtlFile;
@@ -77,6 +78,7 @@ public final class MutationTask implements AutoCloseable {
   private volatile boolean cancelled;
   private volatile Cancellation ofStep = new Cancellation();
   private volatile Progress progress;
+  private volatile MergeTask.Usage usage = MergeTask.Usage.NONE;
 
   /**
    * How far a mutation is.
@@ -327,6 +329,11 @@ public final class MutationTask implements AutoCloseable {
     return progress;
   }
 
+  /** What it uses. Any thread may ask. */
+  public MergeTask.Usage usage() {
+    return usage;
+  }
+
   /** Ends the mutation, whose present or next step throws ABORTED. Any thread may call it. */
   public void cancel() {
     cancelled = true;
@@ -340,6 +347,7 @@ public final class MutationTask implements AutoCloseable {
    *     naming it; MEMORY_LIMIT_EXCEEDED. The mutation cannot go on after any, and is to be closed
    */
   public boolean advance() throws IOException {
+    usage = MergeTask.Usage.of(allocator);
     ofStep = Cancellation.current().child();
     requireGoing();
     try (Cancellation.Binding bound = ofStep.bind()) {

@@ -140,7 +140,25 @@ public final class MergeTask implements AutoCloseable {
    * @param share of all the work, 0 to 1
    * @param vertical whether columns come one by one
    */
-  public record Progress(long rowsRead, long rowsWritten, double share, boolean vertical) {}
+  public record Progress(
+      long rowsRead, long rowsWritten, double share, boolean vertical, Usage usage) {
+    public Progress(long rowsRead, long rowsWritten, double share, boolean vertical) {
+      this(rowsRead, rowsWritten, share, vertical, Usage.NONE);
+    }
+  }
+
+  /** The memory that a task held at its last step, and the Java thread that took the step. */
+  public record Usage(long memoryBytes, long peakMemoryBytes, long threadId) {
+    public static final Usage NONE = new Usage(0, 0, 0);
+
+    /** That of the calling thread, which works in an allocator of its own. */
+    public static Usage of(BufferAllocator allocator) {
+      return new Usage(
+          allocator.getAllocatedMemory(),
+          allocator.getPeakMemoryAllocation(),
+          Thread.currentThread().getId());
+    }
+  }
 
   /** A column and where its rows come from. */
   private record OpenColumn(
@@ -468,7 +486,13 @@ public final class MergeTask implements AutoCloseable {
   }
 
   private void report(double share) {
-    progress = new Progress(rows.orElseThrow().rowsRead(), rowsWritten, share, plan.vertical());
+    progress =
+        new Progress(
+            rows.orElseThrow().rowsRead(),
+            rowsWritten,
+            share,
+            plan.vertical(),
+            Usage.of(allocator));
   }
 
   private void gatherColumn() throws IOException {

@@ -66,12 +66,7 @@ public record PartSizes(
   public static PartSizes of(LoadedPart part) {
     long onDisk = part.checksums().map(ChecksumsFile::totalSizeBytes).orElse(0L);
     boolean listed = onDisk > 0;
-    long uncompressed = 0;
-    if (part.checksums().isPresent()) {
-      for (ChecksumsFile.Entry entry : part.checksums().get().files().values()) {
-        uncompressed += entry.content().map(ChecksumsFile.Content::sizeBytes).orElse(0L);
-      }
-    }
+    long uncompressed = uncompressed(part);
     long marks = 0;
     long indexMarks = 0;
     Amount data = Amount.NONE;
@@ -98,6 +93,17 @@ public record PartSizes(
     return part.files()
         .getOrDefault(
             PrimaryIndexFile.COMPRESSED_NAME, part.files().getOrDefault(PrimaryIndexFile.NAME, 0L));
+  }
+
+  /** What is in all compressed files of a part. */
+  public static long uncompressed(LoadedPart part) {
+    long uncompressed = 0;
+    if (part.checksums().isPresent()) {
+      for (ChecksumsFile.Entry entry : part.checksums().get().files().values()) {
+        uncompressed += entry.content().map(ChecksumsFile.Content::sizeBytes).orElse(0L);
+      }
+    }
+    return uncompressed;
   }
 
   private static long uncompressed(LoadedPart part, String file) {

@@ -231,6 +231,50 @@ public enum DataFormat {
     return head == Head.TYPES;
   }
 
+  /** Whether several threads can parse one input. */
+  @Internal
+  public boolean parsesOnThreads() {
+    return switch (this) {
+      case JSON_EACH_ROW,
+          JSON_STRINGS_EACH_ROW,
+          JSON_AS_OBJECT,
+          JSON_AS_STRING,
+          JSON_OBJECT_EACH_ROW,
+          JSON_COLUMNS ->
+          true;
+      default -> false;
+    };
+  }
+
+  /** Whether the columns of an input can be found from its content. */
+  @Internal
+  public boolean hasStructure() {
+    return switch (this) {
+      case ROW_BINARY, ROW_BINARY_WITH_NAMES, ROW_BINARY_WITH_DEFAULTS, VALUES -> false;
+      default -> input();
+    };
+  }
+
+  /** Whether some columns of an input can be picked by their names. */
+  @Internal
+  public boolean namesItsColumns() {
+    return switch (this) {
+      case JSON_EACH_ROW,
+          JSON_STRINGS_EACH_ROW,
+          JSON,
+          JSON_COMPACT,
+          JSON_OBJECT_EACH_ROW,
+          JSON_COLUMNS,
+          JSON_COLUMNS_WITH_METADATA,
+          NATIVE,
+          ARROW,
+          ARROW_STREAM,
+          PARQUET ->
+          true;
+      default -> input() && names() && readable();
+    };
+  }
+
   /** Whether it is read by jumping in a file, by a {@link WholeFileFormat}. */
   public boolean wholeFile() {
     return this == PARQUET;

@@ -71,7 +71,8 @@ record Sampling(Select.Ratio ratio, Optional<Select.Ratio> offset, Expression ke
   /**
    * How many rows of a table its keys and indexes leave for the conditions, which are as written.
    */
-  static long rowCount(Relation source, List<Expression> conditions, Subqueries subqueries) {
+  static long rowCount(
+      Relation source, List<Expression> conditions, NameResolver names, Subqueries subqueries) {
     if (!(source instanceof TableSource table)) {
       // The factor of the sample would tell how many rows a policy hides.
       throw EngineException.of(
@@ -82,14 +83,26 @@ record Sampling(Select.Ratio ratio, Optional<Select.Ratio> offset, Expression ke
     List<Expression> own =
         conditions.stream()
             .flatMap(condition -> Expressions.operands("and", condition.bare()).stream())
-            .filter(one -> !Expressions.any(one, Expression.Subquery.class::isInstance))
-            .map(new NameResolver(table, subqueries).leavingUnknown()::resolve)
+            .flatMap(one -> resolved(names, one).stream())
+            .flatMap(one -> Expressions.operands("and", one.bare()).stream())
             .filter(one -> subqueries.typeOf(one, table.types()).isPresent())
             .toList();
     try {
       return table.explain(List.of(), Expressions.chain("and", own), false).rowsChosen();
     } catch (IOException e) {
       throw Subqueries.failed(e);
+    }
+  }
+
+  /** Empty for a condition that needs more than the table, such as a correlated subquery. */
+  private static Optional<Expression> resolved(NameResolver names, Expression condition) {
+    try {
+      return Optional.of(names.resolve(condition));
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.NOT_IMPLEMENTED && e.code() != ErrorCode.UNKNOWN_IDENTIFIER) {
+        throw e;
+      }
+      return Optional.empty();
     }
   }
 

@@ -139,7 +139,7 @@ final class SelectAnalyzer {
   private ResolvedSelect rewritable(Relation from, Subqueries.Left left) throws IOException {
     try (Subqueries own = new Subqueries(context, planner, left)) {
       begin(from, own);
-      collectAliases();
+      collectAliases(names);
       Optional<Expression> prewhere = select.prewhere().map(names::resolve);
       Optional<PlanNode> joined =
           scope instanceof JoinedRelation
@@ -224,7 +224,7 @@ final class SelectAnalyzer {
   PlanNode analyze(Relation from) throws IOException {
     begin(from, analysis.own(new Subqueries(context, planner).over(from)));
     Optional<Expression> sampled = sampled(from, select.sample(), names);
-    collectAliases();
+    collectAliases(names);
     analysis.lookups().ifPresent(lookups -> lookups.analysed(subqueries));
     Correlations correlations = new Correlations(context, planner, analysis, scope);
     PlanNode rows;
@@ -320,7 +320,7 @@ final class SelectAnalyzer {
     names = new NameResolver(scope, subqueries);
     names.inside(planner.outer());
     Optional<Expression> sampled = sampled(from, select.sample(), names);
-    collectAliases();
+    collectAliases(names);
     PlanNode rows = filter(first(from), sampled, PlanNode.Filter.Clause.WHERE);
     rows = scope instanceof JoinedRelation ? joined(rows) : rows;
     names.inside(outer);
@@ -498,7 +498,7 @@ final class SelectAnalyzer {
     return PlanNode.Project.ofNames(rows, names, context.compiler(rows.types()));
   }
 
-  private void collectAliases() {
+  private void collectAliases(NameResolver names) {
     select.items().forEach(names::collect);
     select.prewhere().ifPresent(names::collect);
     select.where().ifPresent(names::collect);
@@ -530,7 +530,11 @@ final class SelectAnalyzer {
         Sampling.of(
             sample.get(),
             source.samplingKey(),
-            () -> Sampling.rowCount(source, conditions, subqueries));
+            () -> {
+              NameResolver ofTable = new NameResolver(source, subqueries).leavingUnknown();
+              collectAliases(ofTable);
+              return Sampling.rowCount(source, conditions, ofTable, subqueries);
+            });
     own.constant(Sampling.FACTOR, sampling.factor());
     return sampling.condition(own, context.compiler(source.types()));
   }

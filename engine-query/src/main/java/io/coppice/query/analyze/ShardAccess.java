@@ -79,6 +79,7 @@ public final class ShardAccess
           context.snapshot().beforeRemoteRead();
           return context.engine().distribution().endpoint(replica);
         },
+        context.engine().distribution().errors(),
         context.surroundings().random(),
         context.engine().config().time(),
         context.read(),

@@ -18,7 +18,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.arrow.vector.FieldVector;
+import org.apache.arrow.vector.Float8Vector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** Compiles conditions, and finds the values to which they restrict a column. Stateless. */
@@ -67,25 +69,35 @@ public final class Conditions {
         && Set.of("tuple", "array").contains(list.name())) {
       return united(list.arguments(), one -> strings(context, one));
     }
+    return constant(context, value, type -> type == PlainType.STRING)
+        .map(one -> one instanceof Literal.NullLiteral ? Set.of() : Set.of(Settings.text(one)));
+  }
+
+  /** The value of an expression that is the same for all rows, if its type passes a test. */
+  public static Optional<Literal> constant(
+      Context context, Expression value, Predicate<DataType> typed) {
     Set<String> names = new HashSet<>();
     value.collectNames(names);
     if (!names.isEmpty()) {
       return Optional.empty();
     }
     TypedExpression compiled = context.compiler(Map.of()).compile(value);
-    if (compiled.type().bare() != PlainType.STRING) {
+    if (!typed.test(compiled.type().bare())
+        || (compiled.constantValue().isEmpty() && !compiled.repeatable())) {
       return Optional.empty();
     }
     try (VectorSchemaRoot one = Batches.bare(1);
         FieldVector vector = compiled.evaluate(one, context.allocator())) {
-      return Optional.of(
-          vector.isNull(0)
-              ? Set.of()
-              : Set.of(
-                  Settings.text(
-                      (Literal)
-                          ConstantExpressions.comparable(
-                              Values.of(vector, compiled.type()), 0, compiled.type()))));
+      if (vector.isNull(0)) {
+        return Optional.of(new Literal.NullLiteral());
+      }
+      if (vector instanceof Float8Vector floats) {
+        return Optional.of(new Literal.FloatLiteral(floats.get(0)));
+      }
+      return ConstantExpressions.comparable(Values.of(vector, compiled.type()), 0, compiled.type())
+              instanceof Literal literal
+          ? Optional.of(literal)
+          : Optional.empty();
     }
   }
 

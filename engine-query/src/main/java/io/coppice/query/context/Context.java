@@ -1,6 +1,5 @@
 package io.coppice.query.context;
 
-import java.util.Set;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -44,6 +43,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import org.apache.arrow.memory.BufferAllocator;
 
@@ -478,11 +478,14 @@ public record Context(
     Map<String, String> values = new HashMap<>();
     settings.forEach((name, value) -> values.put(name, SettingType.text(value)));
     Map<String, Optional<Set<String>>> confined = new HashMap<>();
-return new SystemTables.Asked(
+    return new SystemTables.Asked(
         engine,
         client.map(Caller::server),
         values,
-        column -> confined.computeIfAbsent(column, any -> filter.flatMap(condition -> Conditions.values(this, condition, column))),
+        column ->
+            confined.computeIfAbsent(
+                column,
+                any -> filter.flatMap(condition -> Conditions.values(this, condition, column))),
         column -> true,
         login,
         access,

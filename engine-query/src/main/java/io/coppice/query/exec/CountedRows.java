@@ -1,6 +1,7 @@
 package io.coppice.query.exec;
 
 import java.io.IOException;
+import java.util.Optional;
 
 /** Rows that a statement reads from what is no table, counted. */
 public final class CountedRows extends ForwardedRows {
@@ -11,6 +12,13 @@ public final class CountedRows extends ForwardedRows {
   public CountedRows(Rows from, ReadProgress counter) {
     super(from);
     this.counter = counter;
+  }
+
+  /** The source, if it generates numbers without an end. */
+  public Optional<NumbersRows> numbers() {
+    return from instanceof NumbersRows numbers && numbers.left() < 0
+        ? Optional.of(numbers)
+        : Optional.empty();
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
+import java.math.BigInteger;
 import java.util.List;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.types.pojo.Schema;
@@ -40,6 +41,16 @@ public final class NumbersRows extends ColumnRows {
   @Override
   public List<OutputColumn> columns() {
     return COLUMNS;
+  }
+
+  /** Leaves out the numbers outside two bounds, if it counts up from 0. Before the first batch. */
+  public void narrow(BigInteger min, BigInteger max) {
+    if (next == 0 && step == 1) {
+      BigInteger first = min.max(BigInteger.ZERO);
+      BigInteger end = max.add(BigInteger.ONE).min(new BigInteger(Long.toUnsignedString(left)));
+      next = first.longValue();
+      left = end.subtract(first).max(BigInteger.ZERO).longValue();
+    }
   }
 
   /** How many numbers are still to come; negative if they have no end to speak of. */

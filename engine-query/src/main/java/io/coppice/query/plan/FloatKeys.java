@@ -16,8 +16,24 @@ import java.util.stream.Stream;
  * and NaN equals nothing.
  */
 record FloatKeys(JoinCondition.Comparison sides, ExpressionCompiler compiler) {
+  /** Whether floats may be inside a JSON or a Variant. A Dynamic is a key only by a setting. */
+  static boolean hidesFloats(DataType type) {
+    return !type.contains(DataType.DynamicType.class::isInstance)
+        && type.contains(
+            one ->
+                one.isJson()
+                    || one.declaredTypes().stream()
+                        .anyMatch(
+                            member -> member.contains(DataType::isFloat) || hidesFloats(member)));
+  }
+
   /** Values whose bits match where the sides are equal; empty if none are known. */
   Optional<JoinCondition.Comparison> key() {
+    if (types().anyMatch(FloatKeys::hidesFloats)) {
+      return types().distinct().count() == 1
+          ? keyOf(unsignedText(sides.left()), unsignedText(sides.right()))
+          : Optional.empty();
+    }
     if (types().allMatch(DataType::isNumber)) {
       // No left value is -0, so that stands for a NaN on the right.
       return keyOf(withoutSignedZero(sides.left()), withNanAs(-0.0, sides.right()));
@@ -33,10 +49,14 @@ record FloatKeys(JoinCondition.Comparison sides, ExpressionCompiler compiler) {
   }
 
   /**
-   * Whether unequal sides can have one key, because a Float64 lacks some of an integer's digits.
+   * Whether unequal sides can have one key, because a Float64 lacks some of an integer's digits, or
+   * a text its signs.
    */
   boolean rounds() {
-    return types().anyMatch(type -> type.isIntegerOrBool() && type.widthBytes() > Integer.BYTES);
+    return types()
+        .anyMatch(
+            type ->
+                hidesFloats(type) || (type.isIntegerOrBool() && type.widthBytes() > Integer.BYTES));
   }
 
   private Stream<DataType> types() {
@@ -93,5 +113,18 @@ record FloatKeys(JoinCondition.Comparison sides, ExpressionCompiler compiler) {
   private static Expression withoutSignedZero(Expression number) {
     return FunctionCall.of(
         "plus", FunctionCall.of("toFloat64", number), Literal.IntegerLiteral.of(0));
+  }
+
+  /** A text in which -0 is 0. Members of a Variant stay apart, as they may not be comparable. */
+  private Expression unsignedText(Expression value) {
+    Expression text =
+        FunctionCall.of(
+            "replaceAll",
+            FunctionCall.of("toJSONString", value),
+            new Literal.StringLiteral("-0"),
+            new Literal.StringLiteral("0"));
+    return compiler.typeOf(value).isVariantOrDynamic()
+        ? FunctionCall.of("tuple", FunctionCall.of("variantType", value), text)
+        : text;
   }
 }

@@ -193,7 +193,8 @@ public record JoinCondition(
 
   private static boolean hasFloats(Expression comparison, ExpressionCompiler compiler) {
     return comparison.children().stream()
-        .anyMatch(side -> compiler.typeOf(side).contains(DataType::isFloat));
+        .map(compiler::typeOf)
+        .anyMatch(type -> type.contains(DataType::isFloat) || FloatKeys.hidesFloats(type));
   }
 
   /**

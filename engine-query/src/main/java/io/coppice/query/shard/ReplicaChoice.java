@@ -118,7 +118,7 @@ final class ReplicaChoice {
             return chosen;
           }
         } catch (IOException e) {
-          failures.put(replica.address(), reason(e));
+          note(replica, reason(e));
         } finally {
           connected.flatMap(Chosen::client).ifPresent(NativeClient::close);
         }
@@ -162,7 +162,7 @@ final class ReplicaChoice {
         // The request also makes the replica check the query for moves between shards.
         usable = chosen.isPresent() && status(chosen.get(), local).isPresent();
       } catch (IOException e) {
-        failures.put(one.replica().address(), reason(e));
+        note(one.replica(), reason(e));
       } finally {
         if (!usable) {
           chosen.flatMap(Chosen::client).ifPresent(NativeClient::close);
@@ -189,7 +189,7 @@ final class ReplicaChoice {
       client.whileWaiting(context.read()::refuseIfCancelled);
       return Optional.of(new Chosen(replica, Optional.of(client)));
     } catch (IOException e) {
-      failures.put(replica.address(), reason(e));
+      note(replica, reason(e));
       return Optional.empty();
     } catch (ServerException e) {
       throw e.within(describe(replica));
@@ -238,7 +238,12 @@ final class ReplicaChoice {
   /** Does not offer a replica again. */
   void failed(Cluster.Replica replica, String why) {
     candidates.remove(replica);
+    note(replica, why);
+  }
+
+  private void note(Cluster.Replica replica, String why) {
     failures.put(replica.address(), why);
+    context.errors().add(replica.address());
   }
 
   static String reason(IOException failure) {

@@ -2,6 +2,7 @@ package io.coppice.query.shard;
 
 import io.coppice.base.time.TimeSource;
 import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.link.ReplicaErrors;
 import io.coppice.protocol.ClientInfo;
 import io.coppice.protocol.Endpoint;
 import io.coppice.query.exec.ReadProgress;
@@ -21,6 +22,7 @@ public record ShardContext(
     ShardSettings settings,
     ClientInfo origin,
     Function<Cluster.Replica, Endpoint> endpoints,
+    ReplicaErrors errors,
     RandomGenerator random,
     TimeSource time,
     ReadProgress read,

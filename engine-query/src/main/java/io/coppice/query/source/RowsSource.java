@@ -4,6 +4,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.type.DataType;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Context;
+import io.coppice.query.exec.CountedRows;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
@@ -51,6 +52,15 @@ public final class RowsSource implements Source {
   public Rows open(List<String> columns, Optional<Expression> filter) {
     Rows from = rows;
     if (filter.isPresent()) {
+      if (rows instanceof CountedRows counted) {
+        counted
+            .numbers()
+            .ifPresent(
+                numbers -> {
+                  NumberRange range = NumberRange.of(context, filter.get());
+                  numbers.narrow(range.min(), range.max());
+                });
+      }
       from =
           new FilterRows(
               rows, Conditions.compile(context, filter.get(), types()), context.allocator());

@@ -78,7 +78,7 @@ public final class SystemSource implements Source {
         .ifPresent(compiled -> compiled.columns().forEach(name -> addTo(wanted, name)));
     if (wanted.isEmpty()) {
       // Rows are only counted. A name is known without reading a file.
-wanted.add(types.containsKey("name") ? "name" : table.columns().get(0).name());
+      wanted.add(types.containsKey("name") ? "name" : table.columns().get(0).name());
     }
     Rows rows = new TextRows(read(wanted, filter), columns(wanted), context.allocator());
     return filter.isPresent()

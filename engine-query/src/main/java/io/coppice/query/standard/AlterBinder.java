@@ -194,14 +194,23 @@ final class AlterBinder {
       return commands;
     }
     Optional<Expression> value = column.defaults().flatMap(Column.Default::expression);
+    boolean onSeveralServers = !local || table.create().engineName().startsWith("Replicated");
     if (value.isEmpty() && column.type().filter(DataType::canBecomeNullable).isPresent()) {
       if (hasRow(new Literal.BoolLiteral(true))) {
         throw Refusals.notNull(column.name());
       }
-      if (!local || table.create().engineName().startsWith("Replicated")) {
+      if (onSeveralServers) {
         throw Refusals.unsupported(
             "a new NOT NULL column without a default, where other servers may have rows,");
       }
+    }
+    if (onSeveralServers
+        && column.kind() == DefaultKind.MATERIALIZED
+        && value
+            .filter(one -> !ExpressionRewriter.freeNames(one).isEmpty() || varies(one))
+            .isPresent()) {
+      throw Refusals.unsupported(
+          "a new MATERIALIZED column that may fail or vary for the rows that other servers have or are inserting");
     }
     if ((column.kind() == DefaultKind.DEFAULT || column.kind() == DefaultKind.MATERIALIZED)
         && value
@@ -209,11 +218,7 @@ final class AlterBinder {
                 one ->
                     (column.kind() == DefaultKind.DEFAULT
                             && !ExpressionRewriter.freeNames(one).isEmpty())
-                        || ExpressionRewriter.any(
-                            one,
-                            part ->
-                                part instanceof FunctionCall call
-                                    && !ExpressionCompiler.deterministic(call.name())))
+                        || varies(one))
             .isPresent()
         && hasRow(new Literal.BoolLiteral(true))) {
       throw Refusals.unsupported(
@@ -232,6 +237,13 @@ final class AlterBinder {
               commands.add(new Alter.AddConstraint(check, false));
             });
     return commands;
+  }
+
+  private static boolean varies(Expression value) {
+    return ExpressionRewriter.any(
+        value,
+        part ->
+            part instanceof FunctionCall call && !ExpressionCompiler.deterministic(call.name()));
   }
 
   private Column named(Column column) {

@@ -91,9 +91,18 @@ final class Conversions {
 
   /** A value for GROUP BY, DISTINCT or a set operation, which would tell -0 from 0. */
   Value grouped(Value value) {
-    return value.type().contains(DataType::isFloat) && !value.type().isAggregate()
+    return mayHoldFloats(value.type()) && !value.type().isAggregate()
         ? Calls.cast("CAST", withPositiveZeros(value), value.type())
         : value;
+  }
+
+  private static boolean mayHoldFloats(DataType type) {
+    return type.contains(
+        one ->
+            one.isFloat()
+                || one.isJson()
+                || one instanceof DataType.DynamicType
+                || one.declaredTypes().stream().anyMatch(Conversions::mayHoldFloats));
   }
 
   private Value withPositiveZeros(Value value) {

@@ -2,17 +2,20 @@ package io.coppice.query.statement;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.SmallEngines;
 import io.coppice.engine.Table;
 import io.coppice.engine.TableProtection;
 import io.coppice.engine.disks.Disks;
 import io.coppice.engine.disks.MoveRules;
 import io.coppice.engine.storage.StoragePolicy;
+import io.coppice.engine.view.NewDefinitions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.CreateTemporaryTable;
 import io.coppice.language.statement.Drop;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Statement;
@@ -107,6 +110,37 @@ final class Safeguards {
       boolean replicated =
           create.engine().filter(engine -> engine.name().startsWith("Replicated")).isPresent();
       TableProtection.checkSettings(create.settings(), replicated);
+      if ((NewDefinitions.combinesWithoutKey(create) || SmallEngines.asksToForget(create))
+          && (!create.ifNotExists() || table(create.name()).isEmpty())) {
+        requireKey(create);
+        requirePersistent(create);
+      }
+    }
+    if (statement instanceof CreateTemporaryTable temporary) {
+      requireKey(temporary.table());
+    }
+  }
+
+  private void requireKey(CreateTable create) {
+    if (NewDefinitions.combinesWithoutKey(create)
+        && !ChangeKeys.ALLOW_SUSPICIOUS_PRIMARY_KEY.in(context.settings())) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "table %s needs an ORDER BY, because %s would combine all its rows; if that is meant, write ORDER BY tuple() or set %s = 1",
+          create.name().text(),
+          create.engineName(),
+          ChangeKeys.ALLOW_SUSPICIOUS_PRIMARY_KEY);
+    }
+  }
+
+  private void requirePersistent(CreateTable create) {
+    if (SmallEngines.asksToForget(create)
+        && !ChangeKeys.COPPICE_IGNORE_PERSISTENT.in(context.settings())) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "table %s: persistent = 0 is not supported, because its rows would outlast a restart; use a Memory table, or set %s = 1",
+          create.name().text(),
+          ChangeKeys.COPPICE_IGNORE_PERSISTENT);
     }
   }
 

@@ -12,6 +12,7 @@ import io.coppice.engine.StorageInsert;
 import io.coppice.engine.ViewTable;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Query;
@@ -88,6 +89,9 @@ final class ViewStatements {
       boolean made = !given.ifNotExists() || !exists(name);
       Storage table = engine.createStorage(create, allowing);
       if (made
+          && ChangeKeys.STOP_REFRESHABLE_MATERIALIZED_VIEWS_ON_STARTUP.in(context.settings())) {
+        engine.refreshOf(table).ifPresent(refresh -> refresh.stop(true));
+      } else if (made
           && !given.attach()
           && written.refresh().filter(refresh -> !refresh.empty()).isPresent()) {
         engine.refreshOf(table).orElseThrow().requestFirst();

@@ -21,7 +21,8 @@ final class DatabaseReplicaTables {
 
   static List<SystemRow> rows(SystemTables.Asked asked) {
     return asked.engine().ddl().databases().statuses().stream()
-        .filter(status -> asked.allows("database", status.name())).map(status -> row(asked, status))
+        .filter(status -> asked.allows("database", status.name()))
+        .map(status -> row(asked, status))
         .toList();
   }
 
@@ -39,14 +40,17 @@ final class DatabaseReplicaTables {
     return row;
   }
 
-  private static void describe(SystemTables.Asked asked, DatabaseReplica.Identity identity, SystemRow row) {
+  private static void describe(
+      SystemTables.Asked asked, DatabaseReplica.Identity identity, SystemRow row) {
     DatabaseNodes nodes = identity.nodes();
     row.set("zookeeper_path", nodes.root())
         .set("replica_path", nodes.replica(identity.fullName()))
         .set("shard_name", identity.shard())
         .set("replica_name", identity.replica());
-    if (!asked.wants("total_replicas", "max_log_ptr", "log_ptr", "zookeeper_exception")) { return; }
-try {
+    if (!asked.wants("total_replicas", "max_log_ptr", "log_ptr", "zookeeper_exception")) {
+      return;
+    }
+    try {
       Coordinator session = identity.ensemble().session();
       session.sync();
       List<DatabaseNodes.Member> members = nodes.members(session);
@@ -63,7 +67,8 @@ try {
    * What fills the row of each host of a cluster. It asks ZooKeeper once, if the cluster is that of
    * a Replicated database, and leaves the states unknown if that does not answer.
    */
-  static BiConsumer<Cluster.Replica, SystemRow> columns(SystemTables.Asked asked, Cluster cluster) { Engine engine = asked.engine();
+  static BiConsumer<Cluster.Replica, SystemRow> columns(SystemTables.Asked asked, Cluster cluster) {
+    Engine engine = asked.engine();
     Optional<ReplicatedDatabases.Status> status =
         engine.ddl().databases().statuses().stream()
             .filter(one -> one.name().equals(cluster.name()) && one.replica().isPresent())
@@ -74,7 +79,8 @@ try {
     }
     DatabaseReplica own = status.get().replica().orElseThrow();
     DatabaseReplica.Identity identity = status.get().identity().orElseThrow();
-    OptionalLong newest = asked.wants("is_active", "replication_lag") ? refresh(own, identity) : OptionalLong.empty();
+    OptionalLong newest =
+        asked.wants("is_active", "replication_lag") ? refresh(own, identity) : OptionalLong.empty();
     List<DatabaseNodes.Member> members = own.members();
     return (replica, row) ->
         members.stream()

@@ -1,6 +1,7 @@
 package io.coppice.query.system;
 
 import io.coppice.distributed.cluster.Cluster;
+import io.coppice.distributed.link.ReplicaErrors;
 import io.coppice.distributed.send.QueueStatus;
 import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
@@ -24,7 +25,11 @@ final class DistributedTables {
 
   private static List<SystemRow> clusters(SystemTables.Asked asked) {
     List<SystemRow> rows = new ArrayList<>();
-    for (Cluster cluster : asked.engine().distribution().clusters().all()) { if (!asked.allows("cluster", cluster.name())) { continue; }
+    ReplicaErrors errors = asked.engine().distribution().errors();
+    for (Cluster cluster : asked.engine().distribution().clusters().all()) {
+      if (!asked.allows("cluster", cluster.name())) {
+        continue;
+      }
       BiConsumer<Cluster.Replica, SystemRow> ofDatabase =
           DatabaseReplicaTables.columns(asked, cluster);
       for (int s = 0; s < cluster.shards().size(); s++) {
@@ -42,6 +47,8 @@ final class DistributedTables {
                   .set("host_address", address(asked, replica.host()))
                   .set("port", replica.port())
                   .set("is_local", replica.local())
+                  .set("errors_count", errors.count(replica.address()))
+                  .set("estimated_recovery_time", errors.recoverySeconds(replica.address()))
                   .set("user", replica.user())
                   .set("default_database", replica.defaultDatabase()));
           ofDatabase.accept(replica, rows.get(rows.size() - 1));
@@ -82,7 +89,9 @@ final class DistributedTables {
   private static List<SystemRow> queues(SystemTables.Asked asked) {
     List<SystemRow> rows = new ArrayList<>();
     for (DistributedTable table : asked.engine().distribution().tables()) {
-if (!asked.allows("table", table.name())) { continue; }
+      if (!asked.allows("table", table.name())) {
+        continue;
+      }
       for (QueueStatus queue : table.queues()) {
         rows.add(
             new SystemRow()

@@ -15,9 +15,18 @@ import java.util.function.ToLongFunction;
 final class PartSubcolumns {
   private PartSubcolumns() {}
 
-  static boolean areWanted(SystemTables.Asked asked) { return asked.wants("subcolumns.names", "subcolumns.types", "subcolumns.serializations", "subcolumns.bytes_on_disk", "subcolumns.data_compressed_bytes", "subcolumns.data_uncompressed_bytes", "subcolumns.marks_bytes"); }
+  static boolean areWanted(SystemTables.Asked asked) {
+    return asked.wants(
+        "subcolumns.names",
+        "subcolumns.types",
+        "subcolumns.serializations",
+        "subcolumns.bytes_on_disk",
+        "subcolumns.data_compressed_bytes",
+        "subcolumns.data_uncompressed_bytes",
+        "subcolumns.marks_bytes");
+  }
 
-/** As in ClickHouse, a subcolumn has a size only if it has a file of its own. */
+  /** As in ClickHouse, a subcolumn has a size only if it has a file of its own. */
   static void addTo(SystemRow row, LoadedPart part, String column) {
     DataType type = part.columns().get(column);
     List<Map.Entry<String, DataType>> all = TypeSubcolumns.of(type);

@@ -1,6 +1,5 @@
 package io.coppice.query.system;
 
-import java.util.stream.Stream;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
@@ -52,24 +51,37 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 
 /** The tables parts, parts_columns, detached_parts and data_skipping_indices. Stateless. */
 final class PartTables {
 
-  private static final String[] TTL_COLUMNS = Stream.concat(Stream.of("delete_ttl_info_min", "delete_ttl_info_max"),
-Stream.of("move", "recompression", "group_by", "rows_where").flatMap(kind -> Stream.of("expression", "min", "max").map(fact -> kind + "_ttl_info." + fact))).toArray(String[]::new);
+  private static final String[] TTL_COLUMNS =
+      Stream.concat(
+              Stream.of("delete_ttl_info_min", "delete_ttl_info_max"),
+              Stream.of("move", "recompression", "group_by", "rows_where")
+                  .flatMap(
+                      kind ->
+                          Stream.of("expression", "min", "max")
+                              .map(fact -> kind + "_ttl_info." + fact)))
+          .toArray(String[]::new);
 
-private PartTables() {}
+  private PartTables() {}
 
   static void addTo(Map<String, SystemTables.Source> sources) {
     sources.put("parts", asked -> eachPart(asked, "name", PartTables::part));
     sources.put("parts_columns", asked -> eachPart(asked, "name", PartTables::columns));
-    sources.put("projection_parts", asked -> eachPart(asked, "parent_name", PartTables::projections));
+    sources.put(
+        "projection_parts", asked -> eachPart(asked, "parent_name", PartTables::projections));
     sources.put("projections", ProjectionTables::rows);
-    sources.put("detached_parts", asked -> ServedTables.rows(asked.tables(), (table, rows) -> detached(asked, table, rows)));
-    sources.put("data_skipping_indices", asked -> ServedTables.rows(asked.tables(), (table, rows) -> indexes(asked, table, rows)));
+    sources.put(
+        "detached_parts",
+        asked -> ServedTables.rows(asked.tables(), (table, rows) -> detached(asked, table, rows)));
+    sources.put(
+        "data_skipping_indices",
+        asked -> ServedTables.rows(asked.tables(), (table, rows) -> indexes(asked, table, rows)));
   }
 
   private interface OfPart {
@@ -78,15 +90,18 @@ private PartTables() {}
 
   /** A part's place. */
   private record At(SystemTables.Asked asked, Table table, Part part, boolean active, ZoneId zone) {
-Engine engine() { return asked.engine(); }
+    Engine engine() {
+      return asked.engine();
+    }
 
     TableDefinition definition() {
       return table.definition();
     }
   }
 
-  private static List<SystemRow> eachPart(SystemTables.Asked asked, String nameColumn, OfPart of) throws IOException {
-    
+  private static List<SystemRow> eachPart(SystemTables.Asked asked, String nameColumn, OfPart of)
+      throws IOException {
+
     String named = asked.settings().getOrDefault(QueryKeys.SESSION_TIMEZONE.name(), "");
     ZoneId zone = named.isEmpty() ? ZoneOffset.UTC : ZoneId.of(named);
     return ServedTables.rows(
@@ -94,9 +109,10 @@ Engine engine() { return asked.engine(); }
         (table, rows) -> {
           Set<Part> active = Set.copyOf(table.activeParts());
           for (Part part : table.allParts()) {
-            if (asked.allows(nameColumn, part.name().text()) && asked.allows("partition_id", part.name().partition())) {
-add(new At(asked, table, part, active.contains(part), zone), of, rows);
-}
+            if (asked.allows(nameColumn, part.name().text())
+                && asked.allows("partition_id", part.name().partition())) {
+              add(new At(asked, table, part, active.contains(part), zone), of, rows);
+            }
           }
         });
   }
@@ -117,29 +133,33 @@ add(new At(asked, table, part, active.contains(part), zone), of, rows);
   }
 
   private static void part(At at, LoadedPart part, List<SystemRow> rows) throws IOException {
-    
+
     SystemRow row = common(at, part);
     row.set("files", part.checksums().map(c -> c.files().size()).orElse(part.files().size()));
     row.lazy("primary_key_size", () -> PartSizes.of(part).primaryIndex());
     long granuleBytes = Long.BYTES * (part.granuleCount() + 1L); // the first row of each
     row.set("index_granularity_bytes_in_memory", granuleBytes);
     row.set("index_granularity_bytes_in_memory_allocated", granuleBytes);
-    if (at.asked().wants("secondary_indices_compressed_bytes", "secondary_indices_uncompressed_bytes", "secondary_indices_marks_bytes")) {
-IndexSizes indexes =
-        IndexSizes.of(part, indexNames(at.table())).values().stream()
-            .reduce(IndexSizes.NONE, IndexSizes::plus);
-    row.set("secondary_indices_compressed_bytes", indexes.compressed());
-    row.set("secondary_indices_uncompressed_bytes", indexes.uncompressed());
-    row.set("secondary_indices_marks_bytes", indexes.marks());
-}
+    if (at.asked()
+        .wants(
+            "secondary_indices_compressed_bytes",
+            "secondary_indices_uncompressed_bytes",
+            "secondary_indices_marks_bytes")) {
+      IndexSizes indexes =
+          IndexSizes.of(part, indexNames(at.table())).values().stream()
+              .reduce(IndexSizes.NONE, IndexSizes::plus);
+      row.set("secondary_indices_compressed_bytes", indexes.compressed());
+      row.set("secondary_indices_uncompressed_bytes", indexes.uncompressed());
+      row.set("secondary_indices_marks_bytes", indexes.marks());
+    }
     row.lazy("default_compression_codec", () -> codec(part));
     row.set("visible", at.active());
     hashes(part, row);
     row.set("has_lightweight_delete", part.columns().containsKey("_row_exists"));
     row.set("projections", part.projections());
     if (at.asked().wants(TTL_COLUMNS)) {
-ttl(part, row);
-}
+      ttl(part, row);
+    }
     rows.add(row);
   }
 
@@ -150,7 +170,7 @@ ttl(part, row);
     Map<String, Long> granularities = new LinkedHashMap<>();
     Projection.supported(at.definition())
         .forEach(one -> granularities.put(one.name(), one.table().settings().indexGranularity()));
-    
+
     for (String name : part.projections()) {
       SystemRow row = common(at, part);
       row.set("name", name);
@@ -159,19 +179,34 @@ ttl(part, row);
       row.set("parent_part_type", part.compact() ? "Compact" : "Wide");
       sizes(at, "parent_", part, row);
       row.set("path", part.disk().describe(LoadedPart.projectionDirectory(name)) + "/");
-      if (at.asked().wants("is_broken", "part_type", "marks", "rows", "bytes_on_disk", "data_compressed_bytes", "data_uncompressed_bytes", "marks_bytes", "default_compression_codec", "hash_of_all_files", "hash_of_uncompressed_files", "uncompressed_hash_of_compressed_files", "primary_key_bytes_in_memory", "primary_key_bytes_in_memory_allocated")) {
-long granularity =
-          granularities.getOrDefault(name, at.definition().settings().indexGranularity());
-      Optional<LoadedPart> own = part.projection(name, granularity, at.engine().allocator());
-      row.set("is_broken", own.isEmpty());
-      if (own.isPresent()) {
-        row.set("part_type", own.get().compact() ? "Compact" : "Wide");
-        sizes(at, "", own.get(), row);
-        row.lazy("default_compression_codec", () -> codec(own.get()));
-        hashes(own.get(), row);
-        indexMemory(at, own.get(), row);
+      if (at.asked()
+          .wants(
+              "is_broken",
+              "part_type",
+              "marks",
+              "rows",
+              "bytes_on_disk",
+              "data_compressed_bytes",
+              "data_uncompressed_bytes",
+              "marks_bytes",
+              "default_compression_codec",
+              "hash_of_all_files",
+              "hash_of_uncompressed_files",
+              "uncompressed_hash_of_compressed_files",
+              "primary_key_bytes_in_memory",
+              "primary_key_bytes_in_memory_allocated")) {
+        long granularity =
+            granularities.getOrDefault(name, at.definition().settings().indexGranularity());
+        Optional<LoadedPart> own = part.projection(name, granularity, at.engine().allocator());
+        row.set("is_broken", own.isEmpty());
+        if (own.isPresent()) {
+          row.set("part_type", own.get().compact() ? "Compact" : "Wide");
+          sizes(at, "", own.get(), row);
+          row.lazy("default_compression_codec", () -> codec(own.get()));
+          hashes(own.get(), row);
+          indexMemory(at, own.get(), row);
+        }
       }
-}
       rows.add(row);
     }
   }
@@ -179,11 +214,18 @@ long granularity =
   private static void sizes(At at, String prefix, LoadedPart part, SystemRow row) {
     row.set(prefix + "marks", marks(part));
     row.set(prefix + "rows", part.rowCount());
-    if (at.asked().wants(prefix + "bytes_on_disk", prefix + "data_compressed_bytes", prefix + "data_uncompressed_bytes", prefix + "marks_bytes")) { PartSizes sizes = PartSizes.of(part);
-row.set(prefix + "bytes_on_disk", sizes.onDisk());
-    row.set(prefix + "data_compressed_bytes", sizes.data().compressed());
-    row.set(prefix + "data_uncompressed_bytes", sizes.data().uncompressed());
-    row.set(prefix + "marks_bytes", sizes.marks()); }
+    if (at.asked()
+        .wants(
+            prefix + "bytes_on_disk",
+            prefix + "data_compressed_bytes",
+            prefix + "data_uncompressed_bytes",
+            prefix + "marks_bytes")) {
+      PartSizes sizes = PartSizes.of(part);
+      row.set(prefix + "bytes_on_disk", sizes.onDisk());
+      row.set(prefix + "data_compressed_bytes", sizes.data().compressed());
+      row.set(prefix + "data_uncompressed_bytes", sizes.data().uncompressed());
+      row.set(prefix + "marks_bytes", sizes.marks());
+    }
   }
 
   private static void indexMemory(At at, LoadedPart part, SystemRow row) {
@@ -197,8 +239,9 @@ row.set(prefix + "bytes_on_disk", sizes.onDisk());
       ChecksumsFile sums = part.checksums().get();
       row.lazy("hash_of_all_files", () -> sums.hashOfAllFiles().numberHex());
       row.lazy("hash_of_uncompressed_files", () -> sums.hashOfUncompressedFiles().numberHex());
-      row.lazy("uncompressed_hash_of_compressed_files", () ->
-          sums.uncompressedHashOfCompressedFiles().numberHex());
+      row.lazy(
+          "uncompressed_hash_of_compressed_files",
+          () -> sums.uncompressedHashOfCompressedFiles().numberHex());
     }
   }
 
@@ -236,8 +279,8 @@ row.set(prefix + "bytes_on_disk", sizes.onDisk());
     PartName name = at.part().name();
     SystemRow row = new SystemRow();
     if (at.asked().wants("partition")) {
-row.set("partition", partition(at, part));
-}
+      row.set("partition", partition(at, part));
+    }
     row.set("name", name.text());
     if (part.files().containsKey(UuidFile.NAME) && at.asked().wants("uuid", "parent_uuid")) {
       byte[] uuid = part.readAll(UuidFile.NAME, UuidFile.LIMIT_BYTES);
@@ -264,15 +307,20 @@ row.set("partition", partition(at, part));
     row.set("table", at.table().name().table());
     row.set("engine", engineName(at.table()));
     if (at.asked().wants("disk_name")) {
-row.set("disk_name", at.table().diskOf(at.part()));
-}
+      row.set("disk_name", at.table().diskOf(at.part()));
+    }
     if (at.asked().wants("path")) {
-row.set("path", part.disk().describe("") + "/");
-}
-    if (at.asked().wants("modification_time", "column_modification_time")) { modified(at.engine(), part.disk()).ifPresent(millis -> row.time("modification_time", millis).time("column_modification_time", millis)); }
+      row.set("path", part.disk().describe("") + "/");
+    }
+    if (at.asked().wants("modification_time", "column_modification_time")) {
+      modified(at.engine(), part.disk())
+          .ifPresent(
+              millis ->
+                  row.time("modification_time", millis).time("column_modification_time", millis));
+    }
     if (at.asked().wants("min_date", "max_date", "min_time", "max_time")) {
-extremes(at, part, row);
-}
+      extremes(at, part, row);
+    }
     return row;
   }
 
@@ -431,21 +479,35 @@ extremes(at, part, row);
   }
 
   private static void columns(At at, LoadedPart part, List<SystemRow> rows) throws IOException {
-    
+
     SystemRow ofPart = common(at, part);
-boolean withStreams = at.asked().wants("substreams", "filenames");
-boolean withSubcolumns = PartSubcolumns.areWanted(at.asked());
-Map<String, PartSizes.OfColumn> bytes = withStreams || withSubcolumns || at.asked().wants("column_bytes_on_disk", "column_data_compressed_bytes", "column_data_uncompressed_bytes", "column_marks_bytes") ? PartSizes.columns(part, at.engine().allocator()) : Map.of();
-    Map<String, List<String>> listed = part.compact() && withStreams ? listedStreams(part) : Map.of();
+    boolean withStreams = at.asked().wants("substreams", "filenames");
+    boolean withSubcolumns = PartSubcolumns.areWanted(at.asked());
+    Map<String, PartSizes.OfColumn> bytes =
+        withStreams
+                || withSubcolumns
+                || at.asked()
+                    .wants(
+                        "column_bytes_on_disk",
+                        "column_data_compressed_bytes",
+                        "column_data_uncompressed_bytes",
+                        "column_marks_bytes")
+            ? PartSizes.columns(part, at.engine().allocator())
+            : Map.of();
+    Map<String, List<String>> listed =
+        part.compact() && withStreams ? listedStreams(part) : Map.of();
     Map<String, TtlFile.Times> ttls = new LinkedHashMap<>();
     if (at.asked().wants("column_ttl_min", "column_ttl_max")) {
-part.ttl()
-        .ifPresent(ttl -> ttl.columns().forEach(rule -> ttls.put(rule.subject(), rule.times())));
-}
+      part.ttl()
+          .ifPresent(ttl -> ttl.columns().forEach(rule -> ttls.put(rule.subject(), rule.times())));
+    }
     int position = 0;
     for (Map.Entry<String, DataType> column : part.columns().entrySet()) {
-      position++; if (!at.asked().allows("column", column.getKey())) { continue; }
-SystemRow row = ofPart.copy();
+      position++;
+      if (!at.asked().allows("column", column.getKey())) {
+        continue;
+      }
+      SystemRow row = ofPart.copy();
       String name = column.getKey();
       row.set("column", name);
       row.lazy("type", column.getValue()::text);
@@ -483,12 +545,10 @@ SystemRow row = ofPart.copy();
               .map(info -> info.kind() == SerializationFile.Kind.SPARSE)
               .orElse(false);
       row.set("serialization_kind", sparse ? "Sparse" : "Default");
-      
+
       rows.add(row);
     }
   }
-
-  
 
   private static void detached(SystemTables.Asked asked, Table table, List<SystemRow> rows)
       throws IOException {
@@ -508,12 +568,12 @@ SystemRow row = ofPart.copy();
       row.set("disk", table.diskOf(path));
       row.set("path", directory.describe(path));
       if (asked.wants("bytes_on_disk")) {
-long bytes = 0;
-      for (Disk.Entry file : directory.list(path)) {
-        bytes += file.sizeBytes();
+        long bytes = 0;
+        for (Disk.Entry file : directory.list(path)) {
+          bytes += file.sizeBytes();
+        }
+        row.set("bytes_on_disk", bytes);
       }
-      row.set("bytes_on_disk", bytes);
-}
       if (asked.wants("modification_time") && asked.engine().config().path().isPresent()) {
         directory.modifiedMillis(path).ifPresent(millis -> row.time("modification_time", millis));
       }
@@ -529,8 +589,6 @@ long bytes = 0;
       rows.add(row);
     }
   }
-
-  
 
   private static List<String> indexNames(Table table) {
     return table.definition().indexes().stream().map(CreateTable.Index::name).toList();
@@ -551,8 +609,12 @@ long bytes = 0;
     return sums;
   }
 
-  private static void indexes(SystemTables.Asked asked, Table table, List<SystemRow> rows) throws IOException {
-    Map<String, IndexSizes> sums = asked.wants("data_compressed_bytes", "data_uncompressed_bytes", "marks_bytes") ? indexSizes(table) : Map.of();
+  private static void indexes(SystemTables.Asked asked, Table table, List<SystemRow> rows)
+      throws IOException {
+    Map<String, IndexSizes> sums =
+        asked.wants("data_compressed_bytes", "data_uncompressed_bytes", "marks_bytes")
+            ? indexSizes(table)
+            : Map.of();
     List<String> written = table.create().indexes().stream().map(CreateTable.Index::name).toList();
     for (CreateTable.Index index : table.definition().indexes()) {
       SystemRow row = new SystemRow();

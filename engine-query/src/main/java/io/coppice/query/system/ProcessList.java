@@ -15,9 +15,11 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -31,6 +33,16 @@ import java.util.regex.Pattern;
 public final class ProcessList {
   private static final int MAX_CHARS = 2000;
   private static final Pattern CAPITAL = Pattern.compile("(?=[A-Z])");
+
+  /** The types of the log's rows, in the order of {@code log_queries_min_type}. */
+  private enum LogType {
+    QUERY_START,
+    QUERY_FINISH,
+    EXCEPTION_BEFORE_START,
+    EXCEPTION_WHILE_PROCESSING;
+
+    private final String text = SchemaTables.camel(name().toLowerCase(Locale.ROOT));
+  }
 
   private final TimeSource time;
   private final int mostLogged;
@@ -70,7 +82,20 @@ public final class ProcessList {
       String referer,
       String forwardedFor,
       int revision,
-      int distributedDepth) {
+      int distributedDepth,
+      long major,
+      long minor) {
+    /** A client that tells no version. */
+    public Client(
+        String httpMethod,
+        String agent,
+        String referer,
+        String forwardedFor,
+        int revision,
+        int distributedDepth) {
+      this(httpMethod, agent, referer, forwardedFor, revision, distributedDepth, 0, 0);
+    }
+
     public Client {
       agent = cut(agent);
       referer = cut(referer.split("[?#]", 2)[0]); // parameters may hold a password
@@ -85,6 +110,8 @@ public final class ProcessList {
           .set("http_referer", referer)
           .set("forwarded_for", forwardedFor)
           .set("client_revision", revision)
+          .set("client_version_major", Long.toUnsignedString(major))
+          .set("client_version_minor", Long.toUnsignedString(minor))
           .set("distributed_depth", distributedDepth);
     }
   }
@@ -131,6 +158,8 @@ public final class ProcessList {
     private volatile long memoryBytes;
 
     private volatile String comment = "";
+    private volatile LogType minType = LogType.QUERY_START;
+    private volatile boolean logsStart;
 
     /** None once it has ended, because the log keeps it for long. */
     private volatile Map<String, Literal> settings = Map.of();
@@ -150,6 +179,8 @@ public final class ProcessList {
     public Running under(Map<String, Literal> stated) {
       comment = cut(ServerKeys.LOG_COMMENT.in(stated));
       settings = stated;
+      minType = LogType.valueOf(ServerKeys.LOG_QUERIES_MIN_TYPE.in(stated));
+      logsStart = ServerKeys.LOG_QUERIES.in(stated);
       return this;
     }
 
@@ -230,8 +261,7 @@ public final class ProcessList {
       return (time.monotonicNanos() - begunNanos) / 1_000_000;
     }
 
-    private SystemRow row() {
-      Counts now = counts;
+    private SystemRow row(Counts now) {
       return new SystemRow()
           .set("is_initial_query", origin.initialId().equals(origin.id()))
           .set("query_id", origin.id())
@@ -249,13 +279,26 @@ public final class ProcessList {
           .set("result_bytes", now.resultBytes())
           .set("peak_memory_usage", now.peakMemoryBytes())
           .set("query_kind", kind)
-          .lazy("normalized_query_hash", () ->
-              Long.toUnsignedString(Functions.normalizedQueryHash(origin.query())));
+          .lazy(
+              "normalized_query_hash",
+              () -> Long.toUnsignedString(Functions.normalizedQueryHash(origin.query())));
     }
 
     private SystemRow runningRow() {
+      Counts now = counts;
       SystemRow row =
-          row()
+          row(now)
+              .counts(
+                  "ProfileEvents",
+                  Map.of(
+                      "SelectedRows",
+                      now.readRows(),
+                      "SelectedBytes",
+                      now.readBytes(),
+                      "InsertedRows",
+                      now.writtenRows(),
+                      "InsertedBytes",
+                      now.writtenBytes()))
               .set("elapsed", elapsedMillis() / 1e3)
               .set("is_cancelled", cancellation.cancelled())
               .set("total_rows_approx", totalRows)
@@ -271,14 +314,27 @@ public final class ProcessList {
           : row;
     }
 
-    private SystemRow logRow() {
+    /** A statement counts as started once it has read a row or has succeeded. */
+    private void addLogRows(List<SystemRow> rows) {
+      End last = end;
+      boolean succeeded = last != null && last.code() == 0;
+      boolean started = succeeded || counts.readRows() > 0;
+      if (started && minType == LogType.QUERY_START) {
+        rows.add(logRow(LogType.QUERY_START, new End(0, 0, ""), new Counts(0, 0, 0, 0, 0)));
+      }
+      LogType type =
+          succeeded
+              ? LogType.QUERY_FINISH
+              : started ? LogType.EXCEPTION_WHILE_PROCESSING : LogType.EXCEPTION_BEFORE_START;
+      if (last != null && type.compareTo(minType) >= 0) {
+        rows.add(logRow(type, last, counts));
+      }
+    }
+
+    private SystemRow logRow(LogType type, End end, Counts counts) {
       long endMillis = begunMillis + end.millis();
-      return row()
-          .set(
-              "type",
-              end.code() == 0
-                  ? "QueryFinish"
-                  : counts.readRows() == 0 ? "ExceptionBeforeStart" : "ExceptionWhileProcessing")
+      return row(counts)
+          .set("type", type.text)
           .set("event_date", LocalDate.ofInstant(Instant.ofEpochMilli(endMillis), ZoneOffset.UTC))
           .time("event_time", endMillis)
           .micros("event_time_microseconds", endMillis)
@@ -339,11 +395,16 @@ public final class ProcessList {
     return running().values().stream().map(Running::runningRow).toList();
   }
 
-  List<SystemRow> logRows() {
-    List<Running> ended;
+  List<SystemRow> logRows(SystemTables.Asked asked) {
+    List<Running> logged;
     synchronized (this) {
-      ended = List.copyOf(log);
+      logged = new ArrayList<>(log);
+      running.values().stream().filter(one -> one.logsStart && mostLogged > 0).forEach(logged::add);
     }
-    return ended.stream().map(Running::logRow).toList();
+    List<SystemRow> rows = new ArrayList<>();
+    logged.stream()
+        .filter(one -> asked.allows("query_id", one.origin.id()))
+        .forEach(one -> one.addLogRows(rows));
+    return rows;
   }
 }

@@ -4,6 +4,7 @@ import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.MemoryTable;
+import io.coppice.engine.MutationInfo;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.engine.ViewTable;
@@ -22,6 +23,7 @@ import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DecimalType;
+import io.coppice.parts.format.SerializationFile;
 import io.coppice.parts.inspect.PartSizes;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
@@ -39,19 +41,25 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The tables databases, tables and columns. Stateless. */
 final class SchemaTables {
+  /** The columns that count unfinished mutations, each with the commands of its kind. */
+  private static final Map<String, Pattern> MUTATION_KINDS =
+      Map.of(
+          "active_on_fly_data_mutations", Pattern.compile("\\(?(UPDATE|DELETE) "),
+          "active_on_fly_alter_mutations", Pattern.compile("\\(?MODIFY COLUMN "),
+          "active_on_fly_metadata_mutations", Pattern.compile("\\(?(RENAME|DROP) COLUMN "));
+
   private SchemaTables() {}
 
   static void addTo(Map<String, SystemTables.Source> sources) {
     sources.put("databases", asked -> databases(asked.engine()));
     sources.put("tables", asked -> tables(asked, showsUuid(asked)));
-    sources.put(
-        "columns",
-        SchemaTables::columns);
+    sources.put("columns", SchemaTables::columns);
   }
 
   private static List<SystemRow> databases(Engine engine) {
@@ -94,7 +102,8 @@ final class SchemaTables {
     Map<String, UUID> databases = new HashMap<>();
     engine.databaseEntries().forEach(database -> databases.put(database.name(), database.uuid()));
     List<SystemRow> rows =
-        ServedTables.rows(open.stream().filter(table -> isAsked(asked, table.name())).toList(),
+        ServedTables.rows(
+            open.stream().filter(table -> isAsked(asked, table.name())).toList(),
             (table, to) -> {
               SystemRow row = table(asked, table, views, withUuid);
               UUID database = databases.get(table.name().database().orElseThrow());
@@ -105,7 +114,7 @@ final class SchemaTables {
               to.add(row);
             });
     closed.keySet().removeIf(name -> !isAsked(asked, name));
-closed.forEach(
+    closed.forEach(
         (name, table) ->
             rows.add(
                 table
@@ -115,8 +124,8 @@ closed.forEach(
     for (TableName name : BuiltInTables.all(engine)) {
 
       if (isAsked(asked, name)) {
-rows.add(named(name).set("engine", BuiltInTables.engineName(name)));
-}
+        rows.add(named(name).set("engine", BuiltInTables.engineName(name)));
+      }
     }
     for (Storage table : asked.temporary()) {
       String text = oneLine(new CreateTemporaryTable(table.create()).text());
@@ -129,9 +138,11 @@ rows.add(named(name).set("engine", BuiltInTables.engineName(name)));
   }
 
   /** In {@code system.tables}, the column {@code table} is an alias of {@code name}. */
-private static boolean isAsked(SystemTables.Asked asked, TableName table) { return asked.allows("name", table) && asked.allows("table", table.table()); }
+  private static boolean isAsked(SystemTables.Asked asked, TableName table) {
+    return asked.allows("name", table) && asked.allows("table", table.table());
+  }
 
-private static void addFile(SystemTables.Asked asked, String file, SystemRow row)
+  private static void addFile(SystemTables.Asked asked, String file, SystemRow row)
       throws IOException {
     row.set("metadata_path", file);
     EngineConfig config = asked.engine().config();
@@ -178,8 +189,12 @@ private static void addFile(SystemTables.Asked asked, String file, SystemRow row
     SystemRow row = named(name);
     row.set("uuid", uuid);
     row.set("engine", create.engineName());
-    row.lazy("create_table_query", () -> Secrets.maskDefinition(oneLine((withUuid ? create.withUuid(uuid) : create).text())));
-row.lazy("engine_full", () -> create.source().isPresent() ? "" : engineFull(create, oneLine(create.text())));
+    row.lazy(
+        "create_table_query",
+        () -> Secrets.maskDefinition(oneLine((withUuid ? create.withUuid(uuid) : create).text())));
+    row.lazy(
+        "engine_full",
+        () -> create.source().isPresent() ? "" : engineFull(create, oneLine(create.text())));
     row.set("comment", create.comment().orElse(""));
     row.set("definer", create.view().flatMap(view -> ViewSecurity.of(view).definer()));
     row.set(
@@ -191,15 +206,20 @@ row.lazy("engine_full", () -> create.source().isPresent() ? "" : engineFull(crea
     return row;
   }
 
-  private static SystemRow table(SystemTables.Asked asked, Storage table, Map<TableName, List<TableName>> views, boolean withUuid) {
+  private static SystemRow table(
+      SystemTables.Asked asked,
+      Storage table,
+      Map<TableName, List<TableName>> views,
+      boolean withUuid) {
     Engine engine = asked.engine();
-SystemRow row = defined(table.name(), table.uuid(), table.create(), withUuid);
+    SystemRow row = defined(table.name(), table.uuid(), table.create(), withUuid);
     boolean onDisk = table.table().isPresent() || table instanceof DistributedTable;
     if (table.table().isPresent()) {
       if (asked.wants("data_paths")) {
-row.set(
-          "data_paths", table.table().get().dataPaths().stream().map(path -> path + "/").toList());
-}
+        row.set(
+            "data_paths",
+            table.table().get().dataPaths().stream().map(path -> path + "/").toList());
+      }
       row.set("storage_policy", table.table().get().storagePolicy().name());
     } else if (onDisk) {
       row.set(
@@ -216,14 +236,14 @@ row.set(
         row.tuples("parameterized_view_parameters", parameters(view.create()));
       }
       if (asked.wants("as_select")) {
-row.set("as_select", Secrets.maskDefinition(oneLine(view.query().text(0))));
-}
+        row.set("as_select", Secrets.maskDefinition(oneLine(view.query().text(0))));
+      }
       if (asked.wants("total_rows")) {
-engine
-          .findTable(view.name())
-          .map(inner -> inner.storage().reader().knownRowCount())
-          .ifPresent(known -> known.ifPresent(rows -> row.set("total_rows", rows)));
-}
+        engine
+            .findTable(view.name())
+            .map(inner -> inner.storage().reader().knownRowCount())
+            .ifPresent(known -> known.ifPresent(rows -> row.set("total_rows", rows)));
+      }
       view.target()
           .ifPresent(
               target ->
@@ -258,11 +278,33 @@ engine
             .present()
             .flatMap(now -> now.history())
             .map(history -> history.version()));
-    if (asked.wants("total_rows", "total_bytes", "total_bytes_uncompressed", "parts", "active_parts", "total_marks")) { addTotals(table, asked.wants("total_bytes", "total_bytes_uncompressed"), row); }
-}
+    MUTATION_KINDS.forEach(
+        (column, kind) -> {
+          if (asked.wants(column)) {
+            row.set(column, unfinished(table, kind));
+          }
+        });
+    if (asked.wants(
+        "total_rows",
+        "total_bytes",
+        "total_bytes_uncompressed",
+        "parts",
+        "active_parts",
+        "total_marks")) {
+      addTotals(table, asked.wants("total_bytes", "total_bytes_uncompressed"), row);
+    }
+  }
 
-private static void addTotals(Table table, boolean withBytes, SystemRow row) {
-long rowsTotal = 0;
+  private static long unfinished(Table table, Pattern kind) {
+    return table.mutations().stream()
+        .filter(mutation -> !mutation.toDo().isEmpty())
+        .map(MutationInfo::commands)
+        .filter(commands -> commands.stream().anyMatch(one -> kind.matcher(one).lookingAt()))
+        .count();
+  }
+
+  private static void addTotals(Table table, boolean withBytes, SystemRow row) {
+    long rowsTotal = 0;
     long bytes = 0;
     long uncompressed = 0;
     long marks = 0;
@@ -273,11 +315,13 @@ long rowsTotal = 0;
         continue;
       }
       LoadedPart loaded = part.loaded().get();
-      
+
       rowsTotal += loaded.rowCount();
-      if (withBytes) { PartSizes sizes = PartSizes.of(loaded);
-bytes += sizes.onDisk();
-      uncompressed += sizes.uncompressed(); }
+      if (withBytes) {
+        PartSizes sizes = PartSizes.of(loaded);
+        bytes += sizes.onDisk();
+        uncompressed += sizes.uncompressed();
+      }
       marks += PartTables.marks(loaded);
       active++;
     }
@@ -317,10 +361,12 @@ bytes += sizes.onDisk();
   }
 
   private static List<SystemRow> columns(SystemTables.Asked asked) throws IOException {
-List<Storage> tables = Stream.concat(asked.storages("table").stream(), asked.temporary().stream()).toList();
-List<SystemRow> rows = ServedTables.rows(tables, (table, to) -> columns(asked, table, to));
-for (TableName table : BuiltInTables.all(asked.engine())) {
-if (!asked.allows("table", table)) { continue;
+    List<Storage> tables =
+        Stream.concat(asked.storages("table").stream(), asked.temporary().stream()).toList();
+    List<SystemRow> rows = ServedTables.rows(tables, (table, to) -> columns(asked, table, to));
+    for (TableName table : BuiltInTables.all(asked.engine())) {
+      if (!asked.allows("table", table)) {
+        continue;
       }
       int position = 0;
       for (SystemTables.SystemColumn column : BuiltInTables.columns(table)) {
@@ -344,7 +390,10 @@ if (!asked.allows("table", table)) { continue;
     Map<String, Column> written = new HashMap<>();
     table.create().columns().forEach(column -> written.put(column.name(), column));
     Map<String, long[]> sizes =
-        table.table().isPresent() && asked.wants("data_compressed_bytes", "data_uncompressed_bytes", "marks_bytes") ? sizes(asked.engine(), table.table().get()) : Map.of();
+        table.table().isPresent()
+                && asked.wants("data_compressed_bytes", "data_uncompressed_bytes", "marks_bytes")
+            ? sizes(asked.engine(), table.table().get())
+            : Map.of();
     Set<String> partition = named(definition.partitionKey());
     Set<String> sorting = named(definition.sortingKey());
     Set<String> primary = named(definition.primaryKey());
@@ -367,6 +416,9 @@ if (!asked.allows("table", table)) { continue;
       row.set("data_compressed_bytes", size[0]);
       row.set("data_uncompressed_bytes", size[1]);
       row.set("marks_bytes", size[2]);
+      if (asked.wants("serialization_hint")) {
+        row.set("serialization_hint", table.table().flatMap(own -> serializationHint(own, name)));
+      }
       Column as = written.get(name);
       if (as != null) {
         row.set("comment", as.comment().orElse(""));
@@ -381,6 +433,26 @@ if (!asked.allows("table", table)) { continue;
       row.set("is_in_sampling_key", sampling.contains(name));
       rows.add(row);
     }
+  }
+
+  /** How a merge of all parts would store a column; empty if none counts its defaults. */
+  private static Optional<String> serializationHint(Table table, String column) {
+    List<SerializationFile.Info> counted =
+        table.activeParts().stream()
+            .flatMap(
+                part ->
+                    part
+                        .loaded()
+                        .flatMap(LoadedPart::serialization)
+                        .flatMap(file -> file.info(column))
+                        .stream())
+            .toList();
+    double defaults = counted.stream().mapToDouble(SerializationFile.Info::defaultCount).sum();
+    double rows = counted.stream().mapToDouble(SerializationFile.Info::rowCount).sum();
+    return counted.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            defaults > rows * table.definition().settings().sparseRatio() ? "Sparse" : "Default");
   }
 
   private static Map<String, long[]> sizes(Engine engine, Table table) throws IOException {

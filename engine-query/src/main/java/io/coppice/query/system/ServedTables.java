@@ -17,11 +17,8 @@ final class ServedTables {
    * errors would fail the query and name them.
    */
   static boolean isAsked(SystemTables.Asked asked, TableName table) {
-    return asked.allows("table", table)
-        && SystemAccess.seesParts(asked, table);
+    return asked.allows("table", table) && SystemAccess.seesParts(asked, table);
   }
-
-  
 
   /** Adds what there is to say of a table. */
   interface OfTable<T> {

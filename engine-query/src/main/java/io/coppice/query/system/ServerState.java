@@ -3,7 +3,6 @@ package io.coppice.query.system;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
@@ -78,11 +77,12 @@ public record ServerState(
                             .server()
                             .map(server -> rows.apply(server.metrics, asked))
                             .orElse(List.of())));
-    Map.<String, Function<ServerState, List<SystemRow>>>of(
-            "processes", server -> server.processes.runningRows(),
-            "query_log", server -> server.processes.logRows())
-        .forEach(
-            (name, rows) -> sources.put(name, asked -> asked.server().map(rows).orElse(List.of())));
+    sources.put(
+        "processes",
+        asked -> asked.server().map(server -> server.processes.runningRows()).orElse(List.of()));
+    sources.put(
+        "query_log",
+        asked -> asked.server().map(server -> server.processes.logRows(asked)).orElse(List.of()));
   }
 
   static SystemRow row(Host host) {

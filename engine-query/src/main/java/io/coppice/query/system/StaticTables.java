@@ -83,6 +83,9 @@ final class StaticTables {
               .set("is_output", format.output())
               .set("supports_append", format.output() && format.canAppend())
               .set("supports_random_access", format.input() && format.wholeFile())
+              .set("supports_parallel_parsing", format.parsesOnThreads())
+              .set("has_schema_inference", format.hasStructure())
+              .set("supports_subsets_of_columns", format.namesItsColumns())
               .set("content_type", format.contentType())
               .set("is_tty_friendly", format.readable()));
     }

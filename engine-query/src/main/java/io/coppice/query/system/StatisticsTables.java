@@ -14,6 +14,7 @@ import io.coppice.merge.select.MergePool;
 import io.coppice.parts.inspect.PartSizes;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartState;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -21,10 +22,12 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 
 /** The tables that tell what happened and what is: errors, events, metrics, part_log. Stateless. */
 final class StatisticsTables {
@@ -147,7 +150,18 @@ final class StatisticsTables {
     row.set("merge_reason", merge.reason())
         .set("merge_algorithm", merge.algorithm())
         .set("merged_from", merge.sources().stream().map(PartName::text).toList())
-        .set("read_rows", merge.rowsRead());
+        .set("read_rows", merge.rowsRead())
+        .set("read_bytes", merge.bytesRead())
+        .set("peak_memory_usage", merge.peakMemoryBytes())
+        .counts(
+            "ProfileEvents",
+            Map.of(
+                "MergedRows",
+                merge.rowsRead(),
+                "MergedUncompressedBytes",
+                merge.bytesRead(),
+                "MergeTotalMilliseconds",
+                merge.durationMillis()));
     addOutcome(row, merge.durationMillis(), merge.failure());
   }
 
@@ -159,7 +173,9 @@ final class StatisticsTables {
             row.set("error", failure.code().number()).set("exception", failure.getMessage()));
   }
 
-  private static List<SystemRow> merges(SystemTables.Asked asked) throws IOException { return ServedTables.rows(asked.tables(),
+  private static List<SystemRow> merges(SystemTables.Asked asked) throws IOException {
+    return ServedTables.rows(
+        asked.tables(),
         (table, rows) -> {
           for (MergeInfo merge : table.merges()) {
             rows.add(withSources(asked, table, merge, merge(table, merge)));
@@ -167,8 +183,8 @@ final class StatisticsTables {
         });
   }
 
-  private static SystemRow withSources(SystemTables.Asked asked, Table table, MergeInfo merge, SystemRow row)
-      throws IOException {
+  private static SystemRow withSources(
+      SystemTables.Asked asked, Table table, MergeInfo merge, SystemRow row) throws IOException {
     Set<PartName> names = Set.copyOf(merge.sources());
     List<LoadedPart> sources =
         table.allParts().stream()
@@ -176,15 +192,20 @@ final class StatisticsTables {
             .flatMap(part -> part.loaded().stream())
             .toList();
     row.set("total_size_marks", sources.stream().mapToLong(PartTables::marks).sum());
-    row.set(
-        "total_size_bytes_uncompressed",
-        sources.stream().mapToLong(part -> PartSizes.of(part).uncompressed()).sum());
+    long totalBytes = sources.stream().mapToLong(part -> PartSizes.uncompressed(part)).sum();
+    double readBytes = totalBytes * merge.progress().share();
+    double kept =
+        merge.progress().rowsWritten() / (double) Math.max(1, merge.progress().rowsRead());
+    row.set("total_size_bytes_uncompressed", totalBytes)
+        .set("bytes_read_uncompressed", (long) readBytes)
+        .set("bytes_written_uncompressed", (long) (readBytes * kept));
     try {
       return sources.isEmpty() || !asked.wants("partition")
           ? row
           : row.set(
               "partition",
-              PartTables.partition(asked.engine(), table.definition(), sources.get(0), ZoneOffset.UTC));
+              PartTables.partition(
+                  asked.engine(), table.definition(), sources.get(0), ZoneOffset.UTC));
     } catch (NoSuchFileException e) {
       return row; // the merge has ended, and its sources are deleted
     }
@@ -208,6 +229,8 @@ final class StatisticsTables {
             .set("total_size_bytes_compressed", merge.sourceBytes())
             .set("rows_read", merge.progress().rowsRead())
             .set("rows_written", merge.progress().rowsWritten())
+            .set("memory_usage", merge.progress().usage().memoryBytes())
+            .set("thread_id", merge.progress().usage().threadId())
             .set("is_mutation", merge.mutation());
     return merge.mutation()
         ? row
@@ -215,7 +238,9 @@ final class StatisticsTables {
             .set("merge_algorithm", merge.progress().vertical() ? "Vertical" : "Horizontal");
   }
 
-  private static List<SystemRow> mutations(SystemTables.Asked asked) throws IOException { return ServedTables.rows(asked.tables(),
+  private static List<SystemRow> mutations(SystemTables.Asked asked) throws IOException {
+    return ServedTables.rows(
+        asked.tables(),
         (table, rows) ->
             table
                 .mutations()
@@ -259,11 +284,45 @@ final class StatisticsTables {
     return table.directory().describe(part.text()) + "/";
   }
 
-  private static List<SystemRow> partLog(SystemTables.Asked asked) {
+  private record PartitionOf(UUID table, String id) {}
+
+  /** The values of the logged partitions that still have a part. */
+  private static Map<PartitionOf, String> partitions(SystemTables.Asked asked) throws IOException {
+    Map<PartitionOf, String> values = new HashMap<>();
+    asked
+        .engine()
+        .statistics()
+        .parts()
+        .forEach(
+            event -> values.put(new PartitionOf(event.tableUuid(), event.part().partition()), ""));
+    ServedTables.rows(
+        asked.tables(),
+        (table, none) -> {
+          for (Part part : table.allParts()) {
+            PartitionOf key = new PartitionOf(table.uuid(), part.name().partition());
+            try {
+              if ("".equals(values.get(key)) && part.loaded().isPresent()) {
+                values.put(
+                    key,
+                    PartTables.partition(
+                        asked.engine(), table.definition(), part.loaded().get(), ZoneOffset.UTC));
+              }
+            } catch (NoSuchFileException e) {
+              // The part was deleted meanwhile. Another one may tell.
+            }
+          }
+        });
+    return values;
+  }
+
+  private static List<SystemRow> partLog(SystemTables.Asked asked) throws IOException {
+    Map<PartitionOf, String> partitions = asked.wants("partition") ? partitions(asked) : Map.of();
     List<SystemRow> rows = new ArrayList<>();
     String host = asked.wants("hostname") ? ContextFunctions.readHostName() : "";
     for (PartEvent event : asked.engine().statistics().parts()) {
-if (!asked.allows("table", event.table())) { continue; }
+      if (!asked.allows("table", event.table())) {
+        continue;
+      }
       SystemRow row =
           new SystemRow()
               .set("hostname", host)
@@ -284,6 +343,11 @@ if (!asked.allows("table", event.table())) { continue; }
               .set("disk_name", event.disk())
               .set("path_on_disk", event.path())
               .set("rows", event.rows())
+              .set("bytes_uncompressed", event.uncompressedBytes())
+              .set(
+                  "partition",
+                  partitions.getOrDefault(
+                      new PartitionOf(event.tableUuid(), event.part().partition()), ""))
               .set("size_in_bytes", event.bytes());
       event.merge().ifPresent(merge -> addMerge(row, merge));
       event.move().ifPresent(move -> addOutcome(row, move.durationMillis(), move.failure()));

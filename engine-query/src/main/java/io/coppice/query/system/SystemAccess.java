@@ -33,7 +33,7 @@ public final class SystemAccess {
   /** What tells of rows that the user may not read. */
   private static final Pattern OF_ROWS =
       Pattern.compile(
-          "total_.*|lifetime_(rows|bytes)|(active_)?parts|.*_bytes|element_count|bytes_allocated|last_exception");
+          "total_.*|lifetime_(rows|bytes)|(active_)?parts|.*_bytes|element_count|bytes_allocated|last_exception|serialization_hint");
 
   private enum Rule {
     /** Everybody reads all rows. */

@@ -1,6 +1,5 @@
 package io.coppice.query.system;
 
-import io.coppice.language.statement.TableName;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -10,6 +9,7 @@ import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.query.status.ServerStatus;
@@ -116,30 +116,34 @@ public final class SystemTables {
     }
 
     /** Whether any of some columns is read. Files and other servers are asked only then. */
-boolean wants(String... columns) {
-for (String column : columns) { if (wanted.test(column)) { return true; } }
-return false;
-}
+    boolean wants(String... columns) {
+      for (String column : columns) {
+        if (wanted.test(column)) {
+          return true;
+        }
+      }
+      return false;
+    }
 
-/** Whether a row with a value in a column of strings can meet the condition. */
-boolean allows(String column, String value) {
-return only.apply(column).map(values -> values.contains(value)).orElse(true);
-}
+    /** Whether a row with a value in a column of strings can meet the condition. */
+    boolean allows(String column, String value) {
+      return only.apply(column).map(values -> values.contains(value)).orElse(true);
+    }
 
-/** The same for a table, whose database is in {@code database}. */
-boolean allows(String column, TableName table) {
-return allows(column, table.table()) && allows("database", table.database().orElse(""));
-}
+    /** The same for a table, whose database is in {@code database}. */
+    boolean allows(String column, TableName table) {
+      return allows(column, table.table()) && allows("database", table.database().orElse(""));
+    }
 
-/** The open tables that a column may name: rows of others need not be made. */
-List<Storage> storages(String column) {
-return engine.storages().stream().filter(table -> allows(column, table.name())).toList();
-}
+    /** The open tables that a column may name: rows of others need not be made. */
+    List<Storage> storages(String column) {
+      return engine.storages().stream().filter(table -> allows(column, table.name())).toList();
+    }
 
-/** The MergeTree tables that the column {@code table} may name. */
-List<Table> tables() {
-return storages("table").stream().flatMap(storage -> storage.table().stream()).toList();
-}
+    /** The MergeTree tables that the column {@code table} may name. */
+    List<Table> tables() {
+      return storages("table").stream().flatMap(storage -> storage.table().stream()).toList();
+    }
   }
 
   /** Where the rows of a table come from. */

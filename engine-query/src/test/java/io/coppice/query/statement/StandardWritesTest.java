@@ -349,7 +349,9 @@ class StandardWritesTest {
     Runnable altering =
         () -> {
           try {
-            other.update(alter);
+            for (String one : alter.split(";", -1)) {
+              other.update(one);
+            }
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }
@@ -415,6 +417,30 @@ class StandardWritesTest {
           .hasMessageContaining("column z");
       assertThat(numbers("SELECT z FROM t")).isEmpty();
     }
+  }
+
+  /** Regression: the check knew a column only by the name that it was added under. */
+  @Test
+  void aRenameDoesNotHideANewColumnFromARunningInsert() throws Exception {
+    run("CREATE TABLE one (n INT NOT NULL)", "INSERT INTO one VALUES (0)");
+    for (String changes :
+        List.of(
+            "ADD COLUMN y INT NOT NULL; DROP COLUMN z; RENAME COLUMN y TO z",
+            "DROP COLUMN z; ADD COLUMN y INT MATERIALIZED 1 / a; RENAME COLUMN y TO z",
+            "RENAME COLUMN z TO y; ADD COLUMN z INT NOT NULL")) {
+      run("CREATE OR REPLACE TABLE t (a INT, z INT)");
+      assertThatThrownBy(
+              () ->
+                  runBeside(
+                      "INSERT INTO t SELECT meanwhile(n), 5 FROM one",
+                      "ALTER TABLE t " + changes.replace(";", "; ALTER TABLE t")),
+              changes)
+          .hasMessageContaining("column z");
+      assertThat(numbers("SELECT z FROM t")).isEmpty();
+    }
+    runBeside(
+        "INSERT INTO t SELECT meanwhile(n), 5, 6 FROM one", "ALTER TABLE t RENAME COLUMN z TO w");
+    assertThat(numbers("SELECT w FROM t")).containsExactly(6);
   }
 
   @Test

@@ -98,6 +98,47 @@ class SystemTablesTest {
         .isEqualTo("NewPart\tt\tall_1_1_0\t2\nRemovePart\tt\tall_1_1_0\t2");
   }
 
+  /** Regression: these columns held 0 or an empty text. */
+  @Test
+  void mergesMutationsAndFormatsAreDescribed() throws IOException {
+    session.update(
+        "CREATE TABLE t (a Int64, z Int64, p String) ENGINE = MergeTree PARTITION BY p ORDER BY a");
+    session.update("INSERT INTO t SELECT number, 0, 'x' FROM numbers(100)");
+    session.update("INSERT INTO t SELECT number, 0, 'x' FROM numbers(50)");
+    session.update("OPTIMIZE TABLE t FINAL");
+    assertThat(
+            text(
+                "SELECT partition, ProfileEvents['MergedRows'], peak_memory_usage > 0, bytes_uncompressed > 1200, read_bytes = (SELECT sum(bytes_uncompressed) FROM system.part_log WHERE event_type = 'NewPart') FROM system.part_log WHERE event_type = 'MergeParts'"))
+        .isEqualTo("x\t150\t1\t1\t1");
+    assertThat(text("SELECT serialization_hint FROM system.columns WHERE table IN (SELECT 't')"))
+        .isEqualTo("Default\nSparse\nDefault");
+    session.update("SYSTEM STOP MERGES t");
+    session.update("ALTER TABLE t UPDATE z = 1 WHERE a = 1 SETTINGS mutations_sync = 0");
+    assertThat(
+            text(
+                "SELECT active_on_fly_data_mutations, active_on_fly_alter_mutations FROM system.tables WHERE name = 't'"))
+        .isEqualTo("1\t0");
+    assertThat(
+            text(
+                "SELECT name, supports_parallel_parsing, has_schema_inference, supports_subsets_of_columns FROM system.formats WHERE name IN ('CSV', 'JSONEachRow', 'RowBinary') ORDER BY name"))
+        .isEqualTo("CSV\t0\t1\t0\nJSONEachRow\t1\t1\t1\nRowBinary\t0\t0\t0");
+  }
+
+  /** The names and texts are those that ClickHouse 26.7 wrote for these statements. */
+  @Test
+  void workloadsAreStoredInClickHousesFiles() throws IOException {
+    session.update("CREATE WORKLOAD all SETTINGS max_concurrent_queries=1");
+    session.update("CREATE WORKLOAD `s-x` IN all SETTINGS priority = -1, max_speed = '10Mi'");
+    assertThat(directory.resolve("workload/workload_all.sql"))
+        .content()
+        .isEqualTo("CREATE WORKLOAD `all` SETTINGS max_concurrent_queries = 1\n");
+    assertThat(directory.resolve("workload/workload_s%2Dx.sql"))
+        .content()
+        .isEqualTo("CREATE WORKLOAD `s-x` IN `all` SETTINGS priority = -1, max_speed = '10Mi'\n");
+    assertThatThrownBy(() -> session.update("CREATE RESOURCE slots (QUERY)"))
+        .isInstanceOf(EngineException.class);
+  }
+
   @Test
   void namesAreLookedUpAsElsewhere() throws IOException {
     session.execute("USE system").close();

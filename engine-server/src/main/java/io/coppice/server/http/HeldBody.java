@@ -31,10 +31,13 @@ final class HeldBody extends OutputStream {
   private boolean broken;
   private boolean dropping;
 
-  /** With {@code whole}, all is held back, beyond a megabyte in a file. */
+  /**
+   * With {@code whole}, all is held back, beyond a megabyte in a file. So it is over HTTP/1.0,
+   * where a cut would look like the end.
+   */
   HeldBody(Response response, boolean whole, Runnable beforeSending) {
     this.response = response;
-    this.whole = whole;
+    this.whole = whole || !hasChunks();
     this.beforeSending = beforeSending;
   }
 
@@ -129,6 +132,9 @@ final class HeldBody extends OutputStream {
    */
   ByteBuffer finish() throws IOException {
     if (spool != null) {
+      if (!hasChunks() && !response.isCommitted()) {
+        response.getHeaders().put(HttpHeader.CONTENT_LENGTH, spool.size() + held.size());
+      }
       spool.position(0);
       for (ByteBuffer piece = ByteBuffer.allocate(HELD_BYTES);
           spool.read(piece) > 0;

@@ -287,7 +287,14 @@ final class NativeQuery implements AutoCloseable {
             Admission.queryId(Optional.of(initialId.isEmpty() ? caller.queryId() : initialId)));
     ProcessList.Client sender =
         new ProcessList.Client(
-            "", client.hello().name(), "", "", client.revision(), caller.distributedDepth());
+            "",
+            client.hello().name(),
+            "",
+            "",
+            client.revision(),
+            caller.distributedDepth(),
+            client.hello().major(),
+            client.hello().minor());
     listed = Optional.of(caller.server().processes().begin(origin, cancellation).from(sender));
   }
 

@@ -382,6 +382,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     if (QueryKeys.STANDARD_SQL.in(settings)) {
       localInserts.addedChecks().checkAlter(commands, mutating.hasUnfinished());
     }
+    localInserts.addedChecks().followRenames(commands);
 
     List<List<Alter.Command>> mutations = new ArrayList<>();
     Map<String, String> missed = Map.of();

@@ -432,7 +432,8 @@ final class ReplicaStore implements LocalTable {
                     task.progress().rowsRead(),
                     task.progress().rowsWritten(),
                     task.progress().share(),
-                    false),
+                    false,
+                    task.usage()),
             () -> {
               between.run();
               return task.advance();

@@ -59,6 +59,8 @@ public final class EngineResources {
   /** The default limit of the cache of columns. */
   public static final long COLUMN_CACHE_BYTES = Math.min(1L << 30, Heap.budgetBytes() / 4);
 
+  private volatile boolean viewsStartStopped;
+
   private static final int MOVE_THREADS = 8;
 
   private final EngineConfig config;
@@ -446,5 +448,14 @@ public final class EngineResources {
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Whether a refreshable view waits for SYSTEM START VIEW when it is opened. */
+  public boolean viewsStartStopped() {
+    return viewsStartStopped;
+  }
+
+  public void startViewsStopped(boolean stopped) {
+    viewsStartStopped = stopped;
   }
 }

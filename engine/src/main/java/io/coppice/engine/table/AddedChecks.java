@@ -147,6 +147,30 @@ public final class AddedChecks {
                         .contains(Expression.Identifier.of(add.column().name())));
   }
 
+  /** Notes the new names that an ALTER, in any mode, gives to added columns. */
+  public void followRenames(List<Alter.Command> commands) {
+    for (Alter.Command command : commands) {
+      if (command instanceof Alter.RenameColumn rename && columns.contains(rename.from())) {
+        columns.add(rename.to());
+      }
+    }
+  }
+
+  /** The present names of the columns that an insert began with. */
+  private static Set<String> known(TableState.Present begun, List<Alter.Command> missed) {
+    Set<String> known = new HashSet<>();
+    begun.definition().columns().forEach(column -> known.add(column.name()));
+    for (Alter.Command command : missed) {
+      if (command instanceof Alter.RenameColumn rename && known.remove(rename.from())) {
+        known.add(rename.to());
+      } else if (command instanceof Alter.DropElement drop
+          && drop.element() == Alter.Element.COLUMN) {
+        known.remove(drop.name());
+      }
+    }
+    return known;
+  }
+
   /** Throws if a new part violates a constraint that was added since its insert began. */
   public void checkInserted(TableState.Present begun, String directory, PartName name)
       throws IOException {
@@ -157,10 +181,13 @@ public final class AddedChecks {
         require(constraint, Scan.of(open(directory, name)).table(table.definition()));
       }
     }
+    if (columns.isEmpty()) {
+      return;
+    }
+    List<Alter.Command> missed = table.mutations().changesSince(begun.lastMutation(), name);
+    Set<String> known = known(begun, missed);
     for (ColumnDefinition column : table.definition().columns()) {
-      if (columns.contains(column.name())
-          && column.stored()
-          && begun.definition().column(column.name()).isEmpty()) {
+      if (columns.contains(column.name()) && column.stored() && !known.contains(column.name())) {
         LoadedPart part = open(directory, name);
         if (column.expression().isPresent()) {
           new ConversionCheck(part, table.allocator())

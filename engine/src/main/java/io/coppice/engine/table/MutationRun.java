@@ -85,7 +85,8 @@ final class MutationRun implements BackgroundTask {
         sourceBytes,
         startedMillis,
         elapsedNanos,
-        new MergeTask.Progress(done.rowsRead(), done.rowsWritten(), done.share(), false));
+        new MergeTask.Progress(
+            done.rowsRead(), done.rowsWritten(), done.share(), false, task.usage()));
   }
 
   @Override

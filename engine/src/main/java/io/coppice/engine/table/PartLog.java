@@ -11,6 +11,7 @@ import io.coppice.engine.PartInfo;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.storage.MoveInfo;
+import io.coppice.parts.inspect.PartSizes;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
@@ -25,7 +26,7 @@ public final class PartLog implements PartSet.Listener {
   private final TimeSource time;
 
   /** Merges whose result is about to become active, by the result's name. */
-  private final Map<PartName, MergeInfo> merged = new ConcurrentHashMap<>();
+  private final Map<PartName, PartEvent.Merge> merged = new ConcurrentHashMap<>();
 
   public PartLog(TableState table) {
     this.table = table;
@@ -35,7 +36,7 @@ public final class PartLog implements PartSet.Listener {
 
   /** Announces the result of a merge before it becomes active. */
   public void merged(MergeInfo merge) {
-    merged.put(merge.result(), merge);
+    merged.put(merge.result(), described(merge, Optional.empty()));
   }
 
   /** Withdraws the results that another part has made needless, for example a fetched one. */
@@ -50,9 +51,9 @@ public final class PartLog implements PartSet.Listener {
 
   @Override
   public void activated(Part part) {
-    MergeInfo merge = merged.remove(part.name());
+    PartEvent.Merge merge = merged.remove(part.name());
     if (merge != null) {
-      note(PartEvent.Kind.MERGE_PARTS, part, Optional.of(described(merge, Optional.empty())));
+      note(PartEvent.Kind.MERGE_PARTS, part, Optional.of(merge));
       return;
     }
     boolean mutated = part.name().mutation() > 0 && !part.name().patch();
@@ -109,17 +110,32 @@ public final class PartLog implements PartSet.Listener {
             info.sizeBytes(),
             merge,
             disk.disk().name(),
-            move));
+            move,
+            PartSizes.uncompressed(part.loaded().get())));
   }
 
-  private static PartEvent.Merge described(MergeInfo info, Optional<EngineException> failure) {
+  private PartEvent.Merge described(MergeInfo info, Optional<EngineException> failure) {
+    long sourceBytes =
+        info.sources().stream()
+            .flatMap(
+                name ->
+                    table
+                        .partSet()
+                        .covering(name)
+                        .filter(part -> part.name().equals(name))
+                        .flatMap(Part::loaded)
+                        .stream())
+            .mapToLong(part -> PartSizes.uncompressed(part))
+            .sum();
     return new PartEvent.Merge(
         info.kind().text(),
         info.progress().vertical() ? "Vertical" : "Horizontal",
         info.sources(),
         info.elapsedNanos() / 1_000_000,
         info.progress().rowsRead(),
-        failure);
+        failure,
+        failure.isEmpty() ? sourceBytes : (long) (sourceBytes * info.progress().share()),
+        info.progress().usage().peakMemoryBytes());
   }
 
   /** Puts a merge that failed into the part log. */

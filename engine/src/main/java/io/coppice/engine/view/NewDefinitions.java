@@ -168,6 +168,15 @@ public final class NewDefinitions {
     return sorting;
   }
 
+  /** Whether a new table would combine all its rows, because its key was left out. */
+  public static boolean combinesWithoutKey(CreateTable create) {
+    return create.engine().isPresent()
+        && create.orderBy().isEmpty()
+        && create.primaryKey().isEmpty()
+        && create.source().filter(CreateTable.Source.Like.class::isInstance).isEmpty()
+        && needsKeys(create);
+  }
+
   private static EngineException lacksOrder(CreateTable create, String why) {
     return EngineException.of(
         ErrorCode.BAD_ARGUMENTS, "table %s needs an ORDER BY, because %s", create.table(), why);
