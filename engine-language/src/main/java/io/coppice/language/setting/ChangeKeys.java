@@ -32,7 +32,7 @@ public final class ChangeKeys {
       KEYS.flag(
           "allow_suspicious_primary_key",
           false,
-          "Allows an engine that combines rows without ORDER BY or PRIMARY KEY. All rows of a partition then become one.");
+          "Allows an engine that combines rows without ORDER BY or PRIMARY KEY. A Replacing table then keeps one row of each partition.").with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Boolean> COPPICE_IGNORE_PERSISTENT =
       KEYS.flag(
               "coppice_ignore_persistent",
@@ -43,7 +43,7 @@ public final class ChangeKeys {
       KEYS.flag(
           "stop_refreshable_materialized_views_on_startup",
           false,
-          "A new refreshable view waits for SYSTEM START VIEW. In the profile default of a server's configuration, it holds for each view that the server opens.");
+          "A new refreshable view waits for SYSTEM START VIEW. In the profile default of a server's configuration, it holds for each view that the server opens.").with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Boolean> MATERIALIZE_TTL_AFTER_MODIFY =
       KEYS.flag(
           "materialize_ttl_after_modify",

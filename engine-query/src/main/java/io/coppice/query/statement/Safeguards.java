@@ -126,7 +126,7 @@ final class Safeguards {
         && !ChangeKeys.ALLOW_SUSPICIOUS_PRIMARY_KEY.in(context.settings())) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
-          "table %s needs an ORDER BY, because %s would combine all its rows; if that is meant, write ORDER BY tuple() or set %s = 1",
+          "table %s needs an ORDER BY, because %s combines rows by that key; if an empty key is meant, write ORDER BY tuple() or set %s = 1",
           create.name().text(),
           create.engineName(),
           ChangeKeys.ALLOW_SUSPICIOUS_PRIMARY_KEY);

@@ -62,7 +62,8 @@ class NarrowQueriesTest {
     open(EngineConfig.on(disk));
     disk.forgetReads();
     for (SystemTables.SystemTable table : SystemTables.all()) {
-      if (!table.name().equals("zookeeper")) { // which needs a path and a keeper
+      // The rows of these two are znodes and files.
+if (!table.name().matches("zookeeper|coppice_removal_marks")) {
         text("SELECT count() FROM system." + table.name());
         assertThat(disk.pathsRead()).as(table.name()).isEmpty();
       }
@@ -106,17 +107,19 @@ class NarrowQueriesTest {
   void otherTablesAddLittleToAQueryAboutOne() throws IOException {
     open(EngineConfig.on(new SimDisk(1)));
     session.update("SET max_threads = 1");
-    List<String> queries =
+    // Only the definitions of all tables tell which of them depend on one.
+String all = "SELECT * EXCEPT ('^loading_') FROM system.";
+List<String> queries =
         new ArrayList<>(
             List.of(
-                "SELECT * FROM system.tables WHERE name = 't'",
+                all + "tables WHERE name = 't'",
                 "SELECT * FROM information_schema.columns WHERE table_name = 't'",
                 "SELECT * FROM information_schema.tables WHERE TABLE_SCHEMA = 'default'",
                 "SHOW FULL TABLES",
                 "SHOW COLUMNS FROM t",
                 "SHOW INDEX FROM t"));
     for (SystemTables.SystemTable table : aboutTables()) {
-      queries.add("SELECT * FROM system." + table.name() + " WHERE database = currentDatabase()");
+      queries.add(all + table.name() + " WHERE database = currentDatabase()");
     }
     Map<String, Long> before = new HashMap<>();
     for (String query : queries) {

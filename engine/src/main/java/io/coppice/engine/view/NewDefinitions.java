@@ -168,7 +168,7 @@ public final class NewDefinitions {
     return sorting;
   }
 
-  /** Whether a new table would combine all its rows, because its key was left out. */
+  /** Whether a new table has an engine that combines rows by their key, and names no key. */
   public static boolean combinesWithoutKey(CreateTable create) {
     return create.engine().isPresent()
         && create.orderBy().isEmpty()
