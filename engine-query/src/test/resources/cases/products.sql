@@ -325,3 +325,34 @@ SELECT count() FROM (SELECT * FROM system.numbers LIMIT 5) WHERE number > 2;
 -- 0
 -- 18446744073709551000
 -- 2
+
+-- case other_spellings: lists of columns, FORCE, and settings behind SHOW
+CREATE TABLE t (k Int8, p Tuple(a Int8, b String)) ENGINE = ReplacingMergeTree ORDER BY k;
+INSERT INTO t VALUES (1, (2, 'x'));
+INSERT INTO t VALUES (1, (3, 'y'));
+OPTIMIZE TABLE t FORCE;
+SELECT p.*, p.* EXCEPT (a), COLUMNS(p, k), plus(COLUMNS(k, k)) FROM t;
+SELECT `p.b` FROM (SELECT p.* FROM t);
+SELECT k.* FROM t;
+SHOW TABLES SETTINGS max_threads = 1;
+SHOW SETTING max_block_size SETTINGS max_block_size = 7;
+DESCRIBE t FORMAT TSV SETTINGS colour = 1;
+-- expect:
+-- 3	y	y	(3,'y')	1	2
+-- y
+-- error 47
+-- t
+-- 7
+-- error 115
+
+-- case precisions_and_origins: further arguments of toDateTime and toStartOfInterval
+SELECT toDateTime(1.5, 3), toDateTime('2020-01-02 03:04:05', 0, 'Asia/Tokyo') AS t, toUInt32(t), toDateTime(1, 1, 'Asia/Tokyo');
+SELECT toStartOfInterval(if(number, NULL, toDateTime('2023-01-01 14:45:00')), INTERVAL 1 MINUTE, toDateTime('2023-01-01 14:35:30')) FROM numbers(2);
+SELECT toStartOfInterval(toDateTime(5), INTERVAL 1 HOUR, toDateTime(6));
+SELECT toStartOfInterval(toDateTime(5), INTERVAL 1 MONTH, toDateTime(1));
+-- expect:
+-- 1970-01-01 00:00:01.500	2020-01-02 03:04:05	1577901845	1970-01-01 09:00:01.0
+-- 2023-01-01 14:44:30
+-- \N
+-- error 395
+-- error 48

@@ -100,7 +100,7 @@ statement
   | tableStatement
   | renameStatement
   | alter
-  | showStatement
+  | showStatement (SETTINGS setting (',' setting)*)?
   | describeStatement
   | otherStatement
   ;
@@ -371,7 +371,7 @@ tableStatement
     (SETTINGS setting (',' setting)*)?                                         # truncateTable
   | CHECK TABLE tableName (PARTITION partition | PART STRING)?
     (SETTINGS setting (',' setting)*)? (FORMAT formatName)?                    # checkTable
-  | OPTIMIZE TABLE tableName onCluster? (PARTITION partition)? FINAL?
+  | OPTIMIZE TABLE tableName onCluster? (PARTITION partition)? (FINAL | {nextIs("FORCE")}? force=ID)?
     (DEDUPLICATE (BY arguments)?)? CLEANUP? (SETTINGS setting (',' setting)*)? # optimizeTable
   | DELETE FROM tableName tableAlias? onCluster? (IN PARTITION partition)? (WHERE expression)?
     (SETTINGS setting (',' setting)*)?                                         # deleteRows
@@ -474,7 +474,8 @@ showFilter: (NOT? kind=(LIKE | ILIKE) STRING)? (WHERE expression)? (LIMIT NUMBER
 
 describeStatement
   : (DESCRIBE | DESC) TABLE? (tableName | tableFunction | STRING | '(' selectUnion ')')
-    (SETTINGS setting (',' setting)*)? (FORMAT formatName)?                    # describeTable
+    (SETTINGS setting (',' setting)*)?
+    (FORMAT formatName (SETTINGS setting (',' setting)*)?)?                    # describeTable
   | EXISTS (tableKind | DATABASE)? tableName (FORMAT formatName)?              # existsTable
   ;
 

@@ -46,6 +46,7 @@ import io.coppice.language.statement.UndropTable;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.language.statement.UseDatabase;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -116,7 +117,11 @@ final class StatementBuilder {
       return alter(node.alter());
     }
     if (node.showStatement() != null) {
-      return show(node.showStatement());
+      Show show = show(node.showStatement());
+      Map<String, Literal> settings = new LinkedHashMap<>(show.settings());
+      settings.putAll(expressions.settings(node.setting()));
+      return new Show(
+          show.kind(), show.full(), show.name(), show.filter(), show.format(), settings);
     }
     return node.describeStatement() != null
         ? describe(node.describeStatement())
@@ -325,7 +330,7 @@ final class StatementBuilder {
           new OptimizeTable(
               QueryBuilder.tableName(optimize.tableName()),
               optionalPartition(optimize.partition(), null),
-              optimize.FINAL() != null,
+              optimize.FINAL() != null || optimize.force != null,
               optimize.DEDUPLICATE() != null,
               expressions.arguments(optimize.arguments()),
               optimize.CLEANUP() != null,
@@ -739,7 +744,7 @@ final class StatementBuilder {
 
   // SHOW, DESCRIBE, EXISTS and the rest
 
-  private Statement show(ClickHouseParser.ShowStatementContext node) {
+  private Show show(ClickHouseParser.ShowStatementContext node) {
     if (node instanceof ClickHouseParser.ShowCreateContext create) {
       boolean database = create.DATABASE() != null;
       return new Show(

@@ -30,9 +30,10 @@ public final class ChangeKeys {
           "Allows LowCardinality of numbers, dates and other small values.");
   public static final SettingKey<Boolean> ALLOW_SUSPICIOUS_PRIMARY_KEY =
       KEYS.flag(
-          "allow_suspicious_primary_key",
-          false,
-          "Allows an engine that combines rows without ORDER BY or PRIMARY KEY. A Replacing table then keeps one row of each partition.").with(SettingKey.Trait.READONLY_MAY_CHANGE);
+              "allow_suspicious_primary_key",
+              false,
+              "Allows an engine that combines rows without ORDER BY or PRIMARY KEY. A Replacing table then keeps one row of each partition.")
+          .with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Boolean> COPPICE_IGNORE_PERSISTENT =
       KEYS.flag(
               "coppice_ignore_persistent",
@@ -41,9 +42,10 @@ public final class ChangeKeys {
           .with(SettingKey.Trait.OWN);
   public static final SettingKey<Boolean> STOP_REFRESHABLE_MATERIALIZED_VIEWS_ON_STARTUP =
       KEYS.flag(
-          "stop_refreshable_materialized_views_on_startup",
-          false,
-          "A new refreshable view waits for SYSTEM START VIEW. In the profile default of a server's configuration, it holds for each view that the server opens.").with(SettingKey.Trait.READONLY_MAY_CHANGE);
+              "stop_refreshable_materialized_views_on_startup",
+              false,
+              "A new refreshable view waits for SYSTEM START VIEW. In the profile default of a server's configuration, it holds for each view that the server opens.")
+          .with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Boolean> MATERIALIZE_TTL_AFTER_MODIFY =
       KEYS.flag(
           "materialize_ttl_after_modify",

@@ -24,10 +24,11 @@ public final class ServerKeys {
       KEYS.flag("log_queries", true, "A server keeps the statement in system.query_log.");
   public static final SettingKey<String> LOG_QUERIES_MIN_TYPE =
       KEYS.choice(
-          "log_queries_min_type",
-          "LogQueriesType",
-          "QUERY_START|QUERY_FINISH|EXCEPTION_BEFORE_START|EXCEPTION_WHILE_PROCESSING",
-          "The first of these types of rows that system.query_log shows for the statement.");
+              "log_queries_min_type",
+              "LogQueriesType",
+              "QUERY_START|QUERY_FINISH|EXCEPTION_BEFORE_START|EXCEPTION_WHILE_PROCESSING",
+              "The first of these types of rows that system.query_log shows for the statement.")
+          .with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Duration> RECEIVE_TIMEOUT =
       KEYS.seconds(
           "receive_timeout",

@@ -114,7 +114,9 @@ final class WideTimes {
       return new FunctionCall("toDate32", List.of(), changed, false);
     }
     if (name.equals("toDateTime") || name.equals("fromUnixTimestamp")) {
-      changed.add(1, Literal.IntegerLiteral.of(0));
+      if (changed.size() < 2 || !(changed.get(1).bare() instanceof Literal.IntegerLiteral)) {
+        changed.add(1, Literal.IntegerLiteral.of(0));
+      }
       return new FunctionCall("toDateTime64", List.of(), changed, false);
     }
     Expression same = new FunctionCall(call.name(), call.parameters(), changed, call.operator());

@@ -387,27 +387,31 @@ public final class NameResolver {
     if (item instanceof Asterisk) {
       return expand(new Columns(Optional.empty(), Optional.empty(), List.of(), List.of()));
     }
+    if (listsColumns(item)) {
+      return ((FunctionCall) item).arguments();
+    }
     if (!(item instanceof Columns columns)) {
       return TupleExpansion.of(item).map(this::elements).orElseGet(() -> List.of(item));
     }
-    columns
-        .qualifier()
-        .filter(
-            q -> source.qualifiers().stream().noneMatch(name -> String.join(".", name).equals(q)))
-        .ifPresent(
-            q -> {
-              throw EngineException.of(
-                  ErrorCode.UNKNOWN_IDENTIFIER, "%s: nothing is named %s here", item.text(), q);
-            });
+    Optional<List<Map.Entry<String, Aliased>>> ofTuple =
+        columns
+            .qualifier()
+            .filter(
+                q ->
+                    source.qualifiers().stream()
+                        .noneMatch(name -> String.join(".", name).equals(q)))
+            .map(this::elementsOfColumn);
     Optional<Regex> pattern = columns.matching().map(Regex::of);
     List<Regex> excepted = columns.exceptMatching().stream().map(Regex::of).toList();
     List<Expression> found = new ArrayList<>();
     List<Map.Entry<String, Aliased>> all =
-        source instanceof JoinedRelation joined
-            ? joined.expand(columns.qualifier(), aliases.keySet())
-            : source.visible().stream()
-                .map(one -> Map.entry(one.name(), named(one.name())))
-                .toList();
+        ofTuple.isPresent()
+            ? ofTuple.get()
+            : source instanceof JoinedRelation joined
+                ? joined.expand(columns.qualifier(), aliases.keySet())
+                : source.visible().stream()
+                    .map(one -> Map.entry(one.name(), named(one.name())))
+                    .toList();
     for (Map.Entry<String, Aliased> column : all) {
       String name = RepeatedNames.shown(column.getKey());
       if (columns.except().contains(name)
@@ -423,6 +427,30 @@ public final class NameResolver {
       found.add(applied(columns.applied(), value));
     }
     return found;
+  }
+
+  /** Whether an expression is {@code COLUMNS(a, b)}. */
+  private static boolean listsColumns(Expression item) {
+    return item instanceof FunctionCall call
+        && call.name().equalsIgnoreCase("COLUMNS")
+        && !call.arguments().isEmpty()
+        && call.arguments().stream().allMatch(Identifier.class::isInstance);
+  }
+
+  /** What {@code column.*} stands for, by the names of the tuple's elements. */
+  private List<Map.Entry<String, Aliased>> elementsOfColumn(String column) {
+    DataType type = source.types().get(column);
+    if (type == null || !type.bare().isTuple() || aliases.containsKey(column)) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_IDENTIFIER,
+          "%s.*: nothing is named %s here, as a table or a column of tuples",
+          column,
+          column);
+    }
+    return new TupleExpansion(Identifier.of(column), Optional.of(column))
+        .elements(type).stream()
+            .map(one -> Map.entry(one.alias().substring(column.length() + 1), one))
+            .toList();
   }
 
   private List<Expression> elements(TupleExpansion expansion) {
@@ -843,6 +871,7 @@ public final class NameResolver {
       }
       if (argument instanceof Asterisk
           || argument instanceof Columns
+          || listsColumns(argument)
           || TupleExpansion.of(argument).isPresent()) {
         boolean inScope = usesParameter(argument);
         expand(argument)

@@ -66,7 +66,7 @@ record NumberRange(BigInteger min, BigInteger max) {
   }
 
   private NumberRange within(NumberRange other) {
-    return new NumberRange(min.max(other.min), max.min(other.max));
+    return new NumberRange(/* min= */ min.max(other.min), /* max= */ max.min(other.max));
   }
 
   private NumberRange around(NumberRange other) {

@@ -63,7 +63,7 @@ class NarrowQueriesTest {
     disk.forgetReads();
     for (SystemTables.SystemTable table : SystemTables.all()) {
       // The rows of these two are znodes and files.
-if (!table.name().matches("zookeeper|coppice_removal_marks")) {
+      if (!table.name().matches("zookeeper|coppice_removal_marks")) {
         text("SELECT count() FROM system." + table.name());
         assertThat(disk.pathsRead()).as(table.name()).isEmpty();
       }
@@ -108,8 +108,8 @@ if (!table.name().matches("zookeeper|coppice_removal_marks")) {
     open(EngineConfig.on(new SimDisk(1)));
     session.update("SET max_threads = 1");
     // Only the definitions of all tables tell which of them depend on one.
-String all = "SELECT * EXCEPT ('^loading_') FROM system.";
-List<String> queries =
+    String all = "SELECT * EXCEPT ('^loading_') FROM system.";
+    List<String> queries =
         new ArrayList<>(
             List.of(
                 all + "tables WHERE name = 't'",

@@ -114,7 +114,7 @@ public final class ConversionFunctions {
         ZONE_FOR_NUMBERS);
     passing.add(
         "toDateTime(Text(DateTime)) | (UInt32) | (Date, const 'Europe/Berlin')",
-        "Converts to DateTime, in an optional zone.",
+        "Converts to DateTime, in an optional zone. A precision above 0 before the zone gives a DateTime64.",
         "toDateTime(86400, 'Asia/Tokyo') => '1970-01-02 09:00:00'",
         ConversionFunctions::toDateTime,
         ZONE);
@@ -300,13 +300,15 @@ public final class ConversionFunctions {
   }
 
   private static Resolved toDateTime(Call call) {
-    call.requireCount(1, 2);
-    if (call.count() == 2 && call.type(1).isInteger()) {
-      throw call.illegalType(1);
+    boolean scaled = call.count() > 1 && call.type(1).isInteger();
+    if (scaled && call.constantLong(1) != 0) {
+      return toDateTime64(call);
     }
+    int zoneAt = scaled ? 2 : 1;
+    call.requireCount(1, zoneAt + 1);
     Optional<String> zone =
-        call.count() == 2
-            ? Optional.of(Types.checkedZone(call.constantText(1)))
+        call.count() > zoneAt
+            ? Optional.of(Types.checkedZone(call.constantText(zoneAt)))
             : call.type(0).withoutNullable().zone();
     return converting(call, new DateTimeType(zone));
   }

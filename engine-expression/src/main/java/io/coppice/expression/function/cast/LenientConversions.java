@@ -110,6 +110,9 @@ final class LenientConversions {
 
   /** The type that the plain function gives, its first argument being text. */
   private static DataType target(Call call, String base, int count) {
+    if (base.equals("toDateTime") && count > 1 && call.type(1).isInteger()) {
+      throw call.illegalType(1); // it could be meant as a default, or as a precision
+    }
     List<Argument> arguments = new ArrayList<>(call.arguments().subList(0, count));
     if (!arguments.isEmpty()) {
       arguments.set(0, new Argument(PlainType.STRING, Optional.empty()));

@@ -245,7 +245,12 @@ public final class CalendarFunctions {
         "toDateTime32(Text(DateTime))",
         "As `toDateTime`.",
         "toDateTime32(60) => '1970-01-01 00:01:00'",
-        call -> call.resolveAs("toDateTime"),
+        call -> {
+          if (call.count() > 1 && call.type(1).isInteger()) {
+            throw call.illegalType(1);
+          }
+          return call.resolveAs("toDateTime");
+        },
         ZONE_FOR_DATES);
     zoned.add(
         "parseDateTime32BestEffort(Text(DateTime))",

@@ -9,6 +9,7 @@ import io.coppice.expression.call.Function.Resolved;
 import io.coppice.expression.call.TimeOrder;
 import io.coppice.expression.convert.Conversions;
 import io.coppice.expression.convert.TimeConversions;
+import io.coppice.expression.function.Formulas;
 import io.coppice.expression.scalar.Calendar;
 import io.coppice.expression.scalar.Divisor;
 import io.coppice.expression.scalar.Types;
@@ -333,9 +334,34 @@ final class TimeRounding {
       throw EngineException.of(
           ErrorCode.ARGUMENT_OUT_OF_BOUND, "toStartOfInterval: the interval must be positive");
     }
+    if (call.count() == 3 && call.type(2).isDateOrInstant()) {
+      return fromOrigin(call, interval.unit(), count);
+    }
     Calendar calendar = TimeFunctions.calendar(call, 2);
 
     return truncating(call, interval.unit(), count, calendar, 2, false);
+  }
+
+  private static Resolved fromOrigin(Call call, Unit unit, long count) {
+    long seconds =
+        switch (unit) {
+          case SECOND -> 1;
+          case MINUTE -> 60;
+          case HOUR -> 3600;
+          default -> 0;
+        };
+    if (seconds == 0 || !call.type(0).isDateTime() || !call.type(2).isDateTime()) {
+      throw new EngineException(
+          ErrorCode.NOT_IMPLEMENTED,
+          "toStartOfInterval: an origin needs two DateTime values, and seconds, minutes or hours");
+    }
+    // No two DateTime values are further apart.
+    long step = Math.min(count, 1L << Integer.SIZE) * seconds;
+    return Formulas.of(
+        call,
+        3,
+        "a - (toInt64(a) - toInt64(c) + throwIf(a < c, 'toStartOfInterval: the origin is after the time')) % "
+            + step);
   }
 
   static Resolved dateTrunc(Call call) {
