@@ -26,4 +26,16 @@ public record ShardContext(
     RandomGenerator random,
     TimeSource time,
     ReadProgress read,
-    BufferAllocator allocator) {}
+    BufferAllocator allocator) {
+  /** A context whose errors are counted for nobody else. */
+  public ShardContext(
+      ShardSettings settings,
+      ClientInfo origin,
+      Function<Cluster.Replica, Endpoint> endpoints,
+      RandomGenerator random,
+      TimeSource time,
+      ReadProgress read,
+      BufferAllocator allocator) {
+    this(settings, origin, endpoints, new ReplicaErrors(time), random, time, read, allocator);
+  }
+}
