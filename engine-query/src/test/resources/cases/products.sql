@@ -348,11 +348,11 @@ DESCRIBE t FORMAT TSV SETTINGS colour = 1;
 -- case precisions_and_origins: further arguments of toDateTime and toStartOfInterval
 SELECT toDateTime(1.5, 3), toDateTime('2020-01-02 03:04:05', 0, 'Asia/Tokyo') AS t, toUInt32(t), toDateTime(1, 1, 'Asia/Tokyo');
 SELECT toStartOfInterval(if(number = 1, NULL, toDateTime('2023-01-01 14:45:00')), INTERVAL 1 MINUTE, toDateTime('2023-01-01 14:35:30')) FROM numbers(2);
-SELECT toStartOfInterval(toDateTime(5), INTERVAL 1 HOUR, toDateTime(6));
+SELECT toStartOfInterval(toDateTime(5), INTERVAL 1 HOUR, toDateTime(6)), toStartOfInterval(toDateTime(7205), INTERVAL 1 HOUR, toDateTime(7206));
 SELECT toStartOfInterval(toDateTime(5), INTERVAL 1 MONTH, toDateTime(1));
 -- expect:
 -- 1970-01-01 00:00:01.500	2020-01-02 03:04:05	1577901845	1970-01-01 09:00:01.0
 -- 2023-01-01 14:44:30
 -- \N
--- error 395
+-- 1970-01-01 00:00:00	1970-01-01 01:00:06
 -- error 48

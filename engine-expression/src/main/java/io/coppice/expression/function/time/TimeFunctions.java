@@ -247,7 +247,7 @@ public final class TimeFunctions {
         TimeRounding::startOfSecond);
     zoned.add(
         "toStartOfInterval(DateTime, const INTERVAL 20 MINUTE)",
-        "Rounds down to a multiple of an interval. Seconds, minutes or hours of a DateTime can count from an origin, the third argument.",
+        "Rounds down to a multiple of an interval. Seconds, minutes or hours of a DateTime can count from an origin, the third argument, also backwards. No interval then starts before 1970.",
         "toStartOfInterval(toDateTime('2024-05-17 10:27:30'), INTERVAL 4 HOUR) => '2024-05-17 08:00:00'",
         TimeRounding::startOfInterval);
     zoned.add(

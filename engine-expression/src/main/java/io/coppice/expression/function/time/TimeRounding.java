@@ -360,8 +360,9 @@ final class TimeRounding {
     return Formulas.of(
         call,
         3,
-        "a - (toInt64(a) - toInt64(c) + throwIf(a < c, 'toStartOfInterval: the origin is after the time')) % "
-            + step);
+        "a - least(toInt64(a), toInt64(positiveModulo(toInt64(a) - toInt64(c), toInt64("
+            + step
+            + "))))");
   }
 
   static Resolved dateTrunc(Call call) {
