@@ -301,6 +301,9 @@ public final class ConversionFunctions {
 
   private static Resolved toDateTime(Call call) {
     boolean scaled = call.count() > 1 && call.type(1).isInteger();
+    if (scaled && !call.name().equals("toDateTime")) {
+      throw call.illegalType(1);
+    }
     if (scaled && call.constantLong(1) != 0) {
       return toDateTime64(call);
     }
