@@ -75,7 +75,7 @@ class FullHeapTest {
     List<String> command = new ArrayList<>(builder.command());
     command.set(command.indexOf(Main.class.getName()), main.getName());
     command.remove("-XX:TieredStopAtLevel=1");
-    command.addAll(1, List.of(heap, "-XX:+UseParallelGC")); // the launcher's collector
+    command.addAll(1, List.of(heap, "-XX:+UseG1GC")); // the launcher's collector
     server = builder.command(command).redirectError(directory.resolve("log").toFile()).start();
     address = URI.create(server.inputReader().readLine().replaceAll(".* ", ""));
   }

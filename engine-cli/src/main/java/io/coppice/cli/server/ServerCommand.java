@@ -71,6 +71,7 @@ public final class ServerCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     ServerConfig config = config();
     HeapWatchdog.start();
+    IdleMemory.start();
     try (CoppiceServer server = new CoppiceServer(config)) {
       server.follow(this::config);
       Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "coppice-stop"));

@@ -47,6 +47,7 @@ public record Housekeeping(
   }
 
   private void cleanTables() {
+    resources.ageBuffers();
     if (!resources.keepLock()) {
       return; // what looks like garbage may belong to another writer
     }

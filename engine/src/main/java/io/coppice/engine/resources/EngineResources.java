@@ -303,6 +303,11 @@ public final class EngineResources {
     return syncs;
   }
 
+  /** See {@link BufferPool#age}. */
+  public void ageBuffers() {
+    pool.age();
+  }
+
   public Periodic housekeeping() {
     return housekeeping;
   }

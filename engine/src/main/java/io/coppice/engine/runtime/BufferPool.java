@@ -25,6 +25,15 @@ public final class BufferPool implements AllocationManager.Factory, AutoCloseabl
   /** Larger ones are rare, and would crowd out the others. */
   private static final int MAX_SHIFT = 25;
 
+  /** So many calls of {@link #age} make a period. */
+  static final int PERIOD_ROUNDS = 5;
+
+  private static final long MAX_UNUSED_BYTES = 8 << 20;
+
+  /** The least that was kept during the present period. */
+  private final AtomicLong unusedBytes = new AtomicLong();
+
+  private final AtomicLong rounds = new AtomicLong();
   private volatile long budget;
   private final AtomicLong held = new AtomicLong();
   private final Deque<Long>[] free;
@@ -86,7 +95,7 @@ public final class BufferPool implements AllocationManager.Factory, AutoCloseabl
     if (shift > 0) {
       Long kept = free[shift].pollFirst();
       if (kept != null) {
-        held.addAndGet(-sizeBytes);
+        unusedBytes.accumulateAndGet(held.addAndGet(-sizeBytes), Math::min);
         address = kept;
       }
     }
@@ -129,6 +138,16 @@ public final class BufferPool implements AllocationManager.Factory, AutoCloseabl
         held.addAndGet(-(1L << shift));
         Memory.free(kept);
       }
+    }
+  }
+
+  /** Called once a second. It frees the buffers that nothing has needed for a whole period. */
+  public void age() {
+    if (rounds.incrementAndGet() % PERIOD_ROUNDS == 0) {
+      if (unusedBytes.get() > Math.max(MAX_UNUSED_BYTES, held.get() / 2)) {
+        drop();
+      }
+      unusedBytes.set(held.get());
     }
   }
 

@@ -67,4 +67,22 @@ class BufferPoolTest {
       assertThat(pooled.pool().heldBytes()).isZero();
     }
   }
+
+  @Test
+  void buffersThatNothingNeedsAreFreed() {
+    BufferPool.Pooled pooled = BufferPool.allocator(1 << 30);
+    try (BufferPool pool = pooled.pool();
+        BufferAllocator allocator = pooled.allocator()) {
+      for (int round = 0; round < 3 * BufferPool.PERIOD_ROUNDS; round++) {
+        allocator.buffer(16 << 20).close();
+        pool.age();
+        assertThat(pool.heldBytes()).isEqualTo(16 << 20);
+      }
+      for (int round = 0; round < 2 * BufferPool.PERIOD_ROUNDS; round++) {
+        allocator.buffer(1 << 16).close();
+        pool.age();
+      }
+      assertThat(pool.heldBytes()).isLessThanOrEqualTo(1 << 16);
+    }
+  }
 }
