@@ -71,10 +71,16 @@ public final class ServerProcess implements AutoCloseable {
   /** A server with a configuration file. */
   public ServerProcess(Path directory, Optional<Path> config)
       throws IOException, InterruptedException {
-    process =
-        new ProcessBuilder(command(directory, config))
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
+    this(directory, config, "");
+  }
+
+  /** A server with further options for its JVM. */
+  ServerProcess(Path directory, Optional<Path> config, String moreOptions)
+      throws IOException, InterruptedException {
+    String options = System.getenv().getOrDefault("COPPICE_OPTS", "") + " " + moreOptions;
+    ProcessBuilder builder = new ProcessBuilder(command(directory, config, options));
+    builder.environment().put("COPPICE_OPTS", options);
+    process = builder.redirectError(ProcessBuilder.Redirect.INHERIT).start();
     String line =
         process
             .inputReader(StandardCharsets.UTF_8)
@@ -89,7 +95,7 @@ public final class ServerProcess implements AutoCloseable {
         HttpResponse.BodyHandlers.discarding());
   }
 
-  private static List<String> command(Path directory, Optional<Path> config) {
+  private static List<String> command(Path directory, Optional<Path> config, String options) {
     String script = System.getProperty("coppice.bench.command");
     List<String> command = new ArrayList<>();
     if (script != null) {
@@ -98,7 +104,7 @@ public final class ServerProcess implements AutoCloseable {
       return command;
     }
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    String flags = FLAGS + " " + System.getenv().getOrDefault("COPPICE_OPTS", "");
+    String flags = FLAGS + " " + options;
     command.addAll(List.of(flags.strip().split(" +", -1)));
     command.addAll(
         List.of(

@@ -46,6 +46,15 @@ class BenchmarksRunTest {
   }
 
   @Test
+  void aBillionRowsAreCheckedAtASmallSize() throws Exception {
+    System.setProperty("coppice.bench.dir", data.toString());
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    new BillionRows("--rows", "10000", "--heap", "256m", "--chdb", "false")
+        .run(new PrintStream(out, true, StandardCharsets.UTF_8));
+    assertThat(out.toString(StandardCharsets.UTF_8)).contains("fetch by a new replica", "RESTORE");
+  }
+
+  @Test
   void queriesRunAndPrintARowEach() throws Exception {
     System.setProperty("coppice.bench.dir", data.toString());
     ByteArrayOutputStream out = new ByteArrayOutputStream();
