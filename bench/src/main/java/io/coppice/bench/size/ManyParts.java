@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * checked. Coppice and chDB both run a smaller size first, unless that is 0.
  *
  * <pre>
- * bench/run ManyParts [--parts 100000] [--peer-parts 2000] [--idle 20]
+ * bench/run ManyParts [--parts 100000] [--peer-parts 2000] [--idle 10]
  * </pre>
  *
  * <p>Neither engine syncs its parts. A figure is the elapsed time, and the process's CPU time in
@@ -38,6 +38,7 @@ public final class ManyParts {
   private static final int ROWS_PER_PART = 10;
   private static final int PARTS_PER_INSERT = 100;
   private static final int RUNS = 4;
+  private static final int IDLE_PERIODS = 8;
 
   private final PrintStream out;
   private final Map<String, String> options;
@@ -67,7 +68,7 @@ public final class ManyParts {
     this.out = out;
     this.options =
         BenchOptions.of(
-            arguments, Map.of("--parts", "100000", "--peer-parts", "2000", "--idle", "20"));
+            arguments, Map.of("--parts", "100000", "--peer-parts", "2000", "--idle", "10"));
   }
 
   /** The program; see the class. */
@@ -146,17 +147,17 @@ public final class ManyParts {
         parts * ROWS_PER_PART);
   }
 
-  /** The first wait lets a server finish its warm-up. */
+  /** A server warms up after its start, so this takes the quietest of several periods. */
   private void idle(Running engine) throws InterruptedException {
     long millis = 1000 * Long.parseLong(options.get("--idle"));
-    if (millis > 0) {
-      Thread.sleep(2 * millis);
+    double least = Double.POSITIVE_INFINITY;
+    for (int period = 0; period < IDLE_PERIODS; period++) {
       double before = engine.cpuMillis();
       Thread.sleep(millis);
-      out.printf(
-          Locale.ROOT,
-          "| idle | %.1f %% of a core |%n",
-          100 * (engine.cpuMillis() - before) / millis);
+      least = Math.min(least, engine.cpuMillis() - before);
+    }
+    if (millis > 0) {
+      out.printf(Locale.ROOT, "| idle | %.1f %% of a core |%n", 100 * least / millis);
     }
   }
 

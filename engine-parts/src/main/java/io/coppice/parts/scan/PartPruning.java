@@ -72,6 +72,9 @@ final class PartPruning implements Pruning {
   private final Asked filter;
   private final Asking asking;
 
+  /** See {@link #neverHolds}, which is the same for all parts. */
+  private volatile Optional<Boolean> impossible = Optional.empty();
+
   /** What every row of fails, where rows that surely pass are asked for. */
   private final Optional<KeyCondition> opposite;
 
@@ -369,9 +372,13 @@ final class PartPruning implements Pruning {
     if (filter.minMax.unknown()) {
       return false;
     }
-    Keys keys = reading.minMax();
-    KeyBox everything = new KeyBox(minMaxSpace.size());
-    return !filter.minMax.over(keys.values(), keys.rows()).ask(everything).mayBeTrue();
+    if (impossible.isEmpty()) {
+      Keys keys = reading.minMax();
+      KeyBox everything = new KeyBox(minMaxSpace.size());
+      impossible =
+          Optional.of(!filter.minMax.over(keys.values(), keys.rows()).ask(everything).mayBeTrue());
+    }
+    return impossible.orElseThrow();
   }
 
   private static int granules(List<GranuleRange> ranges) {
