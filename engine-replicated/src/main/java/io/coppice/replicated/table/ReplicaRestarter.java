@@ -9,6 +9,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.Backoff;
 import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Op;
 import io.coppice.coordination.SessionLostException;
 import io.coppice.replicated.execute.Downloads;
 import io.coppice.replicated.execute.QueueRunner;
@@ -26,12 +27,14 @@ import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
 import io.coppice.replicated.replica.TransactionFollower;
+import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.restore.Restoration;
 import io.coppice.replicated.restore.RestorePhase;
 import io.coppice.replicated.znode.ReplicaAddress;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -47,6 +50,8 @@ final class ReplicaRestarter implements Tenures {
 
   /** For work that is cancelled to end, and for an attempt to become active. */
   private static final Duration LIMIT = Duration.ofMinutes(2);
+
+  private static final String CLOSED = "the table is closed";
 
   private final Replica replica;
   private final Downloads downloads;
@@ -68,6 +73,7 @@ final class ReplicaRestarter implements Tenures {
   private volatile long inactiveMillis;
 
   private volatile boolean closed;
+  private volatile boolean engineStops;
   private volatile Optional<Tenure> last = Optional.empty();
   private volatile Optional<Wired> wired = Optional.empty();
   private volatile String reason = "it has not become active yet";
@@ -138,7 +144,7 @@ final class ReplicaRestarter implements Tenures {
 
   /** Why there is none. */
   String reason() {
-    return closed ? "the table is closed" : reason;
+    return closed ? CLOSED : reason;
   }
 
   long inactiveMillis() {
@@ -374,7 +380,7 @@ final class ReplicaRestarter implements Tenures {
   /** Begins nothing more. Does not wait. */
   void halt() {
     closed = true;
-    last.ifPresent(tenure -> tenure.end("the table is closed"));
+    last.ifPresent(tenure -> tenure.end(CLOSED));
     downloads.cancelUnwanted();
     replica.progress().raise();
     replica.news().raise();
@@ -382,6 +388,7 @@ final class ReplicaRestarter implements Tenures {
 
   /** Does the work of {@link #close} in the background, unless something still runs. */
   void beginClose() {
+    engineStops = true;
     halt();
     replica
         .services()
@@ -401,6 +408,19 @@ final class ReplicaRestarter implements Tenures {
     halt();
     replica.progress().await(LIMIT, this::isAtRest);
     release();
+  }
+
+  /** A tenure that went on until its engine stopped knows its znodes, and needs to read none. */
+  private void leave(Tenure tenure) {
+    if (!engineStops
+        || replica.settings().classic()
+        || !tenure.whyEnded().equals(Optional.of(CLOSED))) {
+      Activation.end(replica, tenure.session());
+    } else {
+      // Refused if they are gone, or another process has them.
+      Znodes.answered(
+          tenure.session().multi(List.of(tenure.fence(), Op.delete(replica.own().active()))));
+    }
   }
 
   private boolean isAtRest() {
@@ -423,7 +443,7 @@ final class ReplicaRestarter implements Tenures {
     watermark.store();
     positions.stopFollowing();
     try {
-      last.map(Tenure::session).ifPresent(session -> Activation.end(replica, session));
+      last.ifPresent(this::leave);
     } catch (SessionLostException e) {
       replica.log(Level.DEBUG, "its nodes go with the session: %s", e.getMessage());
     }
