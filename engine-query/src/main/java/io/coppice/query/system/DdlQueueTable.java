@@ -23,7 +23,11 @@ final class DdlQueueTable {
       Optional<String> cluster = state.statement().map(OnCluster::cluster);
       Map<String, String> settings = new LinkedHashMap<>();
       entry.ifPresent(
-          one -> one.settings().forEach((name, value) -> settings.put(name, Settings.text(value))));
+          one ->
+              one.settings()
+                  .forEach(
+                      (name, value) ->
+                          settings.put(name, Secrets.maskSetting(name, Settings.text(value)))));
       for (HostId host : state.hosts()) {
         Optional<EntryState.Finished> finished = Optional.ofNullable(state.finished().get(host));
         SystemRow row =

@@ -40,6 +40,8 @@ import java.util.stream.Stream;
 final class ZooKeeperTables {
   private static final Pattern DDL_ENTRY = Pattern.compile("version: \\d+\\nquery: ([^\\n]*)");
 
+  private static final Pattern DDL_SETTINGS = Pattern.compile("\nsettings: [^\n]*");
+
   private ZooKeeperTables() {}
 
   static void addTo(Map<String, SystemTables.Source> sources) {
@@ -179,13 +181,15 @@ final class ZooKeeperTables {
     String query = Quoted.end(quoted, 0) == quoted.length() ? Quoted.value(quoted) : line;
     String masked =
         query.matches("(?s)\\w+ USER .*") ? Secrets.mask(query) : Secrets.maskDefinition(query);
+    String rest =
+        DDL_SETTINGS
+            .matcher(value.substring(entry.end(1)))
+            .replaceFirst(settings -> Matcher.quoteReplacement(Secrets.mask(settings.group())));
     if (masked.equals(query)) {
-      return value;
+      return value.substring(0, entry.end(1)) + rest;
     }
     String escaped = new Literal.StringLiteral(masked).text();
-    return value.substring(0, entry.start(1))
-        + escaped.substring(1, escaped.length() - 1)
-        + value.substring(entry.end(1));
+    return value.substring(0, entry.start(1)) + escaped.substring(1, escaped.length() - 1) + rest;
   }
 
   private static SystemRow znode(Znode node) {

@@ -116,6 +116,22 @@ class DdlQueueTest {
   }
 
   @Test
+  void hidesSecretSettings() {
+    start();
+    sql(
+        "SET SQL_password = 'hunter2', log_comment = 'ftp://a:hunter2@b'",
+        "CREATE DATABASE d ON CLUSTER grid");
+    assertThat(sql("SELECT toString(settings) FROM system.distributed_ddl_queue").toString())
+        .contains("[HIDDEN]")
+        .doesNotContain("hunter2");
+    assertThat(
+            sql("SELECT value FROM system.zookeeper WHERE path = '/clickhouse/task_queue/ddl'")
+                .toString())
+        .contains("SQL_password")
+        .doesNotContain("hunter2");
+  }
+
+  @Test
   void everyHostLogsTheTraceOfAStatement() {
     start();
     String parent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
