@@ -225,9 +225,15 @@ SHOW CREATE TABLE system.one;
 -- application/json; charset=UTF-8
 -- CREATE TABLE system.one\n(\n    `dummy` UInt8\n)\nENGINE = SystemOne
 
--- case line_lost_in_rounding: a slope that rounding has destroyed is NaN, where 26.7 gives -0.05
+-- case line_lost_in_rounding: the slope is right, or NaN from a stored state, where 26.7 gives -0.05
 SELECT simpleLinearRegression(1700000000 + number, 2 * number) FROM numbers(10);
+SELECT simpleLinearRegression(1700000000 + number % 10, number % 10 * 2) FROM numbers_mt(1000000);
+SELECT finalizeAggregation(simpleLinearRegressionState(1700000000 + number, 2 * number)) FROM numbers(10);
+SELECT finalizeAggregation(simpleLinearRegressionState(1700000000 + number % 10, number % 10 * 2)) FROM numbers(1000000);
 -- expect:
+-- (2,-3400000000)
+-- (2,-3400000000)
+-- (nan,nan)
 -- (nan,nan)
 
 -- case falls_among_rises: states that overlap fail if their counter falls meanwhile, and a table can take a lower bound

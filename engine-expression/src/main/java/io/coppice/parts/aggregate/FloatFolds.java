@@ -36,8 +36,11 @@ final class FloatFolds extends BlockAggregator {
     /** The count, and the sums up to the fourth power. */
     KURT_POP(5),
     KURT_SAMP(5),
-    /** The count, which is stored as an integer, and the sums of x, y, x² and xy. */
-    LINE(5);
+    /**
+     * The count, which is stored as an integer, and the sums of x, y, x² and xy. Then the first x,
+     * and the sums of d, d² and dy for the distance d from it. A stored state has NaN for these.
+     */
+    LINE(9);
 
     private final int size;
 
@@ -55,7 +58,7 @@ final class FloatFolds extends BlockAggregator {
     }
 
     private int storedSize() {
-      return this == KAHAN ? 2 : size;
+      return this == KAHAN ? 2 : this == LINE ? 5 : size;
     }
   }
 
@@ -120,8 +123,15 @@ final class FloatFolds extends BlockAggregator {
   }
 
   private void addPoints(int at, int from, int to) {
+    if (sums[at] == 0 && from < to) {
+      sums[at + 5] = values[from];
+    }
     sums[at] += to - from;
     for (int i = from; i < to; i++) {
+      double distance = values[i] - sums[at + 5];
+      sums[at + 6] += distance;
+      sums[at + 7] += distance * distance;
+      sums[at + 8] += distance * weights[i];
       sums[at + 1] += values[i];
       sums[at + 2] += weights[i];
       sums[at + 3] += values[i] * values[i];
@@ -197,8 +207,17 @@ final class FloatFolds extends BlockAggregator {
   }
 
   private void addState(int at, double[] other, int from) {
+    if (fold == Fold.LINE && other[from] != 0) {
+      if (sums[at] == 0) {
+        sums[at + 5] = other[from + 5];
+      }
+      double shift = other[from + 5] - sums[at + 5];
+      sums[at + 6] += other[from + 6] + shift * other[from];
+      sums[at + 7] += other[from + 7] + shift * (2 * other[from + 6] + shift * other[from]);
+      sums[at + 8] += other[from + 8] + shift * other[from + 2];
+    }
     if (fold != Fold.KAHAN) {
-      for (int i = 0; i < fold.size; i++) {
+      for (int i = 0; i < fold.storedSize(); i++) {
         sums[at + i] += other[from + i];
       }
     } else if (other[from + 2] != 0) {
@@ -232,8 +251,13 @@ final class FloatFolds extends BlockAggregator {
 
   private double slope(int at) {
     double spread = sums[at + 3] * sums[at] - sums[at + 1] * sums[at + 1];
-    // ClickHouse's state has only raw sums. Below this share their difference is rounding error.
-    return spread <= 1e-13 * sums[at + 3] * sums[at]
+    double squares = sums[at + 3] * sums[at];
+    if (spread <= 1e-3 * squares && !Double.isNaN(sums[at + 6])) {
+      return (sums[at + 8] * sums[at] - sums[at + 6] * sums[at + 2])
+          / (sums[at + 7] * sums[at] - sums[at + 6] * sums[at + 6]);
+    }
+    // ClickHouse's state has only raw sums, whose rounding error grows with each row.
+    return spread <= Math.max(1e-13, 1e-16 * sums[at]) * squares
         ? Double.NaN
         : (sums[at + 4] * sums[at] - sums[at + 1] * sums[at + 2]) / spread;
   }
@@ -272,6 +296,7 @@ final class FloatFolds extends BlockAggregator {
         read, i -> i < fold.storedSize() ? NumberVectors.readFloat(from, Double.BYTES) : 1);
     if (fold == Fold.LINE) {
       read[0] = (double) Double.doubleToRawLongBits(read[0]);
+      Arrays.fill(read, fold.storedSize(), read.length, Double.NaN);
     }
     int at = group * fold.size;
     if (fold == Fold.KAHAN && sums[at + 2] == 0) {
