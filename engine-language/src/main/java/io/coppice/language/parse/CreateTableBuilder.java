@@ -143,7 +143,9 @@ final class CreateTableBuilder {
     if (!keyColumns.isEmpty()) {
       once(primaryKey, "PRIMARY KEY");
       Expression[] names = keyColumns.stream().map(Identifier::of).toArray(Expression[]::new);
-      primaryKey = Optional.of(FunctionCall.operator("tuple", names));
+      // One name is printed as a call, and the definition must equal its stored text.
+      primaryKey =
+          Optional.of(new FunctionCall("tuple", List.of(), List.of(names), names.length > 1));
     }
     clauses.forEach(this::clause);
     if (expressions.isStandard() && keyColumns.size() > 1 && engine.isEmpty()) {

@@ -109,12 +109,17 @@ final class Aggregates {
       return Optional.empty();
     }
     Value value = arguments.get(0);
+    if (given.get(0).isNull() && arguments.size() == 1 && base.matches("min|max|any_value")) {
+      return Optional.of(calls.untypedNull(orNull(call, "min", value)));
+    }
     return Optional.ofNullable(
         switch (base + "/" + arguments.size()) {
           case "sum/1" -> sum(call, value);
           case "avg/1" -> orNull(call, "avg", averaged(value));
           case "min/1", "max/1" -> orNull(call, base, value);
           case "bit_and/1", "bit_or/1", "bit_xor/1" -> orNull(call, base, value);
+          case "min_by/2", "max_by/2" ->
+              apply(call, base, List.of(), List.of(conversions.nullable(value), arguments.get(1)));
           case "any_value/1" -> orNull(call, "any", value);
           case "every/1", "bool_and/1" ->
               orNull(call, "min", conversions.to(value, PlainType.BOOL));
@@ -178,11 +183,20 @@ final class Aggregates {
   }
 
   private Value orNull(Call call, String function, Value value) {
-    return apply(
-        call,
-        function,
-        List.of(),
-        List.of(call.hasRows() ? conversions.exact(value) : conversions.nullable(value)));
+    Value result =
+        apply(
+            call,
+            function,
+            List.of(),
+            List.of(call.hasRows() ? conversions.exact(value) : conversions.nullable(value)));
+    if (call.hasRows() || result.nullable() || !result.type().isTuple()) {
+      return result;
+    }
+    return calls.failingIf(
+        calls.test("equals", apply(call, "count", List.of(), List.of(value)), Value.of(0)),
+        ErrorCode.ARGUMENT_OUT_OF_BOUND,
+        function + " has no input, and a tuple cannot be NULL",
+        result);
   }
 
   private Value sum(Call call, Value value) {
@@ -282,7 +296,8 @@ final class Aggregates {
       all.set(i, conversions.nullable(conversions.to(all.get(i), type)));
     }
     String called = function.matches("(first|last)_value") ? function + "_respect_nulls" : name;
-    return Optional.of(over(called, all, window, Types.nullable(type, true)));
+    Value result = over(called, all, window, Types.nullable(type, true));
+    return Optional.of(common == PlainType.NOTHING ? calls.untypedNull(result) : result);
   }
 
   private static Value over(String function, List<Value> arguments, Window window, DataType type) {

@@ -114,6 +114,11 @@ final class Calls {
     return call("if", check, value, value).as(value.type());
   }
 
+  /** A NULL without the INTEGER that it was computed as, which would make '007' beside it 7. */
+  Value untypedNull(Value computed) {
+    return after(test("isNull", computed), Value.NULL);
+  }
+
   /** The type of a subcolumn. */
   DataType subcolumn(DataType whole, List<String> path) {
     List<String> parts = new ArrayList<>(List.of("column"));

@@ -110,10 +110,7 @@ final class Conversions {
     if (type.isFloat()) {
       return calls.call("plus", value, Value.of(0.0));
     } else if (type.isArray()) {
-      Identifier element = Identifier.of("element'");
-      Value body = grouped(Value.of(element, type.children().get(0)));
-      Expression lambda = new Expression.Lambda(List.of(element.name()), body.sql());
-      return calls.call("arrayMap", Value.constant(lambda, body.actual()), value);
+      return mapped(value, this::grouped);
     } else if (type.isMap()) {
       return calls.call(
           "mapFromArrays",
@@ -128,6 +125,21 @@ final class Conversions {
     }
     throw Refusals.unsupported(
         "grouping values of " + value.actual().text() + ", which may hold -0,");
+  }
+
+  private Value mapped(Value array, UnaryOperator<Value> change) {
+    Identifier element = Identifier.of("element'");
+    Value body = change.apply(Value.of(element, array.type().children().get(0)));
+    Expression lambda = new Expression.Lambda(List.of(element.name()), body.sql());
+    return calls.call("arrayMap", Value.constant(lambda, body.actual()), array);
+  }
+
+  /** ClickHouse's conversion of an array would cut its numbers and saturate its dates. */
+  private Value withElements(Value array, DataType element) {
+    return (Types.isExact(element) || element.isDateOrInstant() || element.isArray())
+            && array.type().children().get(0).bare() != PlainType.NOTHING
+        ? mapped(array, one -> exact(cast(one, element)))
+        : array;
   }
 
   /** The same decimal, which is an error if it has more digits than its type. */
@@ -185,6 +197,9 @@ final class Conversions {
       return ofText(value, type);
     } else if (type.isNumber()) {
       return ofNumber(value, type);
+    } else if (type.isArray() && from.isArray()) {
+      return Calls.cast(
+          "accurateCast", withElements(exact(value), type.children().get(0).bare()), type);
     }
     return Calls.cast(type.isContainer() ? "accurateCast" : "CAST", exact(value), type);
   }

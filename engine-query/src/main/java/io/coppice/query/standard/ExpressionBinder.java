@@ -103,11 +103,7 @@ final class ExpressionBinder {
    */
   Value groupKey(Expression written, boolean ofSets) {
     Value ofRow = key(bind(written));
-    boolean marked =
-        ofSets
-            && ofRow.sql() instanceof FunctionCall
-            && !ofRow.constant()
-            && ofRow.type() != PlainType.BOOL;
+    boolean marked = ofSets && ofRow.sql() instanceof FunctionCall && !ofRow.constant();
     return groupKeys.computeIfAbsent(
         ofRow.sql(),
         any ->
@@ -125,7 +121,11 @@ final class ExpressionBinder {
 
   /** A condition of WHERE, ON or HAVING, for which NULL is as good as false. */
   Value condition(Expression written) {
-    if (written.bare() instanceof FunctionCall call && !call.arguments().isEmpty()) {
+    if (written.bare() instanceof FunctionCall call
+        && !call.arguments().isEmpty()
+        // Only bind finds a condition among the keys.
+        && changedKeys.values().stream()
+            .noneMatch(key -> key.type() == PlainType.BOOL && key.sql() instanceof FunctionCall)) {
       if (call.name().equals("and") || call.name().equals("or")) {
         return binding.bounded(
             () ->
@@ -209,6 +209,7 @@ final class ExpressionBinder {
     if (subquery.exists()) {
       return BoundQuery.exists(query.body(binding));
     }
+    boolean untyped = query.values().size() == 1 && query.values().get(0).isNull();
     query =
         query.converted(
             binding, (i, one) -> one.isNull() ? binding.conversions.to(one, PlainType.INT32) : one);
@@ -223,7 +224,8 @@ final class ExpressionBinder {
                             new DataType.Element(
                                 Optional.empty(), Types.nullable(one.type(), one.nullable())))
                     .toList());
-    return Value.of(new Expression.Subquery(query.body(binding), false), type);
+    Value value = Value.of(new Expression.Subquery(query.body(binding), false), type);
+    return untyped ? calls.untypedNull(value) : value;
   }
 
   // Names

@@ -99,6 +99,9 @@ final class QueryBinder {
     if (Types.isExact(type) && (value.type().isFloat() || value.type().scale() > type.scale())) {
       throw Refusals.types("a recursive query whose first operand would round", first, value);
     }
+    if (type.isNumber() && Types.isText(value.type())) {
+      throw Refusals.types("a recursive query whose first operand needs a CAST", first, value);
+    }
     return binding.conversions.nullable(binding.conversions.cast(value, type));
   }
 
@@ -159,7 +162,10 @@ final class QueryBinder {
       List<Value> column =
           given.stream().map(one -> binding.comparisons.typed(one, others)).toList();
       DataType common = binding.conversions.common(column, Types.WORKING_DIGITS);
-      if (rounds(column, common)
+      // Two texts may differ and still be the same number.
+      boolean parses =
+          common.isNumber() && given.stream().filter(one -> one.text().isPresent()).count() > 1;
+      if ((parses || rounds(column, common))
           && !operators.stream().allMatch(Query.Operator.UNION_ALL::equals)) {
         return inPairs(operands, operators);
       }
@@ -182,8 +188,14 @@ final class QueryBinder {
                         .body(binding))
             .toList();
     return BoundQuery.of(
-        binding,
-        new Query.Union(bodies, operators.stream().map(QueryBinder::explicit).toList()),
-        fields);
+            binding,
+            new Query.Union(bodies, operators.stream().map(QueryBinder::explicit).toList()),
+            fields)
+        .converted(
+            binding,
+            (i, value) ->
+                operands.stream().allMatch(one -> one.fields().get(i).value().isNull())
+                    ? Value.NULL
+                    : value);
   }
 }

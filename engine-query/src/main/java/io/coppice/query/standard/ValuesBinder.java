@@ -15,8 +15,10 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.system.SystemTables;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -58,15 +60,20 @@ final class ValuesBinder {
     int width = call.arguments().get(0).children().size();
     List<List<Value>> rows = rows(call, width, (i, cell) -> expressions.bind(cell));
     List<DataType> types = new ArrayList<>();
+    Set<Integer> untyped = new HashSet<>();
     for (int i = 0; i < width; i++) {
       int place = i;
       List<Value> column = rows.stream().map(row -> row.get(place)).toList();
       DataType common = binding.conversions.common(column);
+      if (common == PlainType.NOTHING) {
+        untyped.add(place);
+      }
       DataType type = common == PlainType.NOTHING ? PlainType.INT32 : common;
       rows.forEach(row -> row.set(place, binding.conversions.to(row.get(place), type)));
       types.add(Types.nullable(type, column.stream().anyMatch(Value::nullable)));
     }
-    return query(rows, types);
+    return query(rows, types)
+        .converted(binding, (i, value) -> untyped.contains(i) ? Value.NULL : value);
   }
 
   /** The rows with each value as a column of a table stores it. */

@@ -8,6 +8,7 @@ import io.coppice.engine.TableProtection;
 import io.coppice.engine.disks.Disks;
 import io.coppice.engine.disks.MoveRules;
 import io.coppice.engine.storage.StoragePolicy;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.NewDefinitions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.setting.ChangeKeys;
@@ -57,6 +58,7 @@ final class Safeguards {
         .flatMap(Optional::stream)
         .forEach(key -> key.collectNames(keys));
     if (!create.ifNotExists() || table(create.name()).isEmpty()) {
+      UniqueKey.checkTtl(create, create.ttl());
       checkRollUps(create.ttl(), keys);
     }
     checkMoves(create.ttl(), () -> context.engine().storagePolicy(create.settings()));
@@ -70,6 +72,8 @@ final class Safeguards {
   void check(Alter alter) {
     for (Alter.Command command : alter.commands()) {
       if (command instanceof Alter.ModifyTtl modify) {
+        table(alter.table())
+            .ifPresent(table -> UniqueKey.checkTtl(table.create(), modify.elements()));
         table(alter.table())
             .ifPresent(
                 table ->

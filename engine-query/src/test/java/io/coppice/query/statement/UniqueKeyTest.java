@@ -56,6 +56,42 @@ class UniqueKeyTest {
   }
 
   @Test
+  void refusesATtlThatSetsTheKey() throws IOException {
+    String columns = " (a INT, b INT, c INT, d DATE NOT NULL, PRIMARY KEY (a, b, c))";
+    String ttl = " TTL d + INTERVAL 1 DAY GROUP BY a SET ";
+    standard.update("CREATE TABLE rolled" + columns + ttl + "d = max(d)");
+    for (String start :
+        List.of(
+            "CREATE TABLE other" + columns,
+            "CREATE TABLE other AS rolled ORDER BY (a, b, c)",
+            "ALTER TABLE rolled MODIFY")) {
+      assertThatThrownBy(() -> standard.update(start + ttl + "b = min(b), c = max(c)"))
+          .hasMessageContaining("a TTL cannot set a key column");
+    }
+  }
+
+  @Test
+  void holdsWhenARestoreIsResumed() throws IOException {
+    String backup = "File('" + directory.resolve("backup") + "')";
+    standard.update("CREATE TABLE parted (id INT PRIMARY KEY, v INT) PARTITION BY v");
+    plain.update("INSERT INTO parted VALUES (1, 1), (2, 2)");
+    plain.update("INSERT INTO t VALUES (1, 1)");
+    plain.update("ALTER TABLE t DROP CONSTRAINT coppice_unique_primary_key");
+    plain.update("BACKUP TABLE parted, TABLE t TO " + backup);
+    plain.update("TRUNCATE TABLE parted");
+    standard.update("CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, v INT)");
+    String restore = "RESTORE TABLE parted, TABLE t FROM " + backup;
+    assertThatThrownBy(() -> plain.update(restore)).hasMessageContaining("another definition");
+    plain.update("DROP TABLE t");
+    plain.update("ALTER TABLE parted DROP PARTITION 2");
+    assertThatThrownBy(() -> plain.update("INSERT INTO parted VALUES (2, 3)"))
+        .hasMessageContaining("RESTORE is unfinished");
+    plain.update(restore);
+    assertThat(plain.query(Integer.class, "SELECT id FROM parted ORDER BY id"))
+        .containsExactly(1, 2);
+  }
+
+  @Test
   void holdsInACopyThatNamesASortingKey() throws IOException {
     plain.update("CREATE TABLE sorted AS t ORDER BY (id, id % 2)");
     plain.update("INSERT INTO sorted VALUES (1, 1)");

@@ -114,6 +114,24 @@ public final class UniqueKey {
     }
   }
 
+  /** Refuses a TTL that sets a column of a unique key, because a merge checks no keys. */
+  public static void checkTtl(CreateTable table, List<CreateTable.TtlElement> rules) {
+    if (!holds(table)) {
+      return;
+    }
+    Set<String> key = new HashSet<>();
+    table.primaryKey().ifPresent(columns -> columns.collectNames(key));
+    for (CreateTable.TtlElement rule : rules) {
+      if (rule.action() instanceof CreateTable.TtlAction.GroupBy group
+          && group.assignments().stream().anyMatch(set -> key.contains(set.column()))) {
+        throw EngineException.of(
+            ErrorCode.BAD_TTL_EXPRESSION,
+            "a TTL cannot set a key column of table %s, whose primary key is unique",
+            table.name().text());
+      }
+    }
+  }
+
   /** Refuses an ALTER that would call a key unique without a check. */
   public static void checkAlter(List<Alter.Command> commands) {
     for (Alter.Command command : commands) {

@@ -110,6 +110,9 @@ public final class NewDefinitions {
                     .primaryKey()
                     .map(Expression::keyElements)
                     .equals(other.primaryKey().map(Expression::keyElements)));
+    if (unique) {
+      UniqueKey.checkTtl(other, create.ttl());
+    }
     CreateTable sorted = ownKey && !unique ? create : keys;
     Map<String, Literal> settings = new LinkedHashMap<>(ownEngine ? Map.of() : other.settings());
     if (ownEngine || other.orderBy().isPresent() || other.primaryKey().isPresent()) {
