@@ -75,7 +75,7 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /** A server with further options for its JVM. */
-  ServerProcess(Path directory, Optional<Path> config, String moreOptions)
+  public ServerProcess(Path directory, Optional<Path> config, String moreOptions)
       throws IOException, InterruptedException {
     String options = System.getenv().getOrDefault("COPPICE_OPTS", "") + " " + moreOptions;
     ProcessBuilder builder = new ProcessBuilder(command(directory, config, options));

@@ -3,6 +3,7 @@ package io.coppice.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.bench.embedding.ParquetScans;
+import io.coppice.bench.size.BillionRows;
 import io.coppice.bench.size.ManyParts;
 import io.coppice.bench.size.ManyTables;
 import io.coppice.engine.Durability;

@@ -19,6 +19,7 @@ import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
 import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
+import io.coppice.query.cost.RowCosts;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -6,6 +6,7 @@ import io.coppice.expression.vector.BatchMemory;
 import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
+import io.coppice.query.cost.GroupTrial;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -216,8 +217,8 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
   private boolean paysToPartition(boolean firstRun) {
     boolean early = few.rowCount() <= expectedRows / 4;
     return Threshold.GROUP_TOO_MANY.isExceededBy(few.count())
-        || (firstRun && GroupTrial.seldomRepeat(few))
-        || (early && GroupTrial.areMany(few))
+        || (firstRun && GroupTrial.seldomRepeat(few.count(), few.rowCount()))
+        || (early && GroupTrial.areMany(few.count(), few.rowCount()))
         || (early
             && Threshold.GROUP_VERY_FEW.isExceededBy(few.count())
             && Threshold.GROUP_LARGE_BYTES.isExceededBy(few.sizeBytes()));

@@ -92,7 +92,7 @@ public final class Feed implements AutoCloseable {
   @Deprecated
   public static Feed of(Runs<Collected> runs, ReadProgress read) {
     Feed feed = new Feed(null, runs, read);
-    ScanProgress progress = new ScanProgress(read);
+    ReadProgress.OfScan progress = new ReadProgress.OfScan(read);
     feed.runs =
         () -> {
           progress.count(runs.report());

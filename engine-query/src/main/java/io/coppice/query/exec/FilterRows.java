@@ -9,6 +9,7 @@ import io.coppice.parts.expression.Selector;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
+import io.coppice.query.cost.RowCosts;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

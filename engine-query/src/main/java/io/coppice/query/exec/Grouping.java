@@ -5,6 +5,7 @@ import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.query.cost.RowCosts;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -4,6 +4,7 @@ import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.Selection;
 import io.coppice.parts.parallel.RunSink;
+import io.coppice.query.cost.GroupTrial;
 import java.io.IOException;
 
 /**
@@ -64,7 +65,8 @@ final class GroupingSink extends RunSink {
     if (states.grouping().keyed() && states.count() > 0) {
       long grownBytes = states.sizeBytes() - reportedBytes;
       reportedBytes += grownBytes;
-      if (owner.isTooLarge(states, grownBytes) || trial.failsAfterPiece(states)) {
+      if (owner.isTooLarge(states, grownBytes)
+          || trial.failsAfterPiece(states.count(), states.rowCount())) {
         rest = owner.scattering(states);
       }
     }
@@ -74,7 +76,7 @@ final class GroupingSink extends RunSink {
   public void endBatch() {
     if (rest != null) {
       rest.endBatch();
-    } else if (trial.failsAfterBatch(states)) {
+    } else if (trial.failsAfterBatch(states.count(), states.rowCount())) {
       rest = owner.scattering(states);
     }
   }

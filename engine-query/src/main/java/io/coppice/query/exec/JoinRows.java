@@ -17,6 +17,7 @@ import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
 import io.coppice.parts.write.Workers;
+import io.coppice.query.cost.RowCosts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

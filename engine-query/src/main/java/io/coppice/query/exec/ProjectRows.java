@@ -11,6 +11,7 @@ import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
+import io.coppice.query.cost.RowCosts;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;

@@ -8,6 +8,7 @@ import io.coppice.engine.Event;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.parts.cache.ColumnCache;
+import io.coppice.parts.scan.ScanReport;
 import io.coppice.parts.write.Workers;
 import io.coppice.query.profile.Meter;
 import io.coppice.query.profile.Profile;
@@ -266,5 +267,26 @@ public final class ReadProgress {
   /** The bytes of the rows that were read, as they are held in memory. */
   public long bytes() {
     return bytes.sum();
+  }
+
+  /** Adds the growing totals of one scan to a statement's progress. Confined to one thread. */
+  static final class OfScan {
+    private final ReadProgress progress;
+    private long rowsExpected;
+    private long rowsCounted;
+    private long bytesCounted;
+
+    OfScan(ReadProgress progress) {
+      this.progress = progress;
+    }
+
+    /** Throws if the statement is cancelled or beyond a limit. */
+    void count(ScanReport report) {
+      progress.expect(report.rowsChosen() - rowsExpected);
+      rowsExpected = report.rowsChosen();
+      progress.add(report.rowsRead() - rowsCounted, report.uncompressedBytes() - bytesCounted);
+      rowsCounted = report.rowsRead();
+      bytesCounted = report.uncompressedBytes();
+    }
   }
 }

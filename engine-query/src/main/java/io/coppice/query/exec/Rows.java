@@ -6,6 +6,7 @@ import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
+import io.coppice.query.cost.MemorySizes;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -21,7 +21,7 @@ public final class ScanRows extends ColumnRows {
   private final List<OutputColumn> columns;
   private final BatchStream stream;
   private final ReadProgress counter;
-  private final ScanProgress progress;
+  private final ReadProgress.OfScan progress;
 
   /** Null if the scan is a stream only. */
   private Supplier<Runs<BatchSink>> divided;
@@ -39,7 +39,7 @@ public final class ScanRows extends ColumnRows {
       BufferAllocator allocator) {
     super(allocator);
     this.counter = counter;
-    this.progress = new ScanProgress(counter);
+    this.progress = new ReadProgress.OfScan(counter);
     this.columns = List.copyOf(columns);
     this.stream = stream;
   }

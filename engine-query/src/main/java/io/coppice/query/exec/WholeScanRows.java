@@ -13,13 +13,13 @@ import java.util.Optional;
 public final class WholeScanRows extends ColumnRows {
   private final List<OutputColumn> columns;
   private final Runs<?> scan;
-  private final ScanProgress progress;
+  private final ReadProgress.OfScan progress;
 
   private WholeScanRows(List<OutputColumn> columns, Runs<?> scan, GroupResources resources) {
     super(resources.allocator());
     this.columns = columns;
     this.scan = scan;
-    this.progress = new ScanProgress(resources.read());
+    this.progress = new ReadProgress.OfScan(resources.read());
   }
 
   /** The rows of a scan, which is taken over. Its own sinks are not used. */

@@ -1,6 +1,11 @@
-package io.coppice.bench;
+package io.coppice.bench.size;
 
 import io.coppice.base.check.Check;
+import io.coppice.bench.BenchData;
+import io.coppice.bench.BenchOptions;
+import io.coppice.bench.Figures;
+import io.coppice.bench.ResidentMemory;
+import io.coppice.bench.ServerProcess;
 import io.coppice.coordination.zookeeper.EmbeddedZooKeeper;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.fixtures.peer.FreePorts;
@@ -43,7 +48,7 @@ public final class BillionRows {
     String text(String statement) throws IOException;
   }
 
-  BillionRows(String... arguments) {
+  public BillionRows(String... arguments) {
     options =
         BenchOptions.of(
             arguments, Map.of("--rows", "1000000000", "--heap", "2g", "--chdb", "true"));
@@ -60,7 +65,7 @@ public final class BillionRows {
     new BillionRows(arguments).run(System.out);
   }
 
-  void run(PrintStream out) throws IOException, InterruptedException {
+  public void run(PrintStream out) throws IOException, InterruptedException {
     BenchData.deleteRecursively(root);
     Files.createDirectories(root);
     try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(root.resolve("zookeeper"));

@@ -1,4 +1,4 @@
-package io.coppice.query.exec;
+package io.coppice.query.cost;
 
 import io.coppice.base.check.Threshold;
 
@@ -6,7 +6,7 @@ import io.coppice.base.check.Threshold;
  * Tells from the first rows of a run that its groups are too many for one table. The answer depends
  * only on those rows. Confined to one thread at a time.
  */
-final class GroupTrial {
+public final class GroupTrial {
   private static final int MIN_ROWS_OF_GROUP = 5;
   private static final int INPUT_ROWS_OF_GROUP = 256;
 
@@ -27,7 +27,7 @@ final class GroupTrial {
    * @param inputRows about the rows of all runs
    * @param leading whether the run is among the first, which stand for the whole input
    */
-  GroupTrial(long inputRows, boolean leading) {
+  public GroupTrial(long inputRows, boolean leading) {
     this.toleratedGroups =
         Math.min(2L * Threshold.GROUP_MANY.size(), inputRows / INPUT_ROWS_OF_GROUP);
     this.batch =
@@ -40,39 +40,36 @@ final class GroupTrial {
   }
 
   /** The batches of a leading run. */
-  static int batches(long inputRows) {
+  public static int batches(long inputRows) {
     return isLong(inputRows) ? 8 * BATCHES : BATCHES;
   }
 
   /** Whether the groups are too many, and have too few rows each, to gain from one table. */
-  static boolean areMany(GroupStates states) {
-    return Threshold.GROUP_MANY.isExceededBy(states.count())
-        && states.count() > states.rowCount() / MIN_ROWS_OF_GROUP;
+  public static boolean areMany(int groups, long rows) {
+    return Threshold.GROUP_MANY.isExceededBy(groups) && groups > rows / MIN_ROWS_OF_GROUP;
   }
 
-  /** Judges the states after any piece of a batch. */
-  boolean failsAfterPiece(GroupStates states) {
+  /** Judges the groups after any piece of a batch. */
+  public boolean failsAfterPiece(int groups, long rows) {
     return batch < BATCHES
-        ? FIRST_BATCHES[batch].isExceededBy(states.count())
-        : states.count() > toleratedGroups && areMany(states);
+        ? FIRST_BATCHES[batch].isExceededBy(groups)
+        : groups > toleratedGroups && areMany(groups, rows);
   }
 
-  /** Judges the states after a whole batch. A batch without rows does not count. */
-  boolean failsAfterBatch(GroupStates states) {
-    if (batch == BATCHES || states.rowCount() == rowsBefore) {
+  /** Judges the groups after a whole batch. A batch without rows does not count. */
+  public boolean failsAfterBatch(int groups, long rows) {
+    if (batch == BATCHES || rows == rowsBefore) {
       return false;
     }
-    int groups = states.count();
     boolean keepsGrowing =
         Threshold.GROUP_GROWING.isExceededBy(groups) && groups > 1.6 * groupsBefore;
-    rowsBefore = states.rowCount();
+    rowsBefore = rows;
     groupsBefore = groups;
-    return ++batch == BATCHES && (keepsGrowing || seldomRepeat(states));
+    return ++batch == BATCHES && (keepsGrowing || seldomRepeat(groups, rows));
   }
 
   /** Whether most of many rows have a group of their own. */
-  static boolean seldomRepeat(GroupStates states) {
-    return Threshold.GROUP_UNREPEATED.isExceededBy(states.count())
-        && states.count() > states.rowCount() / 2;
+  public static boolean seldomRepeat(int groups, long rows) {
+    return Threshold.GROUP_UNREPEATED.isExceededBy(groups) && groups > rows / 2;
   }
 }

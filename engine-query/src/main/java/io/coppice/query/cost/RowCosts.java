@@ -1,4 +1,4 @@
-package io.coppice.query.exec;
+package io.coppice.query.cost;
 
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
@@ -42,7 +42,7 @@ public final class RowCosts {
   }
 
   /** Whether an expression computes values of any size. */
-  static boolean makesWideValues(TypedExpression expression) {
+  public static boolean makesWideValues(TypedExpression expression) {
     return expression instanceof TypedExpression.FunctionResult && !isNarrow(expression);
   }
 

@@ -1,4 +1,4 @@
-package io.coppice.query.exec;
+package io.coppice.query.cost;
 
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.language.type.DataType;
@@ -8,10 +8,10 @@ import io.coppice.parts.expression.Values;
 import io.coppice.parts.table.ArrowMapping;
 
 /** The sizes that {@link InMemorySize} tells of vectors, for the columns of a batch. Stateless. */
-final class MemorySizes {
+public final class MemorySizes {
   private MemorySizes() {}
 
-  static long of(BatchColumn column, DataType type) {
+  public static long of(BatchColumn column, DataType type) {
     if (type.structure() == TypeStructure.SCALAR && type.widthBytes() > 0) {
       return (long) column.rows() * type.widthBytes();
     }
