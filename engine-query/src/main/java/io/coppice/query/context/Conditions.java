@@ -10,6 +10,7 @@ import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
 import io.coppice.query.exec.Batches;
+import io.coppice.query.plan.Expressions;
 import io.coppice.query.settings.Settings;
 import java.util.HashSet;
 import java.util.List;
@@ -78,7 +79,7 @@ public final class Conditions {
       Context context, Expression value, Predicate<DataType> typed) {
     Set<String> names = new HashSet<>();
     value.collectNames(names);
-    if (!names.isEmpty()) {
+    if (!names.isEmpty() || Expressions.any(value, Expression.Subquery.class::isInstance)) {
       return Optional.empty();
     }
     TypedExpression compiled = context.compiler(Map.of()).compile(value);

@@ -229,7 +229,7 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
     int batches =
         isMemoryShort()
                 || subtotals != null
-                || Threshold.SCAN_BATCH_ROWS.timesIn(expectedRows) < 8 * RunStages.BATCHES
+                || Threshold.SCAN_BATCH_ROWS.timesIn(expectedRows) < 4 * RunStages.BATCHES
             ? 1
             : RunStages.BATCHES;
     try (RunReader<ScatteredRows> reader =

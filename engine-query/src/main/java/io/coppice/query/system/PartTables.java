@@ -124,6 +124,8 @@ final class PartTables {
       tried = at.part().loaded();
       try {
         of.add(at, tried.orElseThrow(), rows);
+        // A whole row takes several KiB, and a server can have 100,000 parts.
+        rows.subList(before, rows.size()).replaceAll(row -> row.only(at.asked().wanted()).copy());
         return;
       } catch (NoSuchFileException e) {
         // It was deleted while it was looked at, or has gone to another disk.
