@@ -260,13 +260,22 @@ SELECT count() FROM z AS a JOIN z AS b ON a.d = b.d;
 SET standard_sql = 1;
 SELECT DISTINCT j FROM z;
 SELECT count(DISTINCT d) FROM z;
+SELECT count(DISTINCT j), count(DISTINCT v), count(DISTINCT d) FROM z WHERE toString(d) <> '-0';
+SELECT j, count(*) FROM z WHERE toString(d) = '-0.5' GROUP BY j;
+SET standard_sql = 0;
+SELECT count() FROM (SELECT j, 2 AS t FROM z) AS a ASOF JOIN (SELECT j, 1 AS t FROM z) AS b USING (j, t);
+WITH y AS (SELECT j, materialize(1) AS t FROM z WHERE toString(d) != '-0') SELECT count() FROM y AS a ASOF JOIN y AS b USING (j, t);
 -- expect:
 -- 7
 -- 7
 -- 7
 -- error 44
--- error 48
--- error 48
+-- error 395
+-- error 395
+-- 4	4	4
+-- {"a":-0.5}	1
+-- error 395
+-- 4
 
 -- case sample_conditions: the estimate of rows ignored aliases and subqueries
 CREATE TABLE visits (site UInt8, who UInt16) ENGINE = MergeTree PARTITION BY site ORDER BY who SAMPLE BY who;
@@ -289,10 +298,10 @@ SELECT count() FROM visits AS v SAMPLE 64 JOIN numbers(2) AS n ON n.number = v.s
 
 -- case forgotten_keys: an engine that combines rows kept one row; a temporary copy keeps all
 CREATE TABLE a (n Int8) ENGINE = ReplacingMergeTree;
-CREATE TEMPORARY TABLE a (n Int8) ENGINE = SummingMergeTree;
+CREATE TEMPORARY TABLE a (n Int8) ENGINE = ReplacingMergeTree;
 CREATE TABLE a ENGINE = CollapsingMergeTree(n) AS SELECT toInt8(1) AS n;
 CREATE TABLE r (n Int8 PRIMARY KEY) ENGINE = ReplacingMergeTree;
-CREATE MATERIALIZED VIEW a ENGINE = AggregatingMergeTree AS SELECT n FROM r;
+CREATE MATERIALIZED VIEW a ENGINE = ReplacingMergeTree AS SELECT n FROM r;
 CREATE TABLE a (n Int8) ENGINE = ReplacingMergeTree SETTINGS allow_suspicious_primary_key = 1;
 CREATE TABLE IF NOT EXISTS a (n Int8) ENGINE = ReplacingMergeTree;
 CREATE TEMPORARY TABLE staged AS r;
@@ -305,15 +314,32 @@ SELECT count() FROM staged;
 -- error 36
 -- 2
 
--- case settings_of_restarts: persistent and the stop of refreshable views were ignored
-CREATE TABLE s (n Int8) ENGINE = Join(ANY, LEFT, n) SETTINGS persistent = false;
-CREATE TABLE kept (n Int8) ENGINE = Set SETTINGS persistent = 1;
-SET coppice_ignore_persistent = 1, stop_refreshable_materialized_views_on_startup = 1;
-CREATE TABLE s (n Int8) ENGINE = Set SETTINGS persistent = 0;
+-- case harmless_without_keys: engines that lose nothing without a key were refused too
+CREATE TABLE s (n Int8) ENGINE = SummingMergeTree;
+CREATE MATERIALIZED VIEW a ENGINE = AggregatingMergeTree AS SELECT n FROM s;
+CREATE TEMPORARY TABLE c (n Int8) ENGINE = CoalescingMergeTree;
+INSERT INTO s VALUES (1), (2);
+INSERT INTO c VALUES (1), (2);
+OPTIMIZE TABLE a FINAL;
+SELECT (SELECT sum(n) FROM s FINAL), (SELECT sum(n) FROM a), (SELECT sum(n) FROM c);
+-- expect:
+-- 3	3	3
+
+-- case ends_of_numbers: the last number was missing, and a skipped beginning changed the numbers of rows
+SET max_rows_to_read = 1000000;
+SELECT count() FROM system.numbers WHERE number >= 18446744073709551614;
+SELECT count() FROM numbers(18446744073709551615) WHERE number >= 18446744073709551614;
+SELECT number FROM system.numbers WHERE number = rowNumberInAllBlocks() AND number > 3 LIMIT 1;
+-- expect:
+-- 2
+-- 1
+-- 4
+
+-- case settings_of_restarts: the stop of refreshable views was ignored
+SET stop_refreshable_materialized_views_on_startup = 1;
 CREATE MATERIALIZED VIEW v REFRESH EVERY 1 YEAR ENGINE = MergeTree ORDER BY n AS SELECT 1 AS n;
 SELECT status, (SELECT count() FROM v) FROM system.view_refreshes;
 -- expect:
--- error 48
 -- Disabled	0
 
 -- case bounded_numbers: a condition ends the endless table

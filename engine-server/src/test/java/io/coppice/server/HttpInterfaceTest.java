@@ -18,6 +18,7 @@ import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -484,7 +485,7 @@ class HttpInterfaceTest {
             client
                 .sql(
                     "SELECT type, exception_code, written_rows, query LIKE '%secret%' FROM"
-                        + " system.query_log WHERE type != 'QueryStart'")
+                        + " system.query_log")
                 .lines())
         .containsExactly(
             "ExceptionWhileProcessing\t394\t0\t0", "QueryFinish\t0\t0\t0", "QueryFinish\t0\t1\t0");
@@ -494,25 +495,29 @@ class HttpInterfaceTest {
   @Test
   void anAnswerOverHttp10IsWholeOrAnError() throws IOException {
     start("");
-    for (int failing : List.of(-1, 2999)) {
-      try (Socket socket = new Socket(client.address().getHost(), client.address().getPort())) {
-        socket
-            .getOutputStream()
-            .write(
-                bytes(
-                    "GET /?max_block_size=100&query=SELECT+repeat('x',997),throwIf(equals(number,%d))+FROM+numbers(3000) HTTP/1.0\r\n\r\n"
-                        .formatted(failing)));
-        String[] answer =
-            new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
-                .split("\r\n\r\n", 2);
-        if (failing < 0) {
-          assertThat(answer[0]).contains(" 200 ", "Content-Length: 3000000");
-          assertThat(answer[1].length()).isEqualTo(3_000_000);
-        } else {
-          assertThat(answer[0]).contains(" 500 ");
-          assertThat(answer[1]).startsWith("Code: 395");
-        }
-      }
+    String rows =
+        "max_block_size=100&query=SELECT+repeat('x',997),throwIf(equals(number,%d))+FROM+numbers(3000)";
+    String waiting = "wait_end_of_query=1&" + rows;
+    assertThat(overHttp10(rows.formatted(-1))[1].length()).isEqualTo(3_000_000);
+    assertThatThrownBy(() -> overHttp10(rows.formatted(2999))).isInstanceOf(SocketException.class);
+    assertThat(overHttp10(waiting.formatted(-1))[0]).contains(" 200 ", "Content-Length: 3000000");
+    assertThat(overHttp10(waiting.formatted(2999))[1]).startsWith("Code: 395");
+  }
+
+  /** Regression: it went into a temporary file, until the disk was full. */
+  @Test
+  void anEndlessAnswerOverHttp10IsStreamed() throws IOException {
+    start("");
+    assertThat(overHttp10("max_rows_to_read=100000000&query=SELECT+*+FROM+system.numbers")[1])
+        .startsWith("0\n1\n");
+  }
+
+  /** The head and the body of an answer's first four megabytes. */
+  private String[] overHttp10(String parameters) throws IOException {
+    try (Socket socket = new Socket(client.address().getHost(), client.address().getPort())) {
+      socket.getOutputStream().write(bytes("GET /?" + parameters + " HTTP/1.0\r\n\r\n"));
+      return new String(socket.getInputStream().readNBytes(4 << 20), StandardCharsets.UTF_8)
+          .split("\r\n\r\n", 2);
     }
   }
 

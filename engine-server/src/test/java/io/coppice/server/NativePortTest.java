@@ -157,9 +157,9 @@ class NativePortTest {
   @Test
   void theQueryLogHasTheCommentOfAStatement() throws IOException {
     start("");
-    ask("SELECT 1 SETTINGS log_comment = 'native'");
+    ask("SELECT 1 SETTINGS log_comment = 'native', log_queries_min_type = 'QUERY_START'");
     Client http = new Client(server.addresses().get(0));
-    http.sql("SELECT 2 SETTINGS log_comment = 'http', log_queries_min_type = 'QUERY_FINISH'");
+    http.sql("SELECT 2 SETTINGS log_comment = 'http'");
     Shard.eventually(
         () ->
             assertThat(

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -140,6 +141,18 @@ class StandardSqlServerTest {
         .hasMessageContaining("two rows with the primary key");
   }
 
+  /** Regression: a host refused an entry that an earlier release had accepted. */
+  @Test
+  void aMissingKeyIsRefusedOnlyWhereTheStatementEnters() {
+    String create = "CREATE TABLE keyless %s (n Int8) ENGINE = ReplacingMergeTree";
+    assertThatThrownBy(() -> cluster.admin(create.formatted("ON CLUSTER c")))
+        .hasMessageContaining("needs an ORDER BY");
+    Session host = cluster.admin();
+    host.runFor(Set.of());
+    OneHostCluster.run(host, create.formatted(""));
+    assertThat(OneHostCluster.values(host, "SELECT count() FROM keyless")).containsExactly("0");
+  }
+
   @Test
   void aReplicatedTableRefusesWhatWouldNotBeAtomic() {
     Session session =
@@ -147,11 +160,19 @@ class StandardSqlServerTest {
             "SET standard_sql = 1",
             "CREATE TABLE r (id INT, s VARCHAR(3)) ENGINE = ReplicatedMergeTree('/standard/r', 'a') ORDER BY id");
     assertThatThrownBy(
-            () -> OneHostCluster.run(session, "ALTER TABLE r ADD COLUMN n INT MATERIALIZED 1 / id"))
+            () ->
+                OneHostCluster.run(
+                    session, "ALTER TABLE r ADD COLUMN n BIGINT MATERIALIZED rand()"))
         .hasMessageContaining("other servers have or are inserting");
     assertThatThrownBy(() -> OneHostCluster.run(session, "ALTER TABLE r ADD COLUMN n INT NOT NULL"))
         .hasMessageContaining("other servers");
     OneHostCluster.run(session, "INSERT INTO r VALUES (1, 'a')");
+    assertThatThrownBy(
+            () ->
+                OneHostCluster.run(
+                    session, "ALTER TABLE r ADD COLUMN n INT MATERIALIZED 1 / (id - 1)"))
+        .hasMessageContaining("zero");
+    OneHostCluster.run(session, "ALTER TABLE r ADD COLUMN m INT MATERIALIZED id + 1");
     for (String change :
         List.of(
             "UPDATE r SET s = 'b'",

@@ -115,6 +115,9 @@ public final class Engine implements AutoCloseable {
     try {
       for (int attempt = 1; ; attempt++) {
         Engine engine = new Engine(config, viewsStopped);
+        if (!config.readOnly()) {
+          SmallEngines.forgetRows(engine);
+        }
         engine.housekeeping.start();
         engine.registry.start();
         if (!config.readOnly()

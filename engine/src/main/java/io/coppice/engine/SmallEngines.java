@@ -45,16 +45,44 @@ public final class SmallEngines {
   private static final CreateTable.Constraint ANY_JOIN =
       new CreateTable.Constraint("_join_any", true, Literal.IntegerLiteral.of(1));
 
+  /** Marks a table that is emptied when an engine opens its directory for writing. */
+  private static final CreateTable.Constraint NOT_PERSISTENT =
+      new CreateTable.Constraint("_not_persistent", true, Literal.IntegerLiteral.of(1));
+
   private static final String PERSISTENT = "persistent";
 
   private SmallEngines() {}
 
-  /** Whether a new table asks to lose its rows at a restart, which none of these does. */
-  public static boolean asksToForget(CreateTable create) {
+  private static boolean asksToForget(CreateTable create) {
     Literal persistent = create.settings().get(PERSISTENT);
     return persistent != null
-        && NAMES.contains(create.engineName())
-        && !persistent.text().matches("(?i)'?(1|true)'?");
+        && List.of("Join", "Set").contains(create.engineName())
+        && persistent.text().matches("(?i)'?(0|false)'?");
+  }
+
+  /** The same table without {@code persistent = 0}. */
+  public static CreateTable persistent(CreateTable create) {
+    Map<String, Literal> settings = new LinkedHashMap<>(create.settings());
+    settings.remove(PERSISTENT);
+    return asksToForget(create) ? create.with(settings) : create;
+  }
+
+  /** Empties the tables with {@code persistent = 0}. A failure leaves the engine usable. */
+  static void forgetRows(Engine engine) {
+    for (Table table : engine.tables()) {
+      if (table.create().constraints().contains(NOT_PERSISTENT)
+          && table.create().engineName().equals("MergeTree")) {
+        try {
+          engine.truncateTable(table.name(), false);
+        } catch (EngineException e) {
+          System.getLogger(SmallEngines.class.getName())
+              .log(
+                  System.Logger.Level.WARNING,
+                  "table " + table.name().text() + " keeps its rows despite persistent = 0",
+                  e);
+        }
+      }
+    }
   }
 
   /** The MergeTree table for a new table of these engines; any other as it is. */
@@ -92,6 +120,9 @@ public final class SmallEngines {
     }
     Map<String, Literal> settings = new LinkedHashMap<>(create.settings());
     settings.remove(PERSISTENT);
+    if (asksToForget(create)) {
+      constraints.add(NOT_PERSISTENT);
+    }
     if (!key.isEmpty()) {
       settings.put(TableKeys.ALLOW_NULLABLE_KEY.name(), Literal.IntegerLiteral.of(1));
     }
@@ -125,14 +156,23 @@ public final class SmallEngines {
 
   /** AS copies the constraints of another table, but the mark goes with the engine. */
   public static CreateTable marked(CreateTable complete, CreateTable stored) {
-    if (stored.engine().isEmpty() || isAnyJoin(stored) == isAnyJoin(complete)) {
-      return complete;
+    List<Alter.Command> changes = new ArrayList<>();
+    if (isAnyJoin(stored) != isAnyJoin(complete)) {
+      changes.add(marking(ANY_JOIN, isAnyJoin(stored)));
     }
-    Alter.Command change =
-        isAnyJoin(stored)
-            ? new Alter.AddConstraint(ANY_JOIN, true)
-            : new Alter.DropElement(Alter.Element.CONSTRAINT, ANY_JOIN.name(), true);
-    return Alteration.of(complete, List.of(change), Profile.MODERN, Map.of()).create();
+    boolean forgets = stored.constraints().contains(NOT_PERSISTENT);
+    if (forgets != complete.constraints().contains(NOT_PERSISTENT)) {
+      changes.add(marking(NOT_PERSISTENT, forgets));
+    }
+    return stored.engine().isEmpty() || changes.isEmpty()
+        ? complete
+        : Alteration.of(complete, changes, Profile.MODERN, Map.of()).create();
+  }
+
+  private static Alter.Command marking(CreateTable.Constraint mark, boolean set) {
+    return set
+        ? new Alter.AddConstraint(mark, true)
+        : new Alter.DropElement(Alter.Element.CONSTRAINT, mark.name(), true);
   }
 
   /** Whether a table was made with {@code Join(ANY, …)}. */

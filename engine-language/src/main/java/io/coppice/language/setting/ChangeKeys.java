@@ -32,14 +32,15 @@ public final class ChangeKeys {
       KEYS.flag(
               "allow_suspicious_primary_key",
               false,
-              "Allows an engine that combines rows without ORDER BY or PRIMARY KEY. A Replacing table then keeps one row of each partition.")
+              "Allows a Replacing or Collapsing engine without ORDER BY or PRIMARY KEY. A Replacing table then keeps one row of each partition.")
           .with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Boolean> COPPICE_IGNORE_PERSISTENT =
       KEYS.flag(
               "coppice_ignore_persistent",
               false,
-              "Allows a Set or Join table with persistent = 0. Its rows still outlast a restart.")
-          .with(SettingKey.Trait.OWN);
+              "A new Set or Join table keeps its rows at a restart, even with persistent = 0.")
+          .with(SettingKey.Trait.OWN)
+          .with(SettingKey.Trait.COMPLETES_DEFINITION);
   public static final SettingKey<Boolean> STOP_REFRESHABLE_MATERIALIZED_VIEWS_ON_STARTUP =
       KEYS.flag(
               "stop_refreshable_materialized_views_on_startup",

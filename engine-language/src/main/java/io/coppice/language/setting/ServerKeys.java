@@ -27,7 +27,7 @@ public final class ServerKeys {
               "log_queries_min_type",
               "LogQueriesType",
               "QUERY_START|QUERY_FINISH|EXCEPTION_BEFORE_START|EXCEPTION_WHILE_PROCESSING",
-              "The first of these types of rows that system.query_log shows for the statement.")
+              "The first of these types of rows that system.query_log shows for the statement. QueryStart rows come only if it is set explicitly.")
           .with(SettingKey.Trait.READONLY_MAY_CHANGE);
   public static final SettingKey<Duration> RECEIVE_TIMEOUT =
       KEYS.seconds(

@@ -199,7 +199,7 @@ public final class TableFunctions {
   private Rows numbers(FunctionCall call) {
     int arguments = call.arguments().size();
     if (arguments == 0) {
-      return new NumbersRows(0, -1, context.blockRows(), context.allocator());
+      return NumbersRows.all(context.blockRows(), context.allocator());
     }
     if (arguments > 3) {
       throw EngineException.of(

@@ -23,6 +23,14 @@ public final class NumbersRows extends ColumnRows {
   private final long step;
   private long next;
   private long left;
+  private boolean endless;
+
+  /** All numbers from 0 on, which are one more than a count can say. */
+  public static NumbersRows all(int batchRows, BufferAllocator allocator) {
+    NumbersRows all = new NumbersRows(0, -1, batchRows, allocator);
+    all.endless = true;
+    return all;
+  }
 
   /** {@code count} numbers from {@code first} on, both unsigned; so many a batch. */
   public NumbersRows(long first, long count, int batchRows, BufferAllocator allocator) {
@@ -47,9 +55,10 @@ public final class NumbersRows extends ColumnRows {
   public void narrow(BigInteger min, BigInteger max) {
     if (next == 0 && step == 1) {
       BigInteger first = min.max(BigInteger.ZERO);
-      BigInteger end = max.add(BigInteger.ONE).min(new BigInteger(Long.toUnsignedString(left)));
+      BigInteger count = new BigInteger(Long.toUnsignedString(left));
+      BigInteger end = max.add(BigInteger.ONE).min(endless ? count.add(BigInteger.ONE) : count);
       next = first.longValue();
-      left = end.subtract(first).max(BigInteger.ZERO).longValue();
+      left = end.subtract(first).max(BigInteger.ZERO).min(count).longValue();
     }
   }
 

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * Makes a join's key of an equality with floats. Keys match when their bits do, but 0 equals -0,
  * and NaN equals nothing.
  */
-record FloatKeys(JoinCondition.Comparison sides, ExpressionCompiler compiler) {
+public record FloatKeys(JoinCondition.Comparison sides, ExpressionCompiler compiler) {
   /** Whether floats may be inside a JSON or a Variant. A Dynamic is a key only by a setting. */
   static boolean hidesFloats(DataType type) {
     return !type.contains(DataType.DynamicType.class::isInstance)
@@ -25,6 +25,23 @@ record FloatKeys(JoinCondition.Comparison sides, ExpressionCompiler compiler) {
                     || one.declaredTypes().stream()
                         .anyMatch(
                             member -> member.contains(DataType::isFloat) || hidesFloats(member)));
+  }
+
+  /** The same JSON, Dynamic or Variant, for a use that tells -0 from 0. It fails if it holds -0. */
+  public static Expression withoutHiddenSignedZero(Expression value) {
+    Expression holds =
+        FunctionCall.of(
+            "match",
+            FunctionCall.of("toJSONString", FunctionCall.of("array", value)),
+            new Literal.StringLiteral("[\\[{:,]\"?-0(\\.0)?\"?[\\]}:,]"));
+    Expression check =
+        FunctionCall.of(
+            "throwIf",
+            holds,
+            new Literal.StringLiteral(
+                "a JSON, Dynamic or Variant key holds -0, which would not match 0; use a subcolumn of one type"));
+    return FunctionCall.of(
+        "tupleElement", FunctionCall.of("tuple", value, check), Literal.IntegerLiteral.of(1));
   }
 
   /** Values whose bits match where the sides are equal; empty if none are known. */

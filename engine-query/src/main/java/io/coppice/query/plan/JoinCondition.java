@@ -100,7 +100,20 @@ public record JoinCondition(
         rest.add(condition);
         continue;
       }
-      if (equality && hasFloats(condition, compiler)) {
+      if (equality
+          && asof
+          && hasFloats(condition, compiler)
+          && condition.children().stream()
+              .noneMatch(side -> compiler.typeOf(side).contains(DataType::isFloat))) {
+        // ASOF tests no pair again, so its keys must be exact.
+        sides =
+            sides.map(
+                one ->
+                    new Comparison(
+                        one.function(),
+                        FloatKeys.withoutHiddenSignedZero(one.left()),
+                        FloatKeys.withoutHiddenSignedZero(one.right())));
+      } else if (equality && hasFloats(condition, compiler)) {
         FloatKeys floats = new FloatKeys(sides.get(), compiler);
         floats
             .key()

@@ -2,6 +2,7 @@ package io.coppice.query.resolve;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.SmallEngines;
 import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -73,6 +74,9 @@ public final class ImpliedClauses {
         kept.keySet()
             .removeIf(name -> SettingsRegistry.has(name, SettingKey.Trait.COMPLETES_DEFINITION));
     CreateTable create = withEngine(withNullables(stated ? given.with(kept) : given), engine);
+    if (ChangeKeys.COPPICE_IGNORE_PERSISTENT.in(settings)) {
+      create = SmallEngines.persistent(create);
+    }
     return ChangeKeys.CREATE_IF_NOT_EXISTS.in(settings) && !create.orReplace()
         ? create.replacing(false, true)
         : create;

@@ -10,6 +10,7 @@ import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.plan.Source;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,7 +59,9 @@ public final class RowsSource implements Source {
             .ifPresent(
                 numbers -> {
                   NumberRange range = NumberRange.of(context, filter.get());
-                  numbers.narrow(range.min(), range.max());
+                  // A condition that counts its rows must see the first ones too.
+                  boolean skips = Conditions.compile(context, filter.get(), types()).repeatable();
+                  numbers.narrow(skips ? range.min() : BigInteger.ZERO, range.max());
                 });
       }
       from =

@@ -206,11 +206,9 @@ final class AlterBinder {
     }
     if (onSeveralServers
         && column.kind() == DefaultKind.MATERIALIZED
-        && value
-            .filter(one -> !ExpressionRewriter.freeNames(one).isEmpty() || varies(one))
-            .isPresent()) {
+        && value.filter(AlterBinder::varies).isPresent()) {
       throw Refusals.unsupported(
-          "a new MATERIALIZED column that may fail or vary for the rows that other servers have or are inserting");
+          "a new MATERIALIZED column that would vary for the rows that other servers have or are inserting");
     }
     if ((column.kind() == DefaultKind.DEFAULT || column.kind() == DefaultKind.MATERIALIZED)
         && value

@@ -8,6 +8,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.query.plan.FloatKeys;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.List;
@@ -122,6 +123,8 @@ final class Conversions {
           IntStream.rangeClosed(1, type.children().size())
               .mapToObj(i -> grouped(calls.call("tupleElement", value, Value.of(i))))
               .toList());
+    } else if (!type.contains(DataType::isFloat)) {
+      return Value.of(FloatKeys.withoutHiddenSignedZero(value.sql()), value.actual());
     }
     throw Refusals.unsupported(
         "grouping values of " + value.actual().text() + ", which may hold -0,");

@@ -126,6 +126,9 @@ public record Execution(
       StatementRules rules = new StatementRules(context);
       declaration.check(logged ? rules.onOtherServers() : rules, statement);
     }
+    if (entersHere) {
+      new Safeguards(context).checkNew(statement);
+    }
     if (declaration.effect().changes()) {
       context.snapshot().release();
     }

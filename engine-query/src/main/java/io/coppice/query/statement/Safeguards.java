@@ -2,7 +2,6 @@ package io.coppice.query.statement;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.SmallEngines;
 import io.coppice.engine.Table;
 import io.coppice.engine.TableProtection;
 import io.coppice.engine.disks.Disks;
@@ -19,6 +18,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.CreateTemporaryTable;
 import io.coppice.language.statement.Drop;
 import io.coppice.language.statement.Insert;
+import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
@@ -114,19 +114,26 @@ final class Safeguards {
       boolean replicated =
           create.engine().filter(engine -> engine.name().startsWith("Replicated")).isPresent();
       TableProtection.checkSettings(create.settings(), replicated);
-      if ((NewDefinitions.combinesWithoutKey(create) || SmallEngines.asksToForget(create))
-          && (!create.ifNotExists() || table(create.name()).isEmpty())) {
-        requireKey(create);
-        requirePersistent(create);
-      }
     }
-    if (statement instanceof CreateTemporaryTable temporary) {
+  }
+
+  /** Checks a statement where it enters. An entry of a DDL log was accepted there, and must run. */
+  void checkNew(Statement statement) {
+    if (statement instanceof OnCluster on) {
+      checkNew(on.statement());
+    } else if (statement instanceof CreateTemporaryTable temporary) {
       requireKey(temporary.table());
+    } else if (statement instanceof CreateTable create
+        && !create.attach()
+        && NewDefinitions.dropsRowsWithoutKey(create)
+        && (!create.ifNotExists()
+            || context.find(create.name().in(context.database())).isEmpty())) {
+      requireKey(create);
     }
   }
 
   private void requireKey(CreateTable create) {
-    if (NewDefinitions.combinesWithoutKey(create)
+    if (NewDefinitions.dropsRowsWithoutKey(create)
         && !ChangeKeys.ALLOW_SUSPICIOUS_PRIMARY_KEY.in(context.settings())) {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS,
@@ -134,17 +141,6 @@ final class Safeguards {
           create.name().text(),
           create.engineName(),
           ChangeKeys.ALLOW_SUSPICIOUS_PRIMARY_KEY);
-    }
-  }
-
-  private void requirePersistent(CreateTable create) {
-    if (SmallEngines.asksToForget(create)
-        && !ChangeKeys.COPPICE_IGNORE_PERSISTENT.in(context.settings())) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "table %s: persistent = 0 is not supported, because its rows would outlast a restart; use a Memory table, or set %s = 1",
-          create.name().text(),
-          ChangeKeys.COPPICE_IGNORE_PERSISTENT);
     }
   }
 

@@ -158,7 +158,7 @@ public final class ProcessList {
     private volatile long memoryBytes;
 
     private volatile String comment = "";
-    private volatile LogType minType = LogType.QUERY_START;
+    private volatile LogType minType = LogType.QUERY_FINISH;
     private volatile boolean logsStart;
 
     /** None once it has ended, because the log keeps it for long. */
@@ -179,7 +179,11 @@ public final class ProcessList {
     public Running under(Map<String, Literal> stated) {
       comment = cut(ServerKeys.LOG_COMMENT.in(stated));
       settings = stated;
-      minType = LogType.valueOf(ServerKeys.LOG_QUERIES_MIN_TYPE.in(stated));
+      minType =
+          ServerKeys.LOG_QUERIES_MIN_TYPE
+              .given(stated)
+              .map(LogType::valueOf)
+              .orElse(LogType.QUERY_FINISH);
       logsStart = ServerKeys.LOG_QUERIES.in(stated);
       return this;
     }

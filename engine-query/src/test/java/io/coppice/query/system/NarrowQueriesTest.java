@@ -57,6 +57,24 @@ class NarrowQueriesTest {
   }
 
   @Test
+  void cellsAreReadAfterTheirPartsAreGone(@TempDir Path directory) throws IOException {
+    open(EngineConfig.at(directory));
+    SystemTables.Asked all =
+        new SystemTables.Asked(engine, Optional.empty(), Map.of(), column -> Optional.empty());
+    List<Runnable> checks = new ArrayList<>();
+    for (SystemTables.SystemTable table : aboutTables()) {
+      List<SystemRow> early = table.rows(all);
+      List<SystemRow> late = table.rows(all);
+      for (SystemTables.SystemColumn column : table.columns()) {
+        List<String> cells = early.stream().map(row -> row.field(column.name())).toList();
+        checks.add(() -> assertThat(late).map(row -> row.field(column.name())).isEqualTo(cells));
+      }
+    }
+    session.update("DROP TABLE t SYNC");
+    checks.forEach(Runnable::run);
+  }
+
+  @Test
   void namesAndCountsReadNoFile() throws IOException {
     TrackingDisk disk = new TrackingDisk(new SimDisk(1));
     open(EngineConfig.on(disk));

@@ -3,14 +3,18 @@ package io.coppice.server.http;
 import io.coppice.base.bytes.ByteWriter;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.ConnectionMetaData;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Blocker;
@@ -30,14 +34,12 @@ final class HeldBody extends OutputStream {
   private FileChannel spool;
   private boolean broken;
   private boolean dropping;
+  private boolean finished;
 
-  /**
-   * With {@code whole}, all is held back, beyond a megabyte in a file. So it is over HTTP/1.0,
-   * where a cut would look like the end.
-   */
+  /** With {@code whole}, all is held back, beyond a megabyte in a file. */
   HeldBody(Response response, boolean whole, Runnable beforeSending) {
     this.response = response;
-    this.whole = whole || !hasChunks();
+    this.whole = whole;
     this.beforeSending = beforeSending;
   }
 
@@ -99,6 +101,22 @@ final class HeldBody extends OutputStream {
     }
   }
 
+  /** HTTP/1.0 would take an orderly close for the end of the rows, so its connection is reset. */
+  private void resetConnection() throws IOException {
+    EndPoint end = response.getRequest().getConnectionMetaData().getConnection().getEndPoint();
+    while (end instanceof EndPoint.Wrapper wrapper) {
+      end = wrapper.unwrap();
+    }
+    if (end.getTransport() instanceof SocketChannel socket) {
+      try {
+        socket.setOption(StandardSocketOptions.SO_LINGER, 0);
+      } catch (ClosedChannelException e) {
+        // The client has hung up.
+      }
+      end.close();
+    }
+  }
+
   private boolean hasChunks() {
     return response.getRequest().getConnectionMetaData().getHttpVersion() == HttpVersion.HTTP_1_1;
   }
@@ -145,13 +163,17 @@ final class HeldBody extends OutputStream {
     if (!response.isCommitted()) {
       beforeSending.run();
     }
+    finished = true;
     return held.toByteBuffer();
   }
 
-  /** Deletes the file, if there is one. */
+  /** Deletes the file, if there is one, and cuts an unfinished answer over HTTP/1.0. */
   void release() throws IOException {
     if (spool != null) {
       spool.close();
+    }
+    if (!finished && response.isCommitted() && !hasChunks()) {
+      resetConnection();
     }
   }
 }

@@ -171,9 +171,18 @@ public final class NewDefinitions {
     return sorting;
   }
 
-  /** Whether a new table has an engine that combines rows by their key, and names no key. */
-  public static boolean combinesWithoutKey(CreateTable create) {
-    return create.engine().isPresent()
+  /** Whether a new table has an engine that drops rows by their key, and names no key. */
+  public static boolean dropsRowsWithoutKey(CreateTable create) {
+    return create
+            .engine()
+            .flatMap(engine -> MergingKind.ofEngine(engine.name()))
+            .filter(
+                List.of(
+                        MergingKind.REPLACING,
+                        MergingKind.COLLAPSING,
+                        MergingKind.VERSIONED_COLLAPSING)
+                    ::contains)
+            .isPresent()
         && create.orderBy().isEmpty()
         && create.primaryKey().isEmpty()
         && create.source().filter(CreateTable.Source.Like.class::isInstance).isEmpty()

@@ -1,0 +1,54 @@
+package io.coppice.query.statement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The setting {@code persistent} of Set and Join tables. */
+class PersistentSettingTest {
+  @Test
+  void onlyTheTablesThatAskForItAreEmptyAfterARestart() throws IOException {
+    EngineConfig config = EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0);
+    try (Engine engine = Engine.open(config)) {
+      Session session = new Session(engine);
+      for (String table :
+          List.of(
+              "a (n Int8, v Int8) ENGINE = Join(ANY, LEFT, n) SETTINGS persistent = false",
+              "b AS a ENGINE = Set SETTINGS persistent = 0",
+              "c AS a",
+              "d AS a ENGINE = MergeTree ORDER BY n",
+              "e AS a ENGINE = Set SETTINGS persistent = 1",
+              "f AS a ENGINE = Log SETTINGS persistent = 0")) {
+        session.update("CREATE TABLE " + table);
+        session.update("INSERT INTO " + table.charAt(0) + " VALUES (1, 2)");
+      }
+      session.update("CREATE MATERIALIZED VIEW v ENGINE = MergeTree ORDER BY n AS SELECT * FROM a");
+      session.update("INSERT INTO a VALUES (2, 2)");
+      session.update("SET coppice_ignore_persistent = 1");
+      session.update("CREATE TABLE g ENGINE = Set SETTINGS persistent = 0 AS SELECT 1 AS n");
+      assertThat(filled(engine)).isEqualTo("abcdefgv");
+    }
+    try (Engine engine = Engine.open(config)) {
+      assertThat(filled(engine)).isEqualTo("defgv");
+      Session session = new Session(engine);
+      session.update("INSERT INTO a VALUES (1, 3)");
+      assertThat(Texts.tsv(session, engine.allocator(), "SELECT joinGet('a', 'v', toInt8(1))"))
+          .isEqualTo("3");
+    }
+  }
+
+  private static String filled(Engine engine) throws IOException {
+    return Texts.tsv(
+            new Session(engine),
+            engine.allocator(),
+            "SELECT name FROM system.tables WHERE total_rows > 0 AND length(name) = 1 ORDER BY name")
+        .replace("\n", "");
+  }
+}
