@@ -8,8 +8,10 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.SimTime;
+import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.MutationInfo;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.merge.select.MergeChooser;
 import io.coppice.merge.select.MergeSettings;
@@ -21,15 +23,18 @@ import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -138,6 +143,78 @@ class ManyPartitionsTest {
     assertThat(sql("SELECT count() FROM t")).isEqualTo("19");
     sql("DELETE FROM t WHERE p = 98");
     assertThat(sql("SELECT sum(is_done) FROM system.mutations")).isEqualTo("3");
+  }
+
+  @Test
+  void aMutationThatCanTouchNoPartitionKeepsItsNumber() throws IOException {
+    create(20);
+    sql("DELETE FROM t WHERE p = 99");
+    cutPower();
+    assertThat(engine.table("t").mutations()).extracting(MutationInfo::number).containsExactly(21L);
+    assertThat(sql("SELECT block_numbers.number FROM system.mutations")).isEqualTo("[21]");
+  }
+
+  @Test
+  void partsThatLeaveHaveAPendingMutationOnce(@TempDir Path backup) throws IOException {
+    create(20);
+    sql("CREATE TABLE u AS t");
+    sql("ALTER TABLE t UPDATE v = v + 100 WHERE p = 3");
+    sql("ALTER TABLE t UPDATE v = v + 10 WHERE p = 7 SETTINGS mutations_sync = 0");
+    sql("BACKUP TABLE t TO File('" + backup + "')");
+    sql("RESTORE TABLE t AS r FROM File('" + backup + "')");
+    sql("ALTER TABLE u ATTACH PARTITION ALL FROM t");
+    sql("ALTER TABLE t DETACH PARTITION ALL");
+    sql("ALTER TABLE t ATTACH PARTITION ALL");
+    engine.runBackgroundWork();
+    for (String table : List.of("t", "u", "r")) {
+      assertThat(sql("SELECT sum(v) FROM " + table)).as(table).isEqualTo("130");
+    }
+  }
+
+  @Test
+  void aListOfDroppedPartsThatOutlivesItsEngineTakesNoNewRows() throws IOException {
+    create(130);
+    Disk directory = storage().state().directory();
+    try (PartSnapshot reader = storage().state().partSet().snapshot()) {
+      sql("TRUNCATE TABLE t");
+      engine.close();
+    }
+    assertThat(directory.exists("dropped_0_1_1_0.txt")).isTrue();
+    engine = open(0);
+    sql("INSERT INTO t VALUES (0, 5)");
+    cutPower();
+    assertThat(sql("SELECT _part, v FROM t")).isEqualTo("0_1_1_0\t5");
+  }
+
+  @Test
+  void ttlMergesResumeAfterAStopInTheMiddleOfASearch() throws IOException {
+    AtomicInteger readingsToStop = new AtomicInteger();
+    TimeSource stopping =
+        new TimeSource() {
+          @Override
+          public long wallMillis() {
+            if (readingsToStop.decrementAndGet() == 0) {
+              storage().merges().stopTtl(true);
+            }
+            return time.wallMillis();
+          }
+
+          @Override
+          public long monotonicNanos() {
+            return time.monotonicNanos();
+          }
+        };
+    engine.close();
+    engine = Engine.open(EngineConfig.on(disk).withTime(stopping).withBackgroundThreads(0));
+    sql("CREATE TABLE t (at DateTime) ENGINE = MergeTree ORDER BY () TTL at + 60");
+    storage().state().resources().housekeeping().close();
+    sql("INSERT INTO t VALUES (now())");
+    time.advance(Duration.ofHours(1));
+    readingsToStop.set(1);
+    assertThat(storage().nextWork()).isEmpty();
+    sql("SYSTEM START TTL MERGES t");
+    engine.runBackgroundWork();
+    assertThat(sql("SELECT count() FROM t")).isEqualTo("0");
   }
 
   @Test

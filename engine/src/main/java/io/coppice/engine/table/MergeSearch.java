@@ -45,7 +45,7 @@ final class MergeSearch {
       Map<String, Literal> settings,
       List<TableDefinition.TtlRule> ttl,
       StoragePolicy policy,
-      boolean ttlStopped,
+      long ttlStarts,
       long kills) {}
 
   private final TableState table;
@@ -115,7 +115,7 @@ final class MergeSearch {
             present.entry().create().settings(),
             present.definition().ttl(),
             table.disks().policy(),
-            merges.ttlStopped(),
+            merges.ttlStarts(),
             table.mutations().kills());
     if (basis == null) {
       parts.watch(part -> agenda.wake(part.partition()));

@@ -107,6 +107,9 @@ public final class TableMerges {
   @GuardedBy("lock")
   private boolean ttlStopped;
 
+  @GuardedBy("lock")
+  private long ttlStarts;
+
   /** Why the last choice was none, for who asks why there are so many parts. */
   @GuardedBy("lock")
   private String reason = "no merge selection has run yet";
@@ -163,6 +166,9 @@ public final class TableMerges {
   public void stopTtl(boolean stop) {
     lock.lock();
     try {
+      if (ttlStopped && !stop) {
+        ttlStarts++;
+      }
       ttlStopped = stop;
       if (stop) {
         running.stream().filter(MergeRun::forTtl).forEach(MergeRun::cancel);
@@ -175,7 +181,17 @@ public final class TableMerges {
     }
   }
 
-  boolean ttlStopped() {
+  /** How often TTL merges were started again. A search may miss the stop in between. */
+  long ttlStarts() {
+    lock.lock();
+    try {
+      return ttlStarts;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private boolean ttlStopped() {
     lock.lock();
     try {
       return ttlStopped;

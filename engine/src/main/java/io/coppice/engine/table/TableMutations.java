@@ -37,6 +37,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -147,12 +148,14 @@ public final class TableMutations {
       return mutation;
     }
     // A restart may bring back a part that is not active now.
-    return mutation.within(
+    Set<String> reached =
         table.partSet().parts().stream()
             .map(Part::name)
             .filter(part -> !part.patch() && touched.getOrDefault(part.partition(), true))
             .map(PartName::partition)
-            .collect(Collectors.toSet()));
+            .collect(Collectors.toSet());
+    // MutationInfo has the number by partition, so it needs one.
+    return mutation.within(reached.isEmpty() ? Set.of(Collections.min(touched.keySet())) : reached);
   }
 
   /**
