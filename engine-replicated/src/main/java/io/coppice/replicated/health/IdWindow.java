@@ -77,7 +77,6 @@ final class IdWindow {
                     settings.number(ReplicaSettings.ASYNC_DEDUP_WINDOW))
                 * (claims ? CLAIMS_PER_ID : 1));
     if (count == 0 || (besideServers && count - window <= window / 10)) {
-
       return Optional.empty();
     }
     long ageMillis =

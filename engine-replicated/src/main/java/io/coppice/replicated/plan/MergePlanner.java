@@ -12,6 +12,8 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.merge.select.CandidatePart;
 import io.coppice.merge.select.MergeChooser;
 import io.coppice.merge.select.MergeDecision;
+import io.coppice.merge.select.MergeSettings;
+import io.coppice.merge.select.MergeSituation;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.execute.ServerWork;
@@ -64,7 +66,11 @@ public final class MergePlanner {
   private final DuePartitions toMerge;
   private final DuePartitions toMutate;
 
-  // The turn guards these three.
+  /** Partitions that were looked at while the pool had no room for a TTL merge. */
+  private final DuePartitions crowdedOut;
+
+  // The turn guards these four.
+  private boolean ttlPoolFull;
   private Optional<String> otherLeader = Optional.empty();
   private Optional<Rules> rules = Optional.empty();
   private MutationList mutations = MutationList.NONE;
@@ -80,6 +86,7 @@ public final class MergePlanner {
     this.replica = tenure.replica();
     this.turn = new Turn(replica.services().scheduler(), "plan merges");
     this.toMerge = new DuePartitions(replica.time());
+    this.crowdedOut = new DuePartitions(replica.time());
     this.toMutate = new DuePartitions(replica.time());
     this.planning = tenure.duty("plan merges", Lane.COORDINATION, this::planDue);
     this.finishing = tenure.duty("finish mutations", Lane.COORDINATION, this::finish);
@@ -174,8 +181,9 @@ public final class MergePlanner {
             break;
           }
           taken.addAll(next);
+          // With the room from before: a pull may fill the queue, and 0 must mean "nothing to do".
           int found =
-              mayMutate(next) ? others(ReplicaMergePredicate.hoped(tenure, next)).size() : 0;
+              mayMutate(next) ? others(ReplicaMergePredicate.hoped(tenure, next), room).size() : 0;
           if (found == 0) {
             taken.removeAll(next);
           }
@@ -214,7 +222,7 @@ public final class MergePlanner {
       return false;
     }
     ReplicaMergePredicate predicate = ReplicaMergePredicate.read(tenure, partitions);
-    List<Action> actions = others(predicate);
+    List<Action> actions = others(predicate, mutationRoom());
     if (!actions.isEmpty()) {
       predicate.commit(tenure, leader.get().fence(), actions);
       tenure.log().pull();
@@ -223,8 +231,12 @@ public final class MergePlanner {
   }
 
   private boolean planMerge() throws IOException {
+    ttlPoolFull = false;
     while (hasMergeRoom()) {
       List<String> taken = new ArrayList<>(toMerge.take(PARTITIONS_AT_ONCE));
+      if (taken.isEmpty() && !ttlPoolFull) {
+        taken.addAll(crowdedOut.take(PARTITIONS_AT_ONCE));
+      }
       if (taken.isEmpty()) {
         toMerge.untilNext().ifPresent(planning::wakeIn);
         return false;
@@ -255,7 +267,7 @@ public final class MergePlanner {
       return false;
     }
     ReplicaMergePredicate predicate = ReplicaMergePredicate.read(tenure, List.of(partition));
-    if (!others(predicate).isEmpty()) {
+    if (!others(predicate, mutationRoom()).isEmpty()) {
       toMutate.changed(partition); // the log has brought a mutation, which goes first
       return true;
     }
@@ -314,7 +326,7 @@ public final class MergePlanner {
             : predicate.parts().stream()
                 .filter(part -> !ServerWork.needsServer(replica, part.loaded().orElseThrow()))
                 .toList();
-    MergeDecision decision = replica.local().choose(parts, predicate, MergeChooser::next);
+    MergeDecision decision = replica.local().choose(parts, predicate, this::choose);
     Set<PartName> resting = replica.local().resting(parts);
     if (decision.merge().filter(merge -> merge.disturbs(resting)).isPresent()) {
       decision =
@@ -323,7 +335,7 @@ public final class MergePlanner {
               .choose(
                   parts.stream().filter(part -> !resting.contains(part.name())).toList(),
                   predicate,
-                  MergeChooser::next);
+                  this::choose);
     }
     // A refused insert asks about the fullest partition.
     if (decision instanceof MergeDecision.Nothing nothing
@@ -331,6 +343,16 @@ public final class MergePlanner {
       reason = nothing.reason();
     }
     return decision.merge();
+  }
+
+  private MergeDecision choose(MergeChooser chooser, MergeSituation now) {
+    if (now.parts().stream().anyMatch(part -> part.ttl().isPresent())
+        && now.pool().ttlMerges()
+            >= MergeSettings.of(replica.local().create().settings()).maxTtlMerges()) {
+      ttlPoolFull = true;
+      now.parts().forEach(part -> crowdedOut.changed(part.name().partition()));
+    }
+    return chooser.next(now);
   }
 
   /** The entry of a merge. */
@@ -353,9 +375,8 @@ public final class MergePlanner {
   }
 
   /** Mutations of parts, and drops of those that have no rows. */
-  private List<Action> others(ReplicaMergePredicate predicate) {
+  private List<Action> others(ReplicaMergePredicate predicate, long room) {
     List<Action> actions = new ArrayList<>();
-    long room = mutationRoom();
     boolean dropping =
         !replica.settings().classic()
             && replica.services().merging()

@@ -10,6 +10,7 @@ import io.coppice.coordination.Read;
 import io.coppice.coordination.SequentialName;
 import io.coppice.coordination.Znode;
 import io.coppice.replicated.log.LogEntry;
+import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
@@ -21,14 +22,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Waits until replicas have done what a statement has asked of them. Thread-safe. */
 public final class Waiting {
-  private static final int ENTRIES_AT_ONCE = 100;
-
   private final Tenures tenures;
   private final Replica replica;
   private final Awaited awaited;
@@ -78,12 +80,47 @@ public final class Waiting {
         what,
         tenure ->
             tenure.log().pointer() > entry.number()
-                && tenure.log().isThrough(queued -> texts.contains(queued.text())));
-    // Each hundred entries get the whole limit.
-    for (int from = 0; from < entries.size(); from += ENTRIES_AT_ONCE) {
-      List<Logged> some = entries.subList(from, Math.min(entries.size(), from + ENTRIES_AT_ONCE));
-      everywhere(what, false, (tenure, peer) -> isThrough(tenure, peer, some));
+                && tenure.log().isThrough(queued -> texts.contains(queued.text())),
+        falling(
+            entries.size(),
+            tenure ->
+                countLeft(
+                    entries,
+                    tenure.log().pointer(),
+                    tenure.queue().open(any -> true).stream().map(QueueEntry::text))));
+    everywhere(
+        what,
+        false,
+        (tenure, peer) -> isThrough(tenure, peer, entries),
+        falling(entries.size(), tenure -> maxLeftOnOthers(tenure, entries)));
+  }
+
+  /** Tells whether a count has fallen since it was last asked for. */
+  private static Predicate<Tenure> falling(long first, ToLongFunction<Tenure> count) {
+    AtomicLong least = new AtomicLong(first);
+    return tenure -> {
+      long now = count.applyAsLong(tenure);
+      return now < least.getAndAccumulate(now, Math::min);
+    };
+  }
+
+  private long maxLeftOnOthers(Tenure tenure, List<Logged> entries) {
+    long max = 0;
+    for (Peer peer : tenure.others()) {
+      if (counts(tenure, peer)) {
+        Stream<String> queued =
+            Znodes.data(tenure.session(), peer.paths().queue()).values().stream().map(Znode::text);
+        max = Math.max(max, countLeft(entries, peer.logPointer(), queued));
+      }
     }
+    return max;
+  }
+
+  private static long countLeft(List<Logged> entries, long pointer, Stream<String> queued) {
+    Set<String> texts = queued.collect(Collectors.toSet());
+    return entries.stream()
+        .filter(one -> one.number() >= pointer || texts.contains(one.text()))
+        .count();
   }
 
   /** It watches the pointer, or else the last of the entries that the replica has queued. */
@@ -110,7 +147,11 @@ public final class Waiting {
 
   /** Waits for something that this replica knows without asking. */
   void here(String what, Predicate<Tenure> done) {
-    if (awaited.who() != Awaited.Who.NOBODY && !patiently(replica.progress(), done)) {
+    here(what, done, tenure -> false);
+  }
+
+  private void here(String what, Predicate<Tenure> done, Predicate<Tenure> advanced) {
+    if (awaited.who() != Awaited.Who.NOBODY && !patiently(replica.progress(), advanced, done)) {
       throw unfinished(what, List.of(replica.name()));
     }
   }
@@ -121,6 +162,11 @@ public final class Waiting {
    * @param self whether this replica's are asked too
    */
   void everywhere(String what, boolean self, BiPredicate<Tenure, Peer> done) {
+    everywhere(what, self, done, tenure -> false);
+  }
+
+  private void everywhere(
+      String what, boolean self, BiPredicate<Tenure, Peer> done, Predicate<Tenure> advanced) {
     if (awaited.who() == Awaited.Who.NOBODY || awaited.who() == Awaited.Who.SELF && !self) {
       return;
     }
@@ -128,6 +174,7 @@ public final class Waiting {
     boolean all =
         patiently(
             replica.news(),
+            advanced,
             tenure -> {
               behind.clear();
               for (Peer peer : tenure.peers()) {
@@ -156,11 +203,14 @@ public final class Waiting {
                 .isPresent();
   }
 
-  /** A merge may take hours: the limit begins anew while entries are being carried out. */
-  private boolean patiently(Signal signal, Predicate<Tenure> done) {
+  /**
+   * A merge may take hours: the limit begins anew while entries run here, or the work has advanced.
+   */
+  private boolean patiently(Signal signal, Predicate<Tenure> advanced, Predicate<Tenure> done) {
     while (!tenures.await(signal, awaited.limit(), done)) {
       if (awaited.limit().isZero()
-          || !tenures.await(signal, Duration.ZERO, tenure -> tenure.queue().working())) {
+          || !tenures.await(
+              signal, Duration.ZERO, tenure -> tenure.queue().working() || advanced.test(tenure))) {
         return false;
       }
     }

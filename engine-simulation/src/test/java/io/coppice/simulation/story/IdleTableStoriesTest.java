@@ -2,9 +2,16 @@ package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.SubDisk;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.engine.EngineConfig;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -33,6 +40,66 @@ class IdleTableStoriesTest extends TwoReplicas {
     assertThat(rows(b)).containsExactly(1);
     seconds(20);
     assertThat(rows(b)).isEmpty();
+  }
+
+  /** Regression: partitions that found the pool full of TTL merges rested for a minute. */
+  @Test
+  void aTtlMergeFollowsAsSoonAsThePoolHasRoom() {
+    SimReplica c = addWithSlowMerges();
+    c.sql(table("t") + " TTL toDateTime(v)");
+    long expiry = world.time().wallMillis() / 1000 + 1000;
+    c.sql("INSERT INTO t SELECT number, number, " + expiry + " FROM numbers(30)");
+    seconds(1050);
+    assertThat(rows(c)).isEmpty();
+  }
+
+  /** Regression: all partitions of a statement had to share one time limit. */
+  @Test
+  void aStatementWaitsWhileAReplicaAdvances() {
+    SimReplica c = addWithSlowMerges();
+    create();
+    a.sql("INSERT INTO t SELECT number, number, 0 FROM numbers(30)");
+    world.settle();
+    String optimize =
+        "OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 2, replication_wait_for_inactive_replica_timeout = 3";
+    a.sql(optimize);
+    assertThat(c.parts("t")).hasSize(30).allMatch(part -> part.endsWith("_1"));
+    c.sql("SYSTEM STOP MERGES t");
+    assertThat(refused(ErrorCode.UNFINISHED, () -> a.sql(optimize))).contains("[c]");
+  }
+
+  /** A machine on which each merge takes a second. */
+  private SimReplica addWithSlowMerges() {
+    return world.add(
+        "c",
+        config ->
+            EngineConfig.on(withSlowMerges(config.disk()))
+                .withTime(config.time())
+                .withThreads(1)
+                .withBackgroundThreads(0)
+                .withUuids(config.uuids())
+                .withDistribution(config.distribution())
+                .withReplication(config.replication().orElseThrow()),
+        session -> session);
+  }
+
+  private Disk withSlowMerges(Disk disk) {
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          if (method.getName().startsWith("create")
+              && arguments[0].toString().matches(".*tmp_merge.*/count.txt")) {
+            seconds(1);
+          }
+          try {
+            return method.getName().equals("within")
+                ? new SubDisk((Disk) proxy, (String) arguments[0])
+                : method.invoke(disk, arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return (Disk)
+        Proxy.newProxyInstance(Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, handler);
   }
 
   @Test
@@ -84,14 +151,19 @@ class IdleTableStoriesTest extends TwoReplicas {
   void aMutationKeepsAllPartitionsWhileAServerIsAtAnEarlierOne() {
     SimReplica server = world.addServer("s", "25.3", ZoneOffset.UTC);
     create();
+    seconds(1); // a watch tells the others of the server
     a.sql("INSERT INTO t SELECT number, number, 0 FROM numbers(3)");
+    // A part that becomes empty is dropped, which would end the mutation on the server too.
+    insert(a, 3);
+    a.sql("OPTIMIZE TABLE t PARTITION 0");
+    world.settle();
     server.sql("SYSTEM STOP MERGES t");
-    a.sql("ALTER TABLE t DELETE WHERE p = 0");
+    a.sql("ALTER TABLE t DELETE WHERE p = 0 AND x = 0");
     a.sql("ALTER TABLE t DELETE WHERE p = 1");
     assertThat(replica(a).mutations())
         .extracting(one -> one.entry().blockNumbers().size())
         .containsExactly(1, 3);
     server.sql("SYSTEM START MERGES t");
-    endsWith(2);
+    endsWith(2, 3);
   }
 }
