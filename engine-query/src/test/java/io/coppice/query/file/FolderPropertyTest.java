@@ -121,8 +121,8 @@ class FolderPropertyTest extends FileStatements {
   }
 
   /**
-   * An INSERT keeps the first file's types. It refuses a later text among dates, and names the
-   * cure.
+   * An INSERT keeps the first file's types. It refuses a later text among dates or numbers, and
+   * names the cure.
    */
   private void export(long seed, String format, String from) throws IOException {
     String insert =
@@ -132,7 +132,8 @@ class FolderPropertyTest extends FileStatements {
       run(insert);
     } catch (EngineException refused) {
       assertThat(refused)
-          .hasMessageContainingAll("expected a date", "schema_inference_mode = 'union'");
+          .hasMessageFindingMatch("expected a date|s Nullable\\(Int64\\): expected a whole number")
+          .hasMessageContaining("schema_inference_mode = 'union'");
       assertThat(listing()).noneMatch(name -> name.startsWith("out" + seed + "/"));
       run(insert + " SETTINGS schema_inference_mode = 'union'");
     }
