@@ -236,6 +236,11 @@ SELECT finalizeAggregation(simpleLinearRegressionState(1700000000 + number % 10,
 -- (nan,nan)
 -- (nan,nan)
 
+-- case line_of_two_clocks: both x and y vary little for their size, also in merged groups
+SELECT DISTINCT round(l.1, 9), round(l.2, 3) FROM (SELECT simpleLinearRegression(1.7e15 + number % 10, 1.7e15 + 5 + number % 10) AS l FROM numbers(300000) GROUP BY number % 3 WITH ROLLUP);
+-- expect:
+-- 1	5
+
 -- case falls_among_rises: states that overlap fail if their counter falls meanwhile, and a table can take a lower bound
 SELECT deltaSumTimestampMerge(s) FROM (SELECT deltaSumTimestampState(number + number % 2 * 100, number) AS s FROM numbers(10) GROUP BY number % 2);
 SELECT deltaSumTimestampMerge(s) FROM (SELECT deltaSumTimestampState(number % 10, number) AS s FROM numbers(20) GROUP BY number < 10, number % 2);

@@ -38,9 +38,10 @@ final class FloatFolds extends BlockAggregator {
     KURT_SAMP(5),
     /**
      * The count, which is stored as an integer, and the sums of x, y, x² and xy. Then the first x,
-     * and the sums of d, d² and dy for the distance d from it. A stored state has NaN for these.
+     * the sums of d, d² and de, the first y and the sum of e, where d and e are the distances from
+     * the first x and y. A stored state has NaN for these.
      */
-    LINE(9);
+    LINE(11);
 
     private final int size;
 
@@ -125,13 +126,16 @@ final class FloatFolds extends BlockAggregator {
   private void addPoints(int at, int from, int to) {
     if (sums[at] == 0 && from < to) {
       sums[at + 5] = values[from];
+      sums[at + 9] = weights[from];
     }
     sums[at] += to - from;
     for (int i = from; i < to; i++) {
       double distance = values[i] - sums[at + 5];
       sums[at + 6] += distance;
       sums[at + 7] += distance * distance;
-      sums[at + 8] += distance * weights[i];
+      double rise = weights[i] - sums[at + 9];
+      sums[at + 8] += distance * rise;
+      sums[at + 10] += rise;
       sums[at + 1] += values[i];
       sums[at + 2] += weights[i];
       sums[at + 3] += values[i] * values[i];
@@ -210,11 +214,15 @@ final class FloatFolds extends BlockAggregator {
     if (fold == Fold.LINE && other[from] != 0) {
       if (sums[at] == 0) {
         sums[at + 5] = other[from + 5];
+        sums[at + 9] = other[from + 9];
       }
       double shift = other[from + 5] - sums[at + 5];
       sums[at + 6] += other[from + 6] + shift * other[from];
       sums[at + 7] += other[from + 7] + shift * (2 * other[from + 6] + shift * other[from]);
-      sums[at + 8] += other[from + 8] + shift * other[from + 2];
+      double lift = other[from + 9] - sums[at + 9];
+      double rises = other[from + 10] + lift * other[from];
+      sums[at + 8] += other[from + 8] + lift * other[from + 6] + shift * rises;
+      sums[at + 10] += rises;
     }
     if (fold != Fold.KAHAN) {
       for (int i = 0; i < fold.storedSize(); i++) {
@@ -235,7 +243,7 @@ final class FloatFolds extends BlockAggregator {
       return first;
     }
     for (int group = 0, at = 0; group < groups; group++, at += fold.size) {
-      results[group] = (sums[at + 2] - results[group] * sums[at + 1]) / sums[at];
+      results[group] = intercept(at, results[group]);
     }
     return Results.tuples(first, Results.of(results, groups, PlainType.FLOAT64));
   }
@@ -249,17 +257,25 @@ final class FloatFolds extends BlockAggregator {
     };
   }
 
+  private double intercept(int at, double slope) {
+    // Values that lie close to the first lose their differences in the raw sums.
+    return Math.abs(sums[at + 10]) < 1e-3 * Math.abs(sums[at + 2])
+        ? sums[at + 9] - slope * sums[at + 5] + (sums[at + 10] - slope * sums[at + 6]) / sums[at]
+        : (sums[at + 2] - slope * sums[at + 1]) / sums[at];
+  }
+
   private double slope(int at) {
     double spread = sums[at + 3] * sums[at] - sums[at + 1] * sums[at + 1];
     double squares = sums[at + 3] * sums[at];
-    if (spread <= 1e-3 * squares && !Double.isNaN(sums[at + 6])) {
-      return (sums[at + 8] * sums[at] - sums[at + 6] * sums[at + 2])
+    double product = sums[at + 1] * sums[at + 2];
+    double covariance = sums[at + 4] * sums[at] - product;
+    boolean cancels = spread <= 1e-3 * squares || Math.abs(covariance) <= 1e-3 * Math.abs(product);
+    if (cancels && !Double.isNaN(sums[at + 6])) {
+      return (sums[at + 8] * sums[at] - sums[at + 6] * sums[at + 10])
           / (sums[at + 7] * sums[at] - sums[at + 6] * sums[at + 6]);
     }
     // ClickHouse's state has only raw sums, whose rounding error grows with each row.
-    return spread <= Math.max(1e-13, 1e-16 * sums[at]) * squares
-        ? Double.NaN
-        : (sums[at + 4] * sums[at] - sums[at + 1] * sums[at + 2]) / spread;
+    return spread <= Math.max(1e-13, 1e-16 * sums[at]) * squares ? Double.NaN : covariance / spread;
   }
 
   /** The third or fourth central moment over that power of the standard deviation. */
