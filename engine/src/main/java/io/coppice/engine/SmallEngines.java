@@ -157,14 +157,21 @@ public final class SmallEngines {
   /** AS copies the constraints of another table, but the mark goes with the engine. */
   public static CreateTable marked(CreateTable complete, CreateTable stored) {
     List<Alter.Command> changes = new ArrayList<>();
-    if (isAnyJoin(stored) != isAnyJoin(complete)) {
+    if (stored.engine().isPresent() && isAnyJoin(stored) != isAnyJoin(complete)) {
       changes.add(marking(ANY_JOIN, isAnyJoin(stored)));
     }
     boolean forgets = stored.constraints().contains(NOT_PERSISTENT);
-    if (forgets != complete.constraints().contains(NOT_PERSISTENT)) {
+    // Only a MergeTree table has such clauses.
+    boolean ownEngine =
+        stored.engine().isPresent()
+            || stored.orderBy().isPresent()
+            || stored.primaryKey().isPresent()
+            || stored.partitionBy().isPresent()
+            || !stored.ttl().isEmpty();
+    if (ownEngine && forgets != complete.constraints().contains(NOT_PERSISTENT)) {
       changes.add(marking(NOT_PERSISTENT, forgets));
     }
-    return stored.engine().isEmpty() || changes.isEmpty()
+    return changes.isEmpty()
         ? complete
         : Alteration.of(complete, changes, Profile.MODERN, Map.of()).create();
   }

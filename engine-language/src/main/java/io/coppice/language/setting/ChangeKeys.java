@@ -38,7 +38,7 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_ignore_persistent",
               false,
-              "A new Set or Join table keeps its rows at a restart, even with persistent = 0.")
+              "Ignores persistent = 0 in a new definition, so that the table keeps its rows at a restart. A copy by AS without an ENGINE is like its source.")
           .with(SettingKey.Trait.OWN)
           .with(SettingKey.Trait.COMPLETES_DEFINITION);
   public static final SettingKey<Boolean> STOP_REFRESHABLE_MATERIALIZED_VIEWS_ON_STARTUP =

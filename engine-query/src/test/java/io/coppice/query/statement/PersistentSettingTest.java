@@ -23,6 +23,7 @@ class PersistentSettingTest {
               "a (n Int8, v Int8) ENGINE = Join(ANY, LEFT, n) SETTINGS persistent = false",
               "b AS a ENGINE = Set SETTINGS persistent = 0",
               "c AS a",
+              "h AS b ORDER BY n",
               "d AS a ENGINE = MergeTree ORDER BY n",
               "e AS a ENGINE = Set SETTINGS persistent = 1",
               "f AS a ENGINE = Log SETTINGS persistent = 0")) {
@@ -33,10 +34,13 @@ class PersistentSettingTest {
       session.update("INSERT INTO a VALUES (2, 2)");
       session.update("SET coppice_ignore_persistent = 1");
       session.update("CREATE TABLE g ENGINE = Set SETTINGS persistent = 0 AS SELECT 1 AS n");
-      assertThat(filled(engine)).isEqualTo("abcdefgv");
+      assertThat(filled(engine)).isEqualTo("abcdefghv");
+    }
+    try (Engine engine = Engine.open(config.withReadOnly(true))) {
+      assertThat(filled(engine)).isEqualTo("abcdefghv");
     }
     try (Engine engine = Engine.open(config)) {
-      assertThat(filled(engine)).isEqualTo("defgv");
+      assertThat(filled(engine)).isEqualTo("defghv");
       Session session = new Session(engine);
       session.update("INSERT INTO a VALUES (1, 3)");
       assertThat(Texts.tsv(session, engine.allocator(), "SELECT joinGet('a', 'v', toInt8(1))"))
