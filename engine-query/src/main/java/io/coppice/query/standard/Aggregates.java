@@ -50,8 +50,10 @@ final class Aggregates {
 
   private final Calls calls;
   private final Conversions conversions;
+  private final NullContainers containers;
 
-  Aggregates(Calls calls) {
+  Aggregates(Calls calls, NullContainers containers) {
+    this.containers = containers;
     this.calls = calls;
     this.conversions = new Conversions(calls);
   }
@@ -101,15 +103,18 @@ final class Aggregates {
             grouped && !filtered && window.isEmpty());
     String base = parts.group(1).toLowerCase(Locale.ROOT);
     if (base.equals("count")) {
+      List<Value> counted =
+          call.distinct() ? arguments : arguments.stream().map(containers::presence).toList();
       return Optional.of(
-          Calls.cast("CAST", apply(call, "count", List.of(), arguments), PlainType.INT64));
+          Calls.cast("CAST", apply(call, "count", List.of(), counted), PlainType.INT64));
     } else if (STATISTICS.containsKey(base)) {
       return Optional.of(statistic(call, STATISTICS.get(base), arguments));
     } else if (arguments.isEmpty()) {
       return Optional.empty();
     }
     Value value = arguments.get(0);
-    if (given.get(0).isNull() && arguments.size() == 1 && base.matches("min|max|any_value")) {
+    if (given.get(0).isNull()
+        && (base + "/" + arguments.size()).matches("(min|max|any_value)/1|(min|max)_by/2")) {
       return Optional.of(calls.untypedNull(orNull(call, "min", value)));
     }
     return Optional.ofNullable(
@@ -119,7 +124,14 @@ final class Aggregates {
           case "min/1", "max/1" -> orNull(call, base, value);
           case "bit_and/1", "bit_or/1", "bit_xor/1" -> orNull(call, base, value);
           case "min_by/2", "max_by/2" ->
-              apply(call, base, List.of(), List.of(conversions.nullable(value), arguments.get(1)));
+              nullWithout(
+                  call,
+                  arguments.get(1),
+                  apply(
+                      call,
+                      base,
+                      List.of(),
+                      List.of(conversions.nullable(value), arguments.get(1))));
           case "any_value/1" -> orNull(call, "any", value);
           case "every/1", "bool_and/1" ->
               orNull(call, "min", conversions.to(value, PlainType.BOOL));
@@ -189,14 +201,16 @@ final class Aggregates {
             function,
             List.of(),
             List.of(call.hasRows() ? conversions.exact(value) : conversions.nullable(value)));
-    if (call.hasRows() || result.nullable() || !result.type().isTuple()) {
+    return call.hasRows() ? result : nullWithout(call, value, result);
+  }
+
+  /** Makes a container NULL if no row has a value. Other results are NULL by their type. */
+  private Value nullWithout(Call call, Value value, Value result) {
+    if (!NullContainers.lacksNull(result)) {
       return result;
     }
-    return calls.failingIf(
-        calls.test("equals", apply(call, "count", List.of(), List.of(value)), Value.of(0)),
-        ErrorCode.ARGUMENT_OUT_OF_BOUND,
-        function + " has no input, and a tuple cannot be NULL",
-        result);
+    return containers.nullIf(
+        calls.test("equals", apply(call, "count", List.of(), List.of(value)), Value.of(0)), result);
   }
 
   private Value sum(Call call, Value value) {
@@ -297,6 +311,11 @@ final class Aggregates {
     }
     String called = function.matches("(first|last)_value") ? function + "_respect_nulls" : name;
     Value result = over(called, all, window, Types.nullable(type, true));
+    if (NullContainers.lacksNull(result) && all.size() < 3) {
+      all.set(0, conversions.nullable(Value.of(1)));
+      Value found = over(called, all, window, all.get(0).actual());
+      return Optional.of(containers.nullIf(calls.test("isNull", found), result));
+    }
     return Optional.of(common == PlainType.NOTHING ? calls.untypedNull(result) : result);
   }
 

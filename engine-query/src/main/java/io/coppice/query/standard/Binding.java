@@ -30,11 +30,16 @@ final class Binding {
   final Conversions conversions;
   final Comparisons comparisons;
   final ScalarFunctions functions;
+  final NullContainers containers;
 
   /** Absent for the values of a prepared INSERT, which are computed before it runs. */
   private final Optional<Context> context;
 
   private final Map<Expression, Long> sizes = new IdentityHashMap<>();
+
+  /** How often a subquery has used a column of an outer query. */
+  int correlations;
+
   private int nameCount;
   private int depth;
 
@@ -48,6 +53,7 @@ final class Binding {
     this.conversions = new Conversions(calls);
     this.comparisons = new Comparisons(calls);
     this.functions = new ScalarFunctions(calls);
+    this.containers = new NullContainers(calls);
   }
 
   Context context() {

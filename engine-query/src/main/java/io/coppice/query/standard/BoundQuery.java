@@ -8,6 +8,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.PlainType;
+import io.coppice.query.clause.AggregatePlan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -56,6 +57,14 @@ record BoundQuery(Select select, List<Field> fields, boolean plain) {
 
   List<Value> values() {
     return fields.stream().map(Field::value).toList();
+  }
+
+  /** Whether it aggregates all its rows into one, and keeps that. */
+  boolean isOneGroup() {
+    return values().stream().anyMatch(one -> AggregatePlan.in(one.sql()))
+        && select.groupBy().isEmpty()
+        && !select.groupByAll()
+        && select.having().isEmpty();
   }
 
   /** The query for use inside another. */

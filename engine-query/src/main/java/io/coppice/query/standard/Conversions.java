@@ -11,6 +11,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.query.plan.FloatKeys;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -137,12 +138,39 @@ final class Conversions {
     return calls.call("arrayMap", Value.constant(lambda, body.actual()), array);
   }
 
-  /** ClickHouse's conversion of an array would cut its numbers and saturate its dates. */
+  /** ClickHouse's conversion of an element cuts numbers, wraps dates and makes a bad text NULL. */
+  private static boolean needsOwnCast(DataType from, DataType to) {
+    return from != PlainType.NOTHING
+        && !from.equals(to)
+        && (from.isStringOrFixedString()
+            || to.contains(one -> one.isNumber() || one.isDateOrInstant()));
+  }
+
   private Value withElements(Value array, DataType element) {
-    return (Types.isExact(element) || element.isDateOrInstant() || element.isArray())
-            && array.type().children().get(0).bare() != PlainType.NOTHING
-        ? mapped(array, one -> exact(cast(one, element)))
+    return needsOwnCast(array.type().children().get(0).bare(), element.bare())
+        ? mapped(array, one -> exact(cast(one, element.bare())))
         : array;
+  }
+
+  /** Elements are paired by name if both tuples have names in common, as ClickHouse does. */
+  private Value withElements(Value tuple, DataType.TupleType from, DataType.TupleType to) {
+    List<Optional<String>> names = to.elements().stream().map(DataType.Element::name).toList();
+    boolean byName =
+        from.elements().stream()
+            .anyMatch(one -> one.name().isPresent() && names.contains(one.name()));
+    List<Value> values = new ArrayList<>();
+    List<DataType.Element> elements = new ArrayList<>();
+    for (DataType.Element element : from.elements()) {
+      int place = byName ? names.indexOf(element.name()) : values.size();
+      Value value = calls.call("tupleElement", tuple, Value.of(values.size() + 1L));
+      if (place >= 0 && place < names.size()) {
+        DataType type = to.children().get(place).bare();
+        value = needsOwnCast(value.type(), type) ? exact(cast(value, type)) : value;
+      }
+      values.add(value);
+      elements.add(new DataType.Element(element.name(), value.actual()));
+    }
+    return Calls.cast("CAST", calls.call("tuple", values), new DataType.TupleType(elements));
   }
 
   /** The same decimal, which is an error if it has more digits than its type. */
@@ -201,8 +229,14 @@ final class Conversions {
     } else if (type.isNumber()) {
       return ofNumber(value, type);
     } else if (type.isArray() && from.isArray()) {
-      return Calls.cast(
-          "accurateCast", withElements(exact(value), type.children().get(0).bare()), type);
+      return Calls.cast("accurateCast", withElements(exact(value), type.children().get(0)), type);
+    } else if (type.isMap() && from.isMap()) {
+      Value keys = withElements(calls.call("mapKeys", value), type.children().get(0));
+      Value values = withElements(calls.call("mapValues", value), type.children().get(1));
+      return Calls.cast("accurateCast", calls.call("mapFromArrays", keys, values), type);
+    } else if (type instanceof DataType.TupleType target
+        && value.actual() instanceof DataType.TupleType source) {
+      return Calls.cast("accurateCast", withElements(value, source, target), type);
     }
     return Calls.cast(type.isContainer() ? "accurateCast" : "CAST", exact(value), type);
   }

@@ -84,12 +84,20 @@ final class ExpressionBinder {
     groupKeys.forEach(
         (ofRow, key) -> {
           if (subtotals || !key.sql().equals(ofRow)) {
-            changedKeys.put(ofRow, subtotals ? key.orNull() : key);
+            changedKeys.put(ofRow, subtotals ? inSubtotals(key) : key);
           }
         });
     if (!changedKeys.isEmpty()) {
       expanded.clear();
     }
+  }
+
+  private Value inSubtotals(Value key) {
+    if (!NullContainers.lacksNull(key)) {
+      return key.orNull();
+    }
+    Value absent = Calls.known(PlainType.UINT64, "grouping", key.orNull());
+    return binding.containers.nullIf(calls.test("equals", absent, Value.of(1)), key);
   }
 
   /** Says what an item has become as a key of GROUP BY ALL. */
@@ -103,6 +111,11 @@ final class ExpressionBinder {
    */
   Value groupKey(Expression written, boolean ofSets) {
     Value ofRow = key(bind(written));
+    if (ofSets && binding.containers.has(ofRow)) {
+      throw Refusals.unsupported(
+          "an array, a map or a tuple of an outer join as a key of subtotals");
+    }
+    binding.containers.forget(ofRow);
     boolean marked = ofSets && ofRow.sql() instanceof FunctionCall && !ofRow.constant();
     return groupKeys.computeIfAbsent(
         ofRow.sql(),
@@ -205,6 +218,7 @@ final class ExpressionBinder {
   }
 
   private Value subquery(Expression.Subquery subquery) {
+    int correlations = binding.correlations;
     BoundQuery query = query(subquery);
     if (subquery.exists()) {
       return BoundQuery.exists(query.body(binding));
@@ -225,6 +239,13 @@ final class ExpressionBinder {
                                 Optional.empty(), Types.nullable(one.type(), one.nullable())))
                     .toList());
     Value value = Value.of(new Expression.Subquery(query.body(binding), false), type);
+    if (NullContainers.lacksNull(value)
+        && binding.correlations > correlations
+        && !query.isOneGroup()) {
+      // Without a row, only a subquery that is not correlated fails by itself.
+      Value empty = calls.test("not", BoundQuery.exists(query.body(binding)));
+      return binding.containers.nullIf(empty, value);
+    }
     return untyped ? calls.untypedNull(value) : value;
   }
 
@@ -287,16 +308,25 @@ final class ExpressionBinder {
     } else {
       found.scope().noteUseBySubquery();
       outerUses++;
+      binding.correlations++;
     }
     if (found.subcolumn().isEmpty()) {
       return value;
     }
+    return binding.containers.strict(
+        List.of(value), whole -> subcolumn(whole.get(0), found.subcolumn()));
+  }
+
+  private Value subcolumn(Value value, List<String> path) {
     if (!(value.sql() instanceof Identifier column)) {
+      if (NullContainers.lacksNull(value)) {
+        return calls.call("getSubcolumn", value, Value.of(String.join(".", path)));
+      }
       throw Refusals.unsupported("a subcolumn of a column of USING");
     }
     return Value.of(
-        new Identifier(Stream.concat(column.parts().stream(), found.subcolumn().stream()).toList()),
-        calls.subcolumn(value.actual(), found.subcolumn()));
+        new Identifier(Stream.concat(column.parts().stream(), path.stream()).toList()),
+        calls.subcolumn(value.actual(), path));
   }
 
   /** The items that an item stands for. Only {@code *} and its like stand for others. */
@@ -367,11 +397,14 @@ final class ExpressionBinder {
           ErrorCode.BAD_ARGUMENTS, "%s is a window function; it needs OVER", call.name());
     }
     List<Expression> items = written.stream().flatMap(one -> expand(one).stream()).toList();
-    List<Value> arguments = arguments(items);
-    return binding
-        .functions
-        .call(call.name(), arguments)
-        .orElseGet(() -> ofClickHouse(call, items, arguments));
+    return binding.containers.call(
+        call.name(),
+        arguments(items),
+        arguments ->
+            binding
+                .functions
+                .call(call.name(), arguments)
+                .orElseGet(() -> ofClickHouse(call, items, arguments)));
   }
 
   /** A value as a key of GROUP BY or ORDER BY, where an integer literal would be a position. */
@@ -487,11 +520,20 @@ final class ExpressionBinder {
         }
         Expression test =
             FunctionCall.operator(
-                call.name(), value.sql(), FunctionCall.of(quantifier.name(), array.sql()));
-        return Value.of(test, Types.nullable(PlainType.UINT8, true)).as(PlainType.BOOL);
+                call.name(),
+                value.sql(),
+                FunctionCall.of(quantifier.name(), binding.containers.filled(array).sql()));
+        return binding.containers.strict(
+            List.of(array),
+            any -> Value.of(test, Types.nullable(PlainType.UINT8, true)).as(PlainType.BOOL));
       }
     }
-    return binding.comparisons.compared(call.name(), bind(left), bind(right));
+    if (call.name().contains("Distinct")) {
+      return binding.comparisons.compared(call.name(), bind(left), bind(right));
+    }
+    return binding.containers.strict(
+        bindAll(call.arguments()),
+        sides -> binding.comparisons.compared(call.name(), sides.get(0), sides.get(1)));
   }
 
   private Value aggregate(FunctionCall call, Optional<Window> window) {
@@ -511,7 +553,7 @@ final class ExpressionBinder {
             "an aggregate function of nothing but the columns of an outer query");
       }
     }
-    Aggregates aggregates = new Aggregates(calls);
+    Aggregates aggregates = new Aggregates(calls, binding.containers);
     return window
         .flatMap(one -> aggregates.window(call.name(), arguments, one))
         .or(

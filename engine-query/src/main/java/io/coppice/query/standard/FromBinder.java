@@ -14,6 +14,7 @@ import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.query.analyze.KnownColumns;
 import io.coppice.query.analyze.TableFilters;
 import io.coppice.query.exec.OutputColumn;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * The FROM of one SELECT. Each table gets an alias of its own, and each join an ON, so that no name
@@ -174,14 +176,17 @@ final class FromBinder {
     if (join.natural() || !join.using().isEmpty()) {
       on = Optional.of(using(join, pairs));
     }
+    List<Expression> keys =
+        join.kind() == Join.Kind.FULL ? List.of() : on.stream().flatMap(FromBinder::keys).toList();
     if (keepsRight) {
-      makeNullable(0, leftCount, scope.sources.subList(0, scope.sources.size() - 1));
+      makeNullable(0, leftCount, scope.sources.subList(0, scope.sources.size() - 1), keys);
     }
     if (join.kind() == Join.Kind.LEFT || join.kind() == Join.Kind.FULL) {
       makeNullable(
           leftCount,
           scope.fields.size(),
-          scope.sources.subList(scope.sources.size() - 1, scope.sources.size()));
+          scope.sources.subList(scope.sources.size() - 1, scope.sources.size()),
+          keys);
     }
     merge(join.kind(), pairs);
     return new Join.Table(
@@ -243,8 +248,60 @@ final class FromBinder {
         : binding.comparisons.chain("and", tests).sql();
   }
 
-  private void makeNullable(int from, int to, List<Scope.Source> sources) {
-    UnaryOperator<Field> change = field -> field.with(field.value().orNull());
+  /** Expressions that are not NULL where a condition is true. */
+  private static Stream<Expression> keys(Expression condition) {
+    String name = condition instanceof FunctionCall call ? call.name() : "";
+    if (name.equals("and")) {
+      return condition.children().stream().flatMap(FromBinder::keys);
+    }
+    return name.equals("equals") ? condition.children().stream() : Stream.empty();
+  }
+
+  /** Whether a side of an outer join has no row. It is an error where its columns do not tell. */
+  private Value unmatched(List<Field> side, List<Expression> keys, Value container) {
+    List<Value> columns =
+        side.stream()
+            .filter(field -> !field.hidden())
+            .map(Field::value)
+            .filter(value -> value.orNull().nullable())
+            .toList();
+    UnaryOperator<Value> isNull = column -> binding.calls.test("isNull", column.orNull());
+    // A key comes first, because the user may lack the right to read another column.
+    Optional<Value> neverNull =
+        Stream.concat(
+                columns.stream()
+                    .filter(one -> keys.contains(one.sql()) && !one.type().isSemiStructured()),
+                columns.stream().filter(one -> !one.nullable()))
+            .findFirst();
+    if (neverNull.isPresent()) {
+      return isNull.apply(neverNull.get());
+    }
+    // As texts, because elements that are NULL equal nothing.
+    Value filler = Calls.known(container.type(), "defaultValueOfArgumentType", container);
+    List<Value> signs = new ArrayList<>(columns.stream().map(isNull).toList());
+    signs.add(
+        binding.calls.test(
+            "equals",
+            Calls.known(PlainType.STRING, "toString", container),
+            Calls.known(PlainType.STRING, "toString", filler)));
+    return Calls.check(
+            binding.comparisons.chain("and", signs),
+            ErrorCode.ARGUMENT_OUT_OF_BOUND,
+            "an array, a map or a tuple of an outer join may be NULL; its side needs a NOT NULL column of another type")
+        .as(PlainType.BOOL);
+  }
+
+  private void makeNullable(int from, int to, List<Scope.Source> sources, List<Expression> keys) {
+    NullContainers containers = binding.containers;
+    List<Field> side = sources.stream().flatMap(source -> source.fields().stream()).toList();
+    UnaryOperator<Field> change =
+        field -> {
+          Value value = field.value().orNull();
+          return field.with(
+              NullContainers.lacksNull(value) && !containers.has(value)
+                  ? containers.nullIf(unmatched(side, keys, value), value)
+                  : value);
+        };
     scope.fields.subList(from, to).replaceAll(change);
     sources.forEach(source -> source.fields().replaceAll(change));
   }
@@ -258,7 +315,7 @@ final class FromBinder {
       Value right = scope.fields.get(pair[1]).value();
       merged.add(
           kind == Join.Kind.FULL
-              ? left.with(binding.comparisons.oneOf("coalesce", List.of(left.value(), right)))
+              ? left.with(binding.containers.coalesce(List.of(left.value(), right)))
               : kind == Join.Kind.RIGHT ? left.with(right) : left);
       places.addAll(List.of(pair[0], pair[1]));
     }
@@ -283,6 +340,6 @@ final class FromBinder {
       scope.fields.replaceAll(change);
       scope.sources.forEach(source -> source.fields().replaceAll(change));
     }
-    return new Aliased(array.sql(), alias);
+    return new Aliased(binding.containers.filled(array).sql(), alias);
   }
 }

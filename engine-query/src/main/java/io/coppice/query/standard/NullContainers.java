@@ -1,0 +1,116 @@
+package io.coppice.query.standard;
+
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.type.DataType;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * The arrays, maps and tuples of one statement that may be NULL, though their types hold no NULL.
+ * Such a value is an error where it is NULL. Some functions of it have their right result instead.
+ */
+final class NullContainers {
+  private static final String STRICT =
+      "arrayelement|tupleelement|length|cardinality|empty|notempty|has|hasany|hasall|mapcontains";
+
+  /**
+   * @param filled has default values where it should be NULL
+   */
+  private record Container(Value isNull, Value filled) {}
+
+  private final Calls calls;
+  private final Map<Expression, Container> known = new HashMap<>();
+
+  NullContainers(Calls calls) {
+    this.calls = calls;
+  }
+
+  static boolean lacksNull(Value value) {
+    DataType type = value.type();
+    return !value.nullable() && (type.isArray() || type.isMap() || type.isTuple());
+  }
+
+  /** The same value, but an error where a condition is true. */
+  private static Value refusedIf(Value isNull, Value value) {
+    Value check =
+        Calls.check(
+            isNull,
+            ErrorCode.ARGUMENT_OUT_OF_BOUND,
+            "an array, a map or a tuple would be NULL, which its type cannot hold; use COALESCE or CASE");
+    return Calls.known(value.type(), "if", check, value, value);
+  }
+
+  /** A value of any type that is NULL where a condition is true. */
+  Value nullIf(Value isNull, Value value) {
+    if (!lacksNull(value)) {
+      return calls.call("if", isNull, Value.NULL, value).as(value.type());
+    }
+    Value checked = refusedIf(isNull, value);
+    known.put(checked.sql(), new Container(isNull, value));
+    return checked;
+  }
+
+  boolean has(Value value) {
+    return lacksNull(value) && known.containsKey(value.sql());
+  }
+
+  /** From now on the value is used only as a whole, as a key of GROUP BY must be. */
+  void forget(Value value) {
+    known.remove(value.sql());
+  }
+
+  /** The value with defaults in the place of NULL. */
+  Value filled(Value value) {
+    return has(value) ? known.get(value.sql()).filled() : value;
+  }
+
+  /** A function that is NULL if an argument is. */
+  Value strict(List<Value> arguments, Function<List<Value>, Value> function) {
+    Value result = function.apply(arguments.stream().map(this::filled).toList());
+    List<Value> tests = arguments.stream().filter(this::has).map(this::isNull).toList();
+    return tests.isEmpty() ? result : nullIf(new Comparisons(calls).chain("or", tests), result);
+  }
+
+  /** A call of any scalar function, with the translation that it has for other values. */
+  Value call(String name, List<Value> arguments, Function<List<Value>, Value> function) {
+    if (arguments.stream().noneMatch(this::has)) {
+      return function.apply(arguments);
+    }
+    String lower = name.toLowerCase(Locale.ROOT);
+    if (lower.matches("isnull|isnotnull")) {
+      return function.apply(arguments.stream().map(this::presence).toList());
+    } else if (lower.matches("coalesce|ifnull")) {
+      return coalesce(arguments);
+    }
+    return lower.matches(STRICT) ? strict(arguments, function) : function.apply(arguments);
+  }
+
+  /** Something that is NULL just where a value is. */
+  Value presence(Value value) {
+    // A count would not compute a column of an inner query, and so skip its check.
+    return lacksNull(value)
+        ? nullIf(has(value) ? isNull(value) : calls.test("isNull", value), Value.of(1))
+        : value;
+  }
+
+  Value coalesce(List<Value> values) {
+    Value first = values.get(0);
+    if (values.size() == 1) {
+      return first;
+    } else if (!has(first)) {
+      return new Comparisons(calls).oneOf("coalesce", values);
+    }
+    Value rest = coalesce(values.subList(1, values.size()));
+    List<Value> both = new Conversions(calls).unified(List.of(filled(rest), filled(first)));
+    Value result = calls.call("if", isNull(first), both.get(0), both.get(1));
+    return has(rest) ? nullIf(calls.test("and", isNull(first), isNull(rest)), result) : result;
+  }
+
+  private Value isNull(Value value) {
+    return known.get(value.sql()).isNull();
+  }
+}
