@@ -190,12 +190,15 @@ public final class DedupIds {
    * for one request, the oldest are forgotten here and now.
    */
   public static List<Op> forgetting(Tenure tenure, PartName range) {
-    return forgetting(tenure, List.of(range));
+    return forgetting(tenure, List.of(range)).orElseThrow();
   }
 
-  /** The same for several ranges. */
-  public static List<Op> forgetting(Tenure tenure, List<PartName> ranges) {
-    return forgetting(tenure, find(tenure.session(), origins(tenure, ranges), id -> true));
+  /** The same for ranges. It is empty, and forgets nothing, if several have too many ids. */
+  public static Optional<List<Op>> forgetting(Tenure tenure, List<PartName> ranges) {
+    Found found = find(tenure.session(), origins(tenure, ranges), id -> true);
+    return ranges.size() > 1 && tenure.pieces(found.deletions()).size() > 1
+        ? Optional.empty()
+        : Optional.of(forgetting(tenure, found));
   }
 
   /**

@@ -105,15 +105,22 @@ public final class Partitions {
     Set<String> known = new HashSet<>(ids());
     List<Waiting.Logged> entries = new ArrayList<>();
     List<String> chosen = partitions.stream().filter(known::contains).distinct().toList();
-    int step = tenures.during(this::rangesAtOnce);
-    for (int from = 0; from < chosen.size(); from += step) {
+    int maxStep = tenures.during(this::rangesAtOnce);
+    int step = maxStep;
+    for (int from = 0; from < chosen.size(); ) {
       List<String> batch = chosen.subList(from, Math.min(chosen.size(), from + step));
-      tenures
-          .once(
+      Optional<List<Waiting.Logged>> logged =
+          tenures.once(
               "change partition " + batch.get(0),
               from + step >= chosen.size() ? CommitMarks.LAST : "_" + batch.get(batch.size() - 1),
-              tenure -> commitRanges(tenure, batch, dropping, entry))
-          .ifPresent(entries::addAll);
+              tenure -> commitRanges(tenure, batch, dropping, entry));
+      if (logged.filter(List::isEmpty).isPresent()) {
+        step = batch.size() / 2;
+      } else {
+        logged.ifPresent(entries::addAll);
+        from += batch.size();
+        step = Math.min(maxStep, 2 * step);
+      }
     }
     new Waiting(tenures, awaited).forEntries(entries);
   }
@@ -125,7 +132,11 @@ public final class Partitions {
     return replica.shared().isPresent() ? 1 : Math.max(1, Math.min(MAX_RANGES, fitting));
   }
 
-  /** The caller has prepared the mark of the last partition. Each other one gets its own. */
+  /**
+   * The caller has prepared the mark of the last partition. Each other one gets its own.
+   *
+   * @return no entries if the batch must be smaller, because its ids do not fit in one request
+   */
   private Optional<List<Waiting.Logged>> commitRanges(
       Tenure tenure, List<String> batch, boolean dropping, Function<PartName, LogEntry> entry) {
     List<Op> ops =
@@ -140,7 +151,15 @@ public final class Partitions {
     partitions.add(batch.get(batch.size() - 1));
     try (BlockLocks locks = new BlockLocks(tenure)) {
       List<PartName> ranges = below(tenure, locks, partitions);
-      ops.addAll(dropping ? forgetting(tenure, ranges) : List.of(Op.set(paths.log(), "")));
+      if (dropping) {
+        Optional<List<Op>> ids = DedupIds.forgetting(tenure, ranges);
+        if (ids.isEmpty()) {
+          return Optional.of(List.of());
+        }
+        ops.addAll(forgetting(tenure, ranges, ids.get()));
+      } else {
+        ops.add(Op.set(paths.log(), ""));
+      }
       ops.addAll(locks.release());
       List<LogEntry> logged = ranges.stream().map(entry).toList();
       for (LogEntry one : logged) {
@@ -187,12 +206,12 @@ public final class Partitions {
   }
 
   private List<Op> forgetting(Tenure tenure, PartName range) {
-    return forgetting(tenure, List.of(range));
+    return forgetting(tenure, List.of(range), DedupIds.forgetting(tenure, range));
   }
 
   /** What goes with ranges: the ids of their rows, their quorums, and plans that are being made. */
-  private List<Op> forgetting(Tenure tenure, List<PartName> ranges) {
-    List<Op> ops = new ArrayList<>(DedupIds.forgetting(tenure, ranges));
+  private List<Op> forgetting(Tenure tenure, List<PartName> ranges, List<Op> ids) {
+    List<Op> ops = new ArrayList<>(ids);
     ops.addAll(Quorums.read(tenure).ending(ranges));
     if (ranges.stream().anyMatch(VirtualParts::range)) {
       ops.add(Op.set(paths.log(), ""));

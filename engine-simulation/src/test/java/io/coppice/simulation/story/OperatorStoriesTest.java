@@ -157,6 +157,31 @@ class OperatorStoriesTest extends TwoReplicas {
     world.check();
   }
 
+  /** Regression: the oldest ids of a batch of partitions were deleted before its commit. */
+  @Test
+  void truncateKeepsTheIdsOfRowsThatItHasNotDroppedYet() {
+    create();
+    world.everywhere("SYSTEM STOP MERGES t");
+    String insert = "INSERT INTO t VALUES (0, %1$d, 0), (1, %1$d, 0), (2, %1$d, 0)";
+    for (int x = 0; x < 50; x++) {
+      a.sql(insert.formatted(x));
+    }
+    a.ensemble().setRequestLimitBytes(25_000);
+    a.ensemble()
+        .beforeNext(
+            COMMIT,
+            () -> {
+              b.sql(insert.formatted(0));
+              seconds(5);
+              assertThat(rows(b)).hasSize(150);
+            });
+    a.sql("TRUNCATE TABLE t");
+    assertThat(a.ensemble().waitingHooks()).isZero();
+    world.everywhere("SYSTEM START MERGES t");
+    a.sql(insert.formatted(1));
+    endsWith(1, 1, 1);
+  }
+
   @Test
   void aNewTenureGivesBackTheNumbersOfASessionThatLingers() {
     create();
