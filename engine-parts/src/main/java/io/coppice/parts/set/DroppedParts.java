@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
 
 /**
  * Lists of dropped parts that no empty parts cover, because they are many or the disk is full. A
- * listed part, and every part that it covers, does not count. A list is deleted after them.
+ * listed part, and every part that it covers, does not count. A list is deleted when they are gone
+ * or covered.
  *
  * <pre>
  * dropped_FIRST-PART.txt in the table's directory
@@ -101,7 +102,11 @@ public final class DroppedParts {
 
   /** Whether a part is listed, or covered by a listed one. */
   public boolean has(PartName part) {
-    PartName listed = parts.floor(part);
-    return listed != null && (listed.equals(part) || listed.covers(part));
+    return holding(part).isPresent();
+  }
+
+  /** The listed part that is this one, or covers it. */
+  public Optional<PartName> holding(PartName part) {
+    return Optional.ofNullable(parts.floor(part)).filter(listed -> listed.covers(part));
   }
 }

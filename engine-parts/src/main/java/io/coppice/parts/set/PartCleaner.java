@@ -5,8 +5,10 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -68,7 +70,7 @@ public final class PartCleaner {
     List<Part> due = set.takeForDeletion(mostParts);
 
     List<Part> renamed = new ArrayList<>();
-    List<Part> left = new ArrayList<>(due);
+    Set<Part> left = new LinkedHashSet<>(due);
     int deleted = 0;
     try {
       for (Part part : due) {
@@ -104,7 +106,7 @@ public final class PartCleaner {
         }
       }
     } finally {
-      set.notDeleted(left);
+      set.notDeleted(List.copyOf(left));
     }
     return new Cleaned(deleted, failures, set.nextDeletionMillis());
   }

@@ -121,9 +121,28 @@ class ManyPartitionsTest {
     create(20);
     sql("DELETE FROM t WHERE a = 7");
     assertThat(files()).contains("mutation_21.txt", "partitions_of_mutation_21.txt");
+    time.advance(Duration.ofHours(1));
+    storage().clean();
     sql("ALTER TABLE t MODIFY COLUMN a UInt32 ALIAS p + 1");
     assertThat(files()).noneMatch(name -> name.contains("mutation_21"));
     assertThat(sql("SELECT count() FROM t")).isEqualTo("19");
+  }
+
+  /** Regression: an ALTER forgot the mutation, and its source came back unchanged. */
+  @Test
+  void aMutationStaysWhileItsSourcesCanComeBack() throws IOException {
+    create(20);
+    sql("ALTER TABLE t UPDATE v = v + 100 WHERE p = 3");
+    sql("ALTER TABLE t UPDATE v = v + 10 WHERE p = 7");
+    sql("ALTER TABLE t MODIFY COLUMN v Int64 DEFAULT 5");
+    assertThat(sql(MUTATED + " AND data_version = 22").lines()).hasSize(20);
+    Disk directory = storage().state().directory();
+    engine.close();
+    directory.delete("7_8_8_0_22/data.bin");
+    engine = open(0);
+    assertThat(sql(UNFINISHED)).isEqualTo("1");
+    engine.runBackgroundWork();
+    assertThat(sql("SELECT sum(v) FROM t")).isEqualTo("130");
   }
 
   @Test
@@ -171,19 +190,23 @@ class ManyPartitionsTest {
     }
   }
 
-  @Test
-  void aListOfDroppedPartsThatOutlivesItsEngineTakesNoNewRows() throws IOException {
+  /** Regression: only a list that other programs ignore kept the held parts dropped. */
+  @ParameterizedTest
+  @ValueSource(strings = {"TRUNCATE TABLE t", "ALTER TABLE t DROP PARTITION ALL"})
+  void noListOfDroppedPartsOutlivesItsStatement(String drop) throws IOException {
     create(130);
     Disk directory = storage().state().directory();
     try (PartSnapshot reader = storage().state().partSet().snapshot()) {
-      sql("TRUNCATE TABLE t");
-      engine.close();
+      sql("ALTER TABLE t UPDATE v = 2 WHERE p = 7");
+      sql(drop);
+      assertThat(directory.list("")).noneMatch(file -> file.name().startsWith("dropped_"));
+      disk = disk.reboot();
     }
-    assertThat(directory.exists("dropped_0_1_1_0.txt")).isTrue();
+    engine.close();
     engine = open(0);
     sql("INSERT INTO t VALUES (0, 5)");
     cutPower();
-    assertThat(sql("SELECT _part, v FROM t")).isEqualTo("0_1_1_0\t5");
+    assertThat(sql("SELECT p, v FROM t")).isEqualTo("0\t5");
   }
 
   @Test
@@ -233,22 +256,36 @@ class ManyPartitionsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void manyPartsStayDroppedWithoutEmptyOnes(boolean powerCut) throws IOException {
+  void ofManyDroppedPartsOnlyThoseThatAreReadGetEmptyOnes(boolean powerCut) throws IOException {
     create(130);
-    Disk directory = storage().state().directory();
-    try (PartSnapshot reader = storage().state().partSet().snapshot()) {
+    PartSet parts = storage().state().partSet();
+    try (PartSnapshot reader = parts.lend(parts.active().get(0).name()).orElseThrow()) {
       sql("TRUNCATE TABLE t");
-      assertThat(files()).contains("0_1_1_0").doesNotContain("0_1_1_1");
+      assertThat(files())
+          .filteredOn(name -> name.matches("dropped_.*|\\d.*"))
+          .containsExactlyInAnyOrder("0_1_1_0", "0_1_1_1");
       if (powerCut) {
         disk = disk.reboot();
       }
     }
     engine.close();
-    if (!powerCut) {
-      assertThat(directory.list("")).noneMatch(file -> file.name().matches("dropped_.*|\\d.*"));
-    }
     engine = open(0);
     assertThat(sql("SELECT count() FROM t")).isEqualTo("0");
+  }
+
+  /** Regression: each 64 deletions walked past all parts that had to stay. */
+  @Test
+  void aDropLooksAtAKeptPartOnlyAFewTimes() throws IOException {
+    create(700);
+    storage().state().resources().housekeeping().close();
+    AtomicInteger looks = new AtomicInteger();
+    storage()
+        .state()
+        .partSet()
+        .keep(part -> part.partition().equals("0") && looks.incrementAndGet() > 0);
+    sql("TRUNCATE TABLE t");
+    assertThat(files()).filteredOn(name -> name.matches("\\d.*")).hasSize(2);
+    assertThat(looks).hasValueBetween(1, 6);
   }
 
   /** Regression: an insert of more than 32 parts left them to the next periodic look. */

@@ -516,6 +516,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
           table,
           commands.stream().flatMap(one -> leaving(one).stream()).toList(),
           command instanceof Alter.DetachPartition);
+      deleteOrCoverListed();
     } else if (command instanceof Alter.AttachPartition attach) {
       UniqueKey.refuse(table, "attaching parts");
       partitionCommands.attach(table, attach.partition(), settings);
@@ -541,6 +542,14 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   @Override
   public void dropAllParts(Map<String, Literal> settings) throws IOException {
     partitionCommands.truncate(table);
+    deleteOrCoverListed();
+  }
+
+  private void deleteOrCoverListed() {
+    if (cleaner.hasDropLists()) {
+      deleteDropped();
+      partitionCommands.coverListed(table, cleaner);
+    }
   }
 
   @Override

@@ -140,6 +140,10 @@ public final class Mutations {
   @GuardedBy("lock")
   private final Map<Long, Failure> failures = new TreeMap<>();
 
+  /** The numbers of those that reach all partitions, though their files name some. */
+  @GuardedBy("lock")
+  private final Set<Long> widened = new HashSet<>();
+
   private final AtomicLong kills = new AtomicLong();
 
   public Mutations(Disk directory, BiPredicate<Command, PartName> concerns) {
@@ -371,13 +375,30 @@ public final class Mutations {
     }
   }
 
-  /** How many have been killed since the table was opened. */
+  /** Lets a mutation reach the partitions that it has left out, until the table is opened again. */
+  public Mutation widen(Mutation narrow) {
+    Mutation wide =
+        new Mutation(narrow.number(), narrow.created(), narrow.text(), narrow.commands());
+    lock.lock();
+    try {
+      if (known.replace(narrow.number(), narrow, wide)) {
+        widened.add(narrow.number());
+        kills.incrementAndGet();
+      }
+      return wide;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** How many have been killed or widened since the table was opened. */
   public long kills() {
     return kills.get();
   }
 
+  @GuardedBy("lock")
   private void deletePartitions(Mutation gone) {
-    if (gone.partitions().isPresent()) {
+    if (widened.remove(gone.number()) || gone.partitions().isPresent()) {
       Cleanup.run(
           "delete the partitions of " + gone.file(),
           () -> directory.delete(MutationPartitionsFile.name(gone)));

@@ -23,10 +23,12 @@ import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.ActiveParts;
 import io.coppice.parts.set.DroppedParts;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
+import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
@@ -320,11 +322,10 @@ public final class PartitionCommands {
   }
 
   private void drop(TableState table, List<Part> parts, boolean detach) throws IOException {
-    long coveringBytes = SPARE_BYTES + COVERING_BYTES * parts.size();
     if (!detach
         && !parts.isEmpty()
         && (Threshold.COVERED_PARTS.isExceededBy(parts.size())
-            || !table.disks().hasRoomToCover(coveringBytes))) {
+            || !hasRoomToCover(table, parts.size()))) {
       dropByList(table, parts.stream().map(Part::name).toList());
       return;
     }
@@ -353,6 +354,59 @@ public final class PartitionCommands {
           parts.parts().stream().map(Part::name).filter(list::has).forEach(parts::expire);
           table.dropLists().add(list);
         });
+  }
+
+  /**
+   * Covers the listed parts that could not be deleted, as far as the disk has room. ClickHouse and
+   * earlier releases ignore the lists.
+   */
+  public void coverListed(TableState table, TableCleaner cleaner) {
+    for (DroppedParts list : table.dropLists()) {
+      Map<PartName, PartSnapshot> held = cleaner.holdListed(list);
+      List<PartName> left = List.copyOf(held.keySet());
+      int step = Threshold.COVERED_PARTS.size();
+      // The drop is committed, so it is too late to cancel it.
+      try (Cancellation.Binding bound = new Cancellation().bind()) {
+        for (int from = 0; from < left.size(); from += step) {
+          List<PartName> some = left.subList(from, Math.min(left.size(), from + step));
+          if (hasRoomToCover(table, some.size())) {
+            table.exclusively(() -> cover(table, list, some));
+          }
+        }
+      } catch (IOException | EngineException e) {
+        throw new EngineException(
+            ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
+            "the parts of table %s are dropped, but ClickHouse and earlier releases would still read those in %s: %s"
+                .formatted(table.name().text(), list.file(), e.getMessage()),
+            e);
+      } finally {
+        held.values().forEach(PartSnapshot::close);
+      }
+    }
+  }
+
+  private void cover(TableState table, DroppedParts list, List<PartName> held) throws IOException {
+    PartSet parts = table.partSet();
+    table.directory().syncDirectory(""); // a failed deletion may have renamed some
+    change(
+        List.of(table),
+        change -> {
+          Set<PartName> covered = new LinkedHashSet<>();
+          for (PartName name : held) {
+            PartName listed = list.holding(name).orElseThrow();
+            if (parts.covering(name).isEmpty()
+                && table.directory().exists(name.text())
+                && covered.add(listed)) {
+              // The listed part may be deleted already, while one of its sources is still read.
+              LoadedPart files = parts.open(table.directory().within(name.text()), name);
+              change.drop(table, Part.outsideSet(listed, files));
+            }
+          }
+        });
+  }
+
+  private static boolean hasRoomToCover(TableState table, int partCount) throws IOException {
+    return table.disks().hasRoomToCover(SPARE_BYTES + COVERING_BYTES * partCount);
   }
 
   /**

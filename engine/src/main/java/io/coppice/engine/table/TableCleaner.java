@@ -8,8 +8,11 @@ import io.coppice.parts.set.DroppedParts;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartCleaner;
 import io.coppice.parts.set.PartSet;
+import io.coppice.parts.set.PartSnapshot;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -42,13 +45,16 @@ public final class TableCleaner {
   public void cleanNow() throws IOException {
     waitingStatements.incrementAndGet();
     try {
-      PartCleaner.Cleaned cleaned;
-      do {
-        cleaned = cleanOnce(cleaner::runWithoutReading, table::isOpen);
-        if (!cleaned.failures().isEmpty()) {
-          throw cleaned.failures().get(0);
-        }
-      } while (cleaned.deleted() == MAX_CLEANED);
+      // Each pass syncs the directory and walks past all held parts, so there are at most two. The
+      // small one makes room for the renames of the other.
+      PartCleaner.Cleaned cleaned = cleanOnce(cleaner::runWithoutReading, table::isOpen);
+      if (cleaned.deleted() == MAX_CLEANED) {
+        cleaned =
+            cleanOnce(new PartCleaner(parts, Integer.MAX_VALUE)::runWithoutReading, table::isOpen);
+      }
+      if (!cleaned.failures().isEmpty()) {
+        throw cleaned.failures().get(0);
+      }
     } finally {
       waitingStatements.decrementAndGet();
     }
@@ -155,8 +161,31 @@ public final class TableCleaner {
     }
   }
 
+  /** Whether a list of dropped parts is still in the table's directory. */
+  public boolean hasDropLists() {
+    return !table.dropLists().isEmpty();
+  }
+
+  /** Holds each part that only a list keeps dropped. The caller closes the snapshots. */
+  Map<PartName, PartSnapshot> holdListed(DroppedParts list) {
+    Map<PartName, PartSnapshot> held = new TreeMap<>();
+    synchronized (cleaner) { // no part is half deleted
+      for (Part part : parts.parts()) {
+        if (needs(part.name(), list)) {
+          parts.lend(part.name()).ifPresent(lease -> held.put(part.name(), lease));
+        }
+      }
+    }
+    return held;
+  }
+
+  private boolean needs(PartName part, DroppedParts list) {
+    return list.has(part)
+        && parts.covering(part).filter(one -> one.loaded().orElseThrow().rowCount() == 0).isEmpty();
+  }
+
   private boolean deleteIfSpent(DroppedParts list) {
-    return !parts.anyOutdated(list::has)
+    return !parts.anyOutdated(part -> needs(part, list))
         && Cleanup.run(
             "delete a list of dropped parts",
             () -> {

@@ -175,17 +175,35 @@ public final class TableMutations {
   /**
    * Forgets the finished mutations that have left parts out and use a column that commands change.
    * ClickHouse and earlier releases would apply them to those parts with their new meaning.
+   *
+   * @throws EngineException BAD_ARGUMENTS if one must stay, and has yet to run on those parts
    */
   public void forgetAffected(List<Command> commands) throws IOException {
-    long finished = waiting.finished();
-    for (Mutation mutation : mutations.all()) {
-      if (mutation.partitions().isPresent()
-          && mutation.number() <= finished
-          && RowRules.affecting(table.definition(), commands, mutation.commands().orElse(List.of()))
-              .isPresent()) {
+    for (Mutation mutation : narrowedAndAffected(commands)) {
+      if (hasSources(mutation)) {
+        mutations.widen(mutation);
+        lookForWork.run();
+      } else {
         kill(mutation.number());
       }
     }
+    refuseAffected(commands);
+  }
+
+  private List<Mutation> narrowedAndAffected(List<Command> commands) {
+    long finished = waiting.finished();
+    return mutations.all().stream()
+        .filter(one -> one.partitions().isPresent() && one.number() <= finished)
+        .filter(
+            one ->
+                RowRules.affecting(table.definition(), commands, one.commands().orElse(List.of()))
+                    .isPresent())
+        .toList();
+  }
+
+  /** A source comes back if a start finds its result broken, and then needs the mutation again. */
+  private boolean hasSources(Mutation mutation) {
+    return table.partSet().anyOutdated(part -> !part.patch() && mutation.awaits(part));
   }
 
   /** Deletes the files of mutations that have long been finished. */
@@ -719,6 +737,12 @@ public final class TableMutations {
               .isPresent()) {
         finish(mutation);
       }
+    }
+    // What forgetAffected must keep runs on the other partitions now. The newest spares the others
+    // a pass.
+    List<Mutation> kept = narrowedAndAffected(commands).stream().filter(this::hasSources).toList();
+    if (!kept.isEmpty() && !merges.stopped()) {
+      finish(mutations.widen(kept.get(kept.size() - 1)));
     }
   }
 
