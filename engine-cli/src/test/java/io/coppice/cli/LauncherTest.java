@@ -154,6 +154,22 @@ class LauncherTest {
   }
 
   @Test
+  void aServerStartsWithTheUsersOptionsForTheCollector() throws Exception {
+    Files.writeString(directory.resolve("options"), "-XX:+UseParallelGC\n");
+    for (Map<String, String> environment :
+        List.of(
+            Map.of("COPPICE_OPTS", "-XX:MaxHeapFreeRatio=10"),
+            Map.of("COPPICE_OPTS", "-XX:+UseSerialGC"),
+            Map.of("COPPICE_OPTS", "@options"),
+            Map.of("COPPICE_OPTS", "-XX:VMOptionsFile=options"),
+            Map.of("JAVA_TOOL_OPTIONS", "-XX:MinHeapFreeRatio=5 -XX:MaxHeapFreeRatio=10"),
+            Map.of("_JAVA_OPTIONS", "-XX:+UseParallelGC"))) {
+      Ran ran = run(launcher, directory, environment, "server");
+      assertThat(ran.out()).as("%s: %s", environment, ran.err()).isEqualTo(hex("server"));
+    }
+  }
+
+  @Test
   void argumentsArriveAsTheyWereGiven() throws Exception {
     String[] arguments = {
       "two words",
