@@ -3,9 +3,11 @@ package io.coppice.query.exec;
 import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.expression.vector.BatchMemory;
+import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.parallel.RunReader;
 import io.coppice.parts.parallel.RunRequest;
 import io.coppice.parts.parallel.RunSource;
+import io.coppice.parts.write.Workers;
 import io.coppice.query.cost.GroupTrial;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -40,6 +42,9 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
 
   /** A guess of the memory that a row adds for each grouping set. */
   private static final int SET_ROW_BYTES = 128;
+
+  /** About what the runs of one thread hold at least, once they order their rows by partitions. */
+  private static final long THREAD_BYTES = 32 << 20;
 
   private final Rows rows;
   private final Grouping grouping;
@@ -127,8 +132,12 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
       addBatches();
     } else {
       expectedRows = runs.get().rowCount();
-      if (!mergeRuns(runs.get())) {
-        partitionRuns(runs.get());
+      Workers workers =
+          grouping.keyed()
+              ? resources.workers().atMost(Reserved.headroom(resources.allocator()) / THREAD_BYTES)
+              : resources.workers();
+      if (!mergeRuns(runs.get(), workers)) {
+        partitionRuns(runs.get(), workers);
       }
     }
     if (many != null) {
@@ -162,7 +171,7 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
    * Aggregates each run alone; false if the further runs should be partitioned. Each run that is
    * judged lets a fixed number of later ones begin, whatever the number of threads.
    */
-  private boolean mergeRuns(RunSource runs) throws IOException {
+  private boolean mergeRuns(RunSource runs, Workers workers) throws IOException {
     boolean large = grouping.keyed() && Threshold.GROUP_MANY.isExceededBy(expectedRows);
     try (RunReader<GroupingSink> reader =
         RunReader.numbering(
@@ -173,7 +182,7 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
                     new GroupTrial(expectedRows, grouping.keyed() && run < TRIAL_RUNS),
                     this),
             GroupingSink::endBatch,
-            resources.workers(),
+            workers,
             resources.read().cancellation())) {
       if (grouping.keyed()) {
         reader.sizedBy(
@@ -224,7 +233,7 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
             && Threshold.GROUP_LARGE_BYTES.isExceededBy(few.sizeBytes()));
   }
 
-  private void partitionRuns(RunSource runs) throws IOException {
+  private void partitionRuns(RunSource runs, Workers workers) throws IOException {
     partitionStates();
     int batches =
         isMemoryShort()
@@ -237,7 +246,7 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
             runs,
             this::scattering,
             ScatteredRows::endBatch,
-            resources.workers(),
+            workers,
             resources.read().cancellation())) {
       reader.sizedBy(run -> batches);
       for (ScatteredRows next; (next = reader.next()) != null; ) {
@@ -322,7 +331,19 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
     if (expectedRows < 0) {
       return Threshold.GROUP_MANY.isExceededBy(states.count()) || !fits(states, limitBytes / 4);
     }
-    return runBytes.addAndGet(grownBytes) > limitBytes / 2 || !fits(states, limitBytes / 8);
+    return runBytes.addAndGet(grownBytes) > limitOfSet() / 2 || !fits(states, limitBytes / 8);
+  }
+
+  /** The states of runs are later copied for each grouping set. */
+  private long limitOfSet() {
+    return subtotals == null ? limitBytes : limitBytes / subtotals.setCount();
+  }
+
+  @Override
+  public long pieceBytes() {
+    return grouping.keyed() && limitOfSet() < RunReader.UNMEASURED_RUN_BYTES
+        ? limitOfSet() / 16
+        : Long.MAX_VALUE;
   }
 
   @Override
@@ -347,7 +368,7 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
         0,
         expectedRows < 0
             ? PartitionedStates.USUAL_BITS
-            : PartitionedStates.bitsFor(rowCount, sample.inputBytes(), limitBytes));
+            : PartitionedStates.bitsFor(rowCount, sample.rowBytes(), limitBytes));
   }
 
   @Override

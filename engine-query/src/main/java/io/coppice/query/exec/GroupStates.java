@@ -30,6 +30,9 @@ public final class GroupStates implements BatchSink {
   /** Smaller copies of states are counted only when they are there. */
   private static final long MIN_RESERVED_COPY_BYTES = 1 << 20;
 
+  /** Smaller states do not change the number of partitions, which decides the order of groups. */
+  private static final long LARGE_STATE_BYTES = 2 << 10;
+
   private final Grouping grouping;
   private final BufferAllocator allocator;
   private GroupKeys groups;
@@ -140,9 +143,10 @@ public final class GroupStates implements BatchSink {
     return columns;
   }
 
-  /** About the size of the keys and the arguments of one of the first rows. */
-  long inputBytes() {
-    return (long) inputBytes;
+  /** About the size of a row: of its keys and arguments, or of the large states that it adds. */
+  long rowBytes() {
+    long addedBytes = rowCount == 0 ? 0 : stateBytes() / rowCount;
+    return Math.max((long) inputBytes, addedBytes < LARGE_STATE_BYTES ? 0 : addedBytes);
   }
 
   /** Adds rows of a partition, given as their {@linkplain Grouping#inputs inputs}. */

@@ -21,10 +21,17 @@ final class GroupingSink extends RunSink {
     /** The most rows that may be added before the size is checked. */
     int pieceRows();
 
+    /** How much the states may grow before that; {@link Long#MAX_VALUE} if memory is ample. */
+    long pieceBytes();
+
     /** A sink for the rows that come after some states. */
     ScatteredRows scattering(GroupStates before);
   }
 
+  /** Where memory is short, so many rows show how fast the states grow. */
+  private static final int SAMPLE_ROWS = 256;
+
+  private final long initialBytes;
   private final Owner owner;
   private final GroupTrial trial;
   private GroupStates states;
@@ -36,24 +43,34 @@ final class GroupingSink extends RunSink {
   /** The states are taken over. */
   GroupingSink(GroupStates states, GroupTrial trial, Owner owner) {
     this.states = states;
+    this.initialBytes = states.sizeBytes();
     this.trial = trial;
     this.owner = owner;
   }
 
   @Override
   public void addColumns(ColumnBatch batch) throws IOException {
-    int step = owner.pieceRows();
-    if (rest != null || batch.rows() <= step) {
+    if (rest != null || batch.rows() <= pieceRows()) {
       addPiece(batch);
       return;
     }
     try (BatchMemory memory = new BatchMemory(states.allocator())) {
       for (int from = 0, to; from < batch.rows(); from = to) {
-        to = rest != null ? batch.rows() : Math.min(batch.rows(), from + step);
+        to = rest != null ? batch.rows() : from + Math.min(batch.rows() - from, pieceRows());
         addPiece(batch.pick(Selection.range(from, to), memory));
         memory.release();
       }
     }
+  }
+
+  /** States cannot be spilled, and one row may add a state of any size. */
+  private int pieceRows() {
+    if (owner.pieceBytes() == Long.MAX_VALUE) {
+      return owner.pieceRows();
+    }
+    double rowsOfByte = (double) states.rowCount() / Math.max(1, reportedBytes - initialBytes);
+    return (int)
+        Math.min(owner.pieceRows(), Math.max(SAMPLE_ROWS, owner.pieceBytes() * rowsOfByte));
   }
 
   private void addPiece(ColumnBatch piece) throws IOException {

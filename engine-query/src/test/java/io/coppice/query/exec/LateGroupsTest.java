@@ -22,6 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An aggregation reads its rows once, whenever its groups turn out to be many. */
@@ -98,6 +99,25 @@ class LateGroupsTest {
                     + KEY
                     + " WITH ROLLUP)"))
         .isEqualTo("170001\t" + 2 * ROWS + "\t" + ROWS);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          max(repeat('abc', 999 + n % 2))    | 4000    | CUBE(n, n % 5, n % 7, n % 11) | 100 | 32576
+          sumResample(0, 500, 1)(n, n % 200) | 70000   | n                             | 100 | 70000
+          any(toString(n))                   | 2000000 | if(n < 500000, 1, n)          | 30  | 1500001
+          """)
+  void statesThatCannotSpillLeaveRoomForThePartitions(
+      String call, int rows, String keys, int megabytes, String groups) throws IOException {
+    assertThat(
+            text(
+                ("SELECT countIf(notEmpty(v)) FROM (SELECT %s AS v FROM t WHERE n < %d GROUP BY %s)"
+                        + " SETTINGS max_memory_usage = %d000000")
+                    .formatted(call, rows, keys, megabytes)))
+        .isEqualTo(groups);
   }
 
   @Test
