@@ -153,15 +153,15 @@ public final class Pauses {
             / 1_000_000);
   }
 
-  /** Caches the strings, and then groups by them without spilling. */
+  /** Caches the strings, and then groups by them with nearly all of the budget. */
   private void fillHeap(ServerProcess server) throws IOException {
-    String unspilled = " SETTINGS max_bytes_ratio_before_external_group_by = 0";
+    String lateSpill = " SETTINGS max_bytes_ratio_before_external_group_by = 0.9";
     String scan = "SELECT count() FROM t WHERE startsWith(s, '-')";
     for (String query :
         List.of(
             scan,
             scan,
-            "SELECT countIf(c = 1) FROM (SELECT count() AS c FROM t GROUP BY s)" + unspilled,
+            "SELECT countIf(c = 1) FROM (SELECT count() AS c FROM t GROUP BY s)" + lateSpill,
             "SELECT sum(u) FROM (SELECT uniqExact(n) AS u, uniq(s) AS v FROM t GROUP BY intDiv(n, 1000) HAVING v > 0)")) {
       Check.invariant(number(server, query) == rows, "a wrong answer to %s", query);
     }

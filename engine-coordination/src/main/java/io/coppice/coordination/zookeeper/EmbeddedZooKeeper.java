@@ -53,6 +53,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
    * @throws EngineException KEEPER_EXCEPTION if the directory or the address can't be used
    */
   public static EmbeddedZooKeeper start(Path directory, InetSocketAddress address) {
+    Thread.UncaughtExceptionHandler ofHost = Thread.getDefaultUncaughtExceptionHandler();
     try {
       return new EmbeddedZooKeeper(directory, address);
     } catch (IOException e) {
@@ -64,6 +65,9 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
       Thread.currentThread().interrupt();
       throw new EngineException(
           ErrorCode.QUERY_WAS_CANCELLED, "interrupted while ZooKeeper started", e);
+    } finally {
+      // ZooKeeper installs a handler that would hide the uncaught exceptions of the whole program.
+      Thread.setDefaultUncaughtExceptionHandler(ofHost);
     }
   }
 

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /**
  * Deletes outdated parts that no snapshot holds and that are old enough, a bounded number each time
@@ -55,7 +56,7 @@ public final class PartCleaner {
 
   /** The same while {@code wanted} holds. What is left goes by a later call, or after a restart. */
   public Cleaned run(BooleanSupplier wanted) {
-    return delete(wanted, set.replacements().run(CHECK_BYTES, wanted));
+    return delete(wanted, set.replacements().run(CHECK_BYTES, wanted), directory -> false);
   }
 
   /**
@@ -63,10 +64,21 @@ public final class PartCleaner {
    */
   @Internal
   public Cleaned runWithoutReading(BooleanSupplier wanted) {
-    return delete(wanted, new ArrayList<>());
+    return runWithoutReading(wanted, directory -> false);
   }
 
-  private Cleaned delete(BooleanSupplier wanted, List<IOException> failures) {
+  /**
+   * As the other method.
+   *
+   * @param deferred tells whether the caller will delete a durably renamed directory later
+   */
+  @Internal
+  public Cleaned runWithoutReading(BooleanSupplier wanted, Predicate<String> deferred) {
+    return delete(wanted, new ArrayList<>(), deferred);
+  }
+
+  private Cleaned delete(
+      BooleanSupplier wanted, List<IOException> failures, Predicate<String> deferred) {
     List<Part> due = set.takeForDeletion(mostParts);
 
     List<Part> renamed = new ArrayList<>();
@@ -97,7 +109,9 @@ public final class PartCleaner {
           break;
         }
         try {
-          set.disk().deleteRecursively(deleting(part));
+          if (!deferred.test(deleting(part))) {
+            set.disk().deleteRecursively(deleting(part));
+          }
           left.remove(part);
           set.deleted(part);
           deleted++;

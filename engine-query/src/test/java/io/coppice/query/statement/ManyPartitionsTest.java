@@ -288,6 +288,24 @@ class ManyPartitionsTest {
     assertThat(looks).hasValueBetween(1, 6);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLargeDropLeavesFilesToTheBackgroundOrTheNextStart(boolean restarts) throws IOException {
+    create(400);
+    storage().state().resources().housekeeping().close();
+    sql("TRUNCATE TABLE t");
+    assertThat(files()).noneMatch(name -> name.matches("\\d.*|dropped_.*"));
+    assertThat(files()).filteredOn(name -> name.startsWith("delete_tmp_")).hasSize(80);
+    sql("INSERT INTO t VALUES (399, 5)");
+    if (restarts) {
+      cutPower();
+    } else {
+      storage().clean();
+    }
+    assertThat(files()).noneMatch(name -> name.startsWith("delete_tmp_"));
+    assertThat(sql("SELECT count(), sum(v) FROM t")).isEqualTo("1\t5");
+  }
+
   /** Regression: an insert of more than 32 parts left them to the next periodic look. */
   @Test
   @Timeout(60)

@@ -12,7 +12,9 @@ import io.coppice.parts.set.PartSnapshot;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -20,6 +22,15 @@ import java.util.function.Function;
 /** Removes the outdated, empty and applied patch parts of a MergeTree table. Thread-safe. */
 public final class TableCleaner {
   private static final int MAX_CLEANED = 64;
+
+  /** A statement deletes the files of so many further parts, and a round of cleanup as many. */
+  private static final int MAX_AWAITED = 256;
+
+  /** With less free space, a statement deletes all files itself. */
+  private static final long AMPLE_BYTES = 1L << 30;
+
+  /** The renamed directories that are left to the background, or to the next start. */
+  private final Queue<String> deferred = new ConcurrentLinkedQueue<>();
 
   private final TableState table;
   private final PartSet parts;
@@ -41,7 +52,10 @@ public final class TableCleaner {
     this.cleaner = new PartCleaner(parts, MAX_CLEANED);
   }
 
-  /** Deletes all that is due, unless the table is closed meanwhile. */
+  /**
+   * Deletes all that is due, unless the table is closed meanwhile. Of very many parts it only
+   * renames most.
+   */
   public void cleanNow() throws IOException {
     waitingStatements.incrementAndGet();
     try {
@@ -49,8 +63,17 @@ public final class TableCleaner {
       // small one makes room for the renames of the other.
       PartCleaner.Cleaned cleaned = cleanOnce(cleaner::runWithoutReading, table::isOpen);
       if (cleaned.deleted() == MAX_CLEANED) {
+        AtomicInteger awaited =
+            new AtomicInteger(
+                table.disks().hasRoomToCover(AMPLE_BYTES) ? MAX_AWAITED : Integer.MAX_VALUE);
         cleaned =
-            cleanOnce(new PartCleaner(parts, Integer.MAX_VALUE)::runWithoutReading, table::isOpen);
+            cleanOnce(
+                wanted ->
+                    new PartCleaner(parts, Integer.MAX_VALUE)
+                        .runWithoutReading(
+                            wanted,
+                            directory -> awaited.decrementAndGet() < 0 && deferred.add(directory)),
+                table::isOpen);
       }
       if (!cleaned.failures().isEmpty()) {
         throw cleaned.failures().get(0);
@@ -62,10 +85,11 @@ public final class TableCleaner {
 
   /** Deletes the outdated parts that are old enough and that no scan reads. */
   public void cleanOutdated() {
+    BooleanSupplier wanted = () -> table.isOpen() && waitingStatements.get() == 0;
+    deleteDeferred(wanted);
     if (!parts.hasAged() && table.dropLists().isEmpty()) {
       return;
     }
-    BooleanSupplier wanted = () -> table.isOpen() && waitingStatements.get() == 0;
     while (cleanOnce(cleaner::run, wanted).deleted() == MAX_CLEANED) {
       while (cleanOnce(cleaner::runWithoutReading, wanted).deleted() == MAX_CLEANED) {
         // More may be checked already.
@@ -149,6 +173,20 @@ public final class TableCleaner {
       }
     } else {
       seenRevision = -1;
+    }
+  }
+
+  private void deleteDeferred(BooleanSupplier wanted) {
+    for (int i = 0; i < MAX_AWAITED && !deferred.isEmpty() && wanted.getAsBoolean(); i++) {
+      synchronized (cleaner) { // a later part of the same name may be on its way there
+        String directory = deferred.poll();
+        if (directory != null
+            && !Cleanup.run(
+                "delete " + directory, () -> table.directory().deleteRecursively(directory))) {
+          deferred.add(directory);
+          return;
+        }
+      }
     }
   }
 
