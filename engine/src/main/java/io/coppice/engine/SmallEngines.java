@@ -176,6 +176,13 @@ public final class SmallEngines {
         : Alteration.of(complete, changes, Profile.MODERN, Map.of()).create();
   }
 
+  /** A copy with another key is no Join table, or that key would hide rows. */
+  public static CreateTable copyOf(CreateTable source, CreateTable copy) {
+    return copy.constraints().contains(ANY_JOIN) && !source.orderBy().equals(copy.orderBy())
+        ? Alteration.of(copy, List.of(marking(ANY_JOIN, false)), Profile.MODERN, Map.of()).create()
+        : copy;
+  }
+
   private static Alter.Command marking(CreateTable.Constraint mark, boolean set) {
     return set
         ? new Alter.AddConstraint(mark, true)

@@ -48,6 +48,23 @@ class PersistentSettingTest {
     }
   }
 
+  /** The copy showed only one row for each value of its new key. */
+  @Test
+  void aCopyOfAJoinTableWithAnotherKeyKeepsAllRows() throws IOException {
+    try (Engine engine = Engine.open(EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0))) {
+      Session session = new Session(engine);
+      session.update(
+          "CREATE TABLE a (n Int8, v Int8) ENGINE = Join(ANY, LEFT, n) SETTINGS persistent = 0");
+      for (String key : List.of("ORDER BY v", "PRIMARY KEY v", "ORDER BY n")) {
+        session.update("CREATE OR REPLACE TABLE b AS a " + key);
+        session.update("INSERT INTO b VALUES (1, 1), (2, 1), (2, 1)");
+        assertThat(Texts.tsv(session, engine.allocator(), "SELECT sum(n) FROM b"))
+            .as(key)
+            .isEqualTo(key.endsWith("v") ? "5" : "3");
+      }
+    }
+  }
+
   private static String filled(Engine engine) throws IOException {
     return Texts.tsv(
             new Session(engine),

@@ -62,6 +62,10 @@ public class MergeTreeFactory implements StorageFactory {
     EngineConfig config = context.resources().config();
     CreateTable stored = SmallEngines.stored(create);
     CreateTable complete = SmallEngines.marked(complete(stored, name, context), stored);
+    if (stored.engine().isEmpty()
+        && stored.source().orElse(null) instanceof CreateTable.Source.Like like) {
+      complete = SmallEngines.copyOf(context.tables().storage(like.table()).create(), complete);
+    }
     if (!create.attach()) {
       Map<String, Literal> settings = new LinkedHashMap<>(allowing);
       boolean restored = settings.remove(RESTORED) != null;
