@@ -88,6 +88,19 @@ final class Aggregates {
       return Optional.empty();
     }
     boolean filtered = parts.group(3) != null && !given.isEmpty();
+    String base = parts.group(1).toLowerCase(Locale.ROOT);
+    if (base.matches("count|min|max|any_value")
+        && given.size() == (filtered ? 2 : 1)
+        && containers.has(given.get(0))) {
+      // These functions skip NULL.
+      Value present = calls.test("not", containers.isNull(given.get(0)));
+      Value filter = filtered ? calls.test("and", given.get(1), present) : present;
+      return call(
+          filtered ? name : name + "If",
+          List.of(containers.filled(given.get(0)), filter),
+          window,
+          grouped);
+    }
     List<Value> arguments =
         given.subList(0, given.size() - (filtered ? 1 : 0)).stream()
             .map(one -> one.isNull() ? conversions.to(one, PlainType.INT32) : one)
@@ -101,7 +114,6 @@ final class Aggregates {
                 : Optional.empty(),
             window,
             grouped && !filtered && window.isEmpty());
-    String base = parts.group(1).toLowerCase(Locale.ROOT);
     if (base.equals("count")) {
       List<Value> counted =
           call.distinct() ? arguments : arguments.stream().map(containers::presence).toList();

@@ -57,6 +57,7 @@ final class ExpressionBinder {
   private Map<Expression, Value> changedKeys = Map.of();
 
   private boolean grouped;
+  private boolean afterGrouping;
   private int aggregateCount;
   private int windowCount;
   private int ownUses;
@@ -79,6 +80,7 @@ final class ExpressionBinder {
 
   /** Says that the next expressions are computed for groups. */
   void afterGrouping(boolean eachHasRows, boolean subtotals) {
+    afterGrouping = true;
     grouped = eachHasRows;
     changedKeys = new HashMap<>();
     groupKeys.forEach(
@@ -149,7 +151,8 @@ final class ExpressionBinder {
         return binding.bounded(() -> new InBinder(binding, this, call).bind(true));
       }
     }
-    return binding.comparisons.truth(bind(written));
+    Value test = binding.comparisons.truth(bind(written));
+    return afterGrouping ? test : binding.containers.condition(test);
   }
 
   Value bind(Expression written) {
@@ -529,7 +532,7 @@ final class ExpressionBinder {
       }
     }
     if (call.name().contains("Distinct")) {
-      return binding.comparisons.compared(call.name(), bind(left), bind(right));
+      return binding.containers.distinction(call.name(), bind(left), bind(right));
     }
     return binding.containers.strict(
         bindAll(call.arguments()),
@@ -545,7 +548,19 @@ final class ExpressionBinder {
             .toList();
     int ownBefore = ownUses;
     int outerBefore = outerUses;
-    List<Value> arguments = window.isPresent() ? bindAll(written) : ofRows(() -> bindAll(written));
+    List<Value> arguments =
+        new ArrayList<>(window.isPresent() ? bindAll(written) : ofRows(() -> bindAll(written)));
+    if (call.name().endsWith("If") && arguments.size() > 1) {
+      Value filter = arguments.get(arguments.size() - 1);
+      // A window's argument may hold keys and aggregates, which must stay as they are.
+      arguments
+          .subList(0, arguments.size() - 1)
+          .replaceAll(
+              one ->
+                  window.isEmpty() || binding.containers.has(one)
+                      ? binding.containers.filtered(one, filter)
+                      : one);
+    }
     if (window.isEmpty()) {
       aggregateCount++;
       if (ownUses == ownBefore && outerUses > outerBefore) {

@@ -2,11 +2,14 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -24,6 +27,9 @@ final class NullContainers {
 
   private final Calls calls;
   private final Map<Expression, Container> known = new HashMap<>();
+
+  /** For a test of containers, the same test that is false in the place of NULL. */
+  private final Map<Expression, Value> conditions = new HashMap<>();
 
   NullContainers(Calls calls) {
     this.calls = calls;
@@ -72,7 +78,45 @@ final class NullContainers {
   Value strict(List<Value> arguments, Function<List<Value>, Value> function) {
     Value result = function.apply(arguments.stream().map(this::filled).toList());
     List<Value> tests = arguments.stream().filter(this::has).map(this::isNull).toList();
-    return tests.isEmpty() ? result : nullIf(new Comparisons(calls).chain("or", tests), result);
+    if (tests.isEmpty()) {
+      return result;
+    }
+    Value anyNull = new Comparisons(calls).chain("or", tests);
+    Value strict = nullIf(anyNull, result);
+    if (result.type() == PlainType.BOOL) {
+      conditions.put(strict.sql(), calls.test("and", calls.test("not", anyNull), result));
+    }
+    return strict;
+  }
+
+  /** A test for which NULL is as good as false, in a form in which a join finds its keys. */
+  Value condition(Value test) {
+    return conditions.isEmpty() ? test : conditions.getOrDefault(test.sql(), test);
+  }
+
+  /** IS DISTINCT FROM or its negation. */
+  Value distinction(String function, Value left, Value right) {
+    Comparisons comparisons = new Comparisons(calls);
+    Value result = comparisons.compared(function, filled(left), filled(right));
+    if (!has(left) && !has(right)) {
+      return result;
+    }
+    Value a = isNull(left);
+    Value b = isNull(right);
+    return calls.test("if", calls.test("or", a, b), calls.test(function, a, b), result);
+  }
+
+  /** An argument of an aggregate function, whose containers fail only in rows that pass FILTER. */
+  Value filtered(Value value, Value filter) {
+    if (known.isEmpty()) {
+      return value;
+    }
+    Function<Container, Expression> guarded =
+        one -> nullIf(calls.test("and", filter, one.isNull()), one.filled()).sql();
+    Expression sql =
+        ExpressionRewriter.replace(
+            value.sql(), part -> Optional.ofNullable(known.get(part)).map(guarded));
+    return sql.equals(value.sql()) ? value : Value.of(sql, value.actual()).as(value.type());
   }
 
   /** A call of any scalar function, with the translation that it has for other values. */
@@ -85,6 +129,8 @@ final class NullContainers {
       return function.apply(arguments.stream().map(this::presence).toList());
     } else if (lower.matches("coalesce|ifnull")) {
       return coalesce(arguments);
+    } else if (name.equals("arrayJoin")) {
+      return function.apply(arguments.stream().map(this::filled).toList());
     }
     return lower.matches(STRICT) ? strict(arguments, function) : function.apply(arguments);
   }
@@ -92,9 +138,7 @@ final class NullContainers {
   /** Something that is NULL just where a value is. */
   Value presence(Value value) {
     // A count would not compute a column of an inner query, and so skip its check.
-    return lacksNull(value)
-        ? nullIf(has(value) ? isNull(value) : calls.test("isNull", value), Value.of(1))
-        : value;
+    return lacksNull(value) ? nullIf(isNull(value), Value.of(1)) : value;
   }
 
   Value coalesce(List<Value> values) {
@@ -102,7 +146,9 @@ final class NullContainers {
     if (values.size() == 1) {
       return first;
     } else if (!has(first)) {
-      return new Comparisons(calls).oneOf("coalesce", values);
+      return new Comparisons(calls)
+          .oneOf(
+              "coalesce", lacksNull(first) ? values.stream().map(this::filled).toList() : values);
     }
     Value rest = coalesce(values.subList(1, values.size()));
     List<Value> both = new Conversions(calls).unified(List.of(filled(rest), filled(first)));
@@ -110,7 +156,7 @@ final class NullContainers {
     return has(rest) ? nullIf(calls.test("and", isNull(first), isNull(rest)), result) : result;
   }
 
-  private Value isNull(Value value) {
-    return known.get(value.sql()).isNull();
+  Value isNull(Value value) {
+    return has(value) ? known.get(value.sql()).isNull() : calls.test("isNull", value);
   }
 }

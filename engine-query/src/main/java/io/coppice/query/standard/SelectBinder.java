@@ -137,6 +137,9 @@ final class SelectBinder {
 
   private Value item(Expression written) {
     Value bound = expressions.bind(written);
+    if (select.groupByAll()) {
+      binding.containers.forget(bound);
+    }
     Value checked = binding.conversions.selected(bound);
     Value item =
         select.distinct() || select.groupByAll() ? binding.conversions.grouped(checked) : checked;
