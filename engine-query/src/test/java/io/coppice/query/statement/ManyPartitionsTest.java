@@ -1,6 +1,7 @@
 package io.coppice.query.statement;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.disk.AtomicFile;
@@ -13,6 +14,10 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.MutationInfo;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
+import io.coppice.engine.storage.DiskConfig;
+import io.coppice.engine.storage.StorageConfig;
+import io.coppice.engine.storage.StoragePolicy;
+import io.coppice.engine.storage.Volume;
 import io.coppice.merge.select.MergeChooser;
 import io.coppice.merge.select.MergeSettings;
 import io.coppice.merge.select.ScheduledMergeSelector;
@@ -143,6 +148,36 @@ class ManyPartitionsTest {
     assertThat(sql(UNFINISHED)).isEqualTo("1");
     engine.runBackgroundWork();
     assertThat(sql("SELECT sum(v) FROM t")).isEqualTo("130");
+  }
+
+  /** Regression: the ALTER was refused because of a finished mutation. */
+  @ParameterizedTest
+  @ValueSource(strings = {"Int64 DEFAULT 5", "Int32"})
+  void aFinishedMutationDoesNotBlockAnAlterWhileMergesAreStopped(String type) throws IOException {
+    create(20);
+    sql("ALTER TABLE t UPDATE v = v + 100 WHERE p = 3");
+    sql("ALTER TABLE t UPDATE v = v + 10 WHERE p = 7");
+    sql("SYSTEM STOP MERGES t");
+    sql("ALTER TABLE t DELETE WHERE p >= 10 SETTINGS mutations_sync = 0");
+    sql("ALTER TABLE t MODIFY COLUMN v " + type + " SETTINGS alter_sync = 0");
+    assertThat(sql("SELECT sum(v) FROM t SETTINGS apply_mutations_on_fly = 0")).isEqualTo("130");
+    cutPower();
+    engine.runBackgroundWork();
+    assertThat(sql(UNFINISHED)).isEqualTo("0");
+    assertThat(sql("SELECT sum(v) FROM t")).isEqualTo("120");
+  }
+
+  @Test
+  void aFinishedMutationDoesNotRunAStoppedChangeOfTheDefinition() throws IOException {
+    create(20);
+    sql("DELETE FROM t WHERE a = 7");
+    sql("SYSTEM STOP MERGES t");
+    sql("ALTER TABLE t RENAME COLUMN v TO w SETTINGS alter_sync = 0");
+    String alter = "ALTER TABLE t MODIFY COLUMN a UInt32 ALIAS p + 1";
+    assertThatThrownBy(() -> sql(alter)).hasMessageContaining("SYSTEM START MERGES");
+    sql("SYSTEM START MERGES t");
+    sql(alter);
+    assertThat(sql("SELECT sum(w) FROM t")).isEqualTo("19");
   }
 
   @Test
@@ -304,6 +339,28 @@ class ManyPartitionsTest {
     }
     assertThat(files()).noneMatch(name -> name.startsWith("delete_tmp_"));
     assertThat(sql("SELECT count(), sum(v) FROM t")).isEqualTo("1\t5");
+  }
+
+  /** Regression: only the first disk of the policy was asked for its free space. */
+  @Test
+  void aLargeDropFreesANearlyFullDiskAtOnce() throws IOException {
+    engine.close();
+    StorageConfig tiers =
+        StorageConfig.NONE
+            .withDisk(DiskConfig.of("slow", new SimDisk(2).withCapacity(900 << 20)))
+            .withPolicy(
+                StoragePolicy.of("tiers", Volume.of("hot", "default"), Volume.of("cold", "slow")));
+    engine =
+        Engine.open(
+            EngineConfig.on(disk).withTime(time).withBackgroundThreads(0).withStorage(tiers));
+    sql(
+        "CREATE TABLE t (p UInt32) ENGINE = MergeTree PARTITION BY p ORDER BY ()"
+            + " TTL toDateTime(p + 1) TO VOLUME 'cold' SETTINGS storage_policy = 'tiers'");
+    sql("INSERT INTO t SETTINGS max_partitions_per_insert_block = 0 SELECT * FROM numbers(330)");
+    assertThat(sql("SELECT DISTINCT disk_name FROM system.parts")).isEqualTo("slow");
+    storage().state().resources().housekeeping().close();
+    sql("TRUNCATE TABLE t");
+    assertThat(files()).noneMatch(name -> name.matches("\\d.*|delete_tmp_.*"));
   }
 
   /** Regression: an insert of more than 32 parts left them to the next periodic look. */

@@ -438,6 +438,11 @@ public final class TableDisks {
         && (!spread() || members().get(0).directory().freeBytes() >= sizeBytes);
   }
 
+  /** Whether each of the table's disks has this much room. */
+  public boolean hasRoomOnAll(long sizeBytes) {
+    return members.stream().allMatch(one -> Space.unreservedBytes(one.disk()) >= sizeBytes);
+  }
+
   /** The most space that one new part may take. */
   public long unreservedBytes() throws IOException {
     return spread()

@@ -65,7 +65,7 @@ public final class TableCleaner {
       if (cleaned.deleted() == MAX_CLEANED) {
         AtomicInteger awaited =
             new AtomicInteger(
-                table.disks().hasRoomToCover(AMPLE_BYTES) ? MAX_AWAITED : Integer.MAX_VALUE);
+                table.disks().hasRoomOnAll(AMPLE_BYTES) ? MAX_AWAITED : Integer.MAX_VALUE);
         cleaned =
             cleanOnce(
                 wanted ->

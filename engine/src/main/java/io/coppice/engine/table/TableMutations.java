@@ -50,6 +50,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -275,7 +276,7 @@ public final class TableMutations {
       }
       TableState.Present present = table.present();
       tried.add(part.get());
-      List<Mutation> todo = mutations.due(part.get());
+      List<Mutation> todo = runnable(part.get(), upTo);
       Optional<MutationRun> run =
           todo.isEmpty()
               ? Optional.empty()
@@ -287,6 +288,14 @@ public final class TableMutations {
       }
     }
     return Optional.empty();
+  }
+
+  /** The mutations that a part may go through. While merges are stopped, the later ones wait. */
+  private List<Mutation> runnable(PartName part, long upTo) {
+    List<Mutation> due = mutations.due(part);
+    return merges.stopped()
+        ? due.stream().filter(one -> one.number() <= upTo && Due.lastAlter(due) <= upTo).toList()
+        : due;
   }
 
   /** Takes a part, unless the table has changed since {@code present}, when it was found due. */
@@ -518,6 +527,10 @@ public final class TableMutations {
    *     when merges and mutations are stopped. The mutation stays then, unless it was killed
    */
   void finish(Mutation mutation) throws IOException {
+    finish(mutation, merges::stopped);
+  }
+
+  private void finish(Mutation mutation, BooleanSupplier stopped) throws IOException {
     while (true) {
       boolean done = waiting.first(mutation.number(), mutation::awaits).isEmpty();
       if (!mutations.has(List.of(mutation.number()))
@@ -537,7 +550,7 @@ public final class TableMutations {
             table.name().text(),
             mutation.file());
       }
-      if (merges.stopped()) {
+      if (stopped.getAsBoolean()) {
         throw EngineException.of(
             ErrorCode.ABORTED,
             "%s waits: merges and mutations of table %s are stopped, SYSTEM START MERGES lets them"
@@ -741,8 +754,13 @@ public final class TableMutations {
     // What forgetAffected must keep runs on the other partitions now. The newest spares the others
     // a pass.
     List<Mutation> kept = narrowedAndAffected(commands).stream().filter(this::hasSources).toList();
-    if (!kept.isEmpty() && !merges.stopped()) {
-      finish(mutations.widen(kept.get(kept.size() - 1)));
+    if (!kept.isEmpty()) {
+      Mutation newest = kept.get(kept.size() - 1);
+      // It changes no row, so it also runs while merges are stopped. But a part cannot be written
+      // without following a later change of the definition.
+      finish(
+          mutations.widen(newest),
+          () -> merges.stopped() && Due.lastAlter(mutations.since(newest.number())) > 0);
     }
   }
 
