@@ -393,3 +393,9 @@ SELECT toStartOfInterval(toDateTime(5), INTERVAL 1 MONTH, toDateTime(1));
 -- \N
 -- 1970-01-01 00:00:00	1970-01-01 01:00:06
 -- error 48
+
+-- case regression_of_stored_sums: a slope that may be all rounding error is NaN, and a flat line is not
+SELECT finalizeAggregation(simpleLinearRegressionState(number % 10, 1.7e15 + 2 * (number % 10))).1,
+  finalizeAggregation(simpleLinearRegressionState(number % 10, 500)).1 FROM numbers(300000);
+-- expect:
+-- nan	0

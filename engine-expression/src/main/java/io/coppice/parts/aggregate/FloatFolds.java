@@ -275,7 +275,10 @@ final class FloatFolds extends BlockAggregator {
           / (sums[at + 7] * sums[at] - sums[at + 6] * sums[at + 6]);
     }
     // ClickHouse's state has only raw sums, whose rounding error grows with each row.
-    return spread <= Math.max(1e-13, 1e-16 * sums[at]) * squares ? Double.NaN : covariance / spread;
+    double rounding = Math.max(1e-13, 1e-16 * sums[at]);
+    // A flat line has a covariance within the error too, so a small error of the slope is allowed.
+    boolean drowned = rounding * Math.abs(product) > Math.max(Math.abs(covariance), 1e-3 * spread);
+    return drowned || spread <= rounding * squares ? Double.NaN : covariance / spread;
   }
 
   /** The third or fourth central moment over that power of the standard deviation. */

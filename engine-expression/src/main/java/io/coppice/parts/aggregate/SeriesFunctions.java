@@ -109,7 +109,7 @@ final class SeriesFunctions {
         call -> folded(call, FloatFolds.Fold.WEIGHTED));
     add(
         "simpleLinearRegression(Float64, Float64)",
-        "`(k, b)` of the line `y = k * x + b` with the least squared errors. From stored, spilled or remote states it is NaN if x varies too little for its size, and unreliable if y does; subtract an offset then.",
+        "`(k, b)` of the line `y = k * x + b` with the least squared errors. From stored, spilled or remote states it is NaN if x or y varies too little for its size; subtract an offset then.",
         "simpleLinearRegression(number, 2 * number + 1) => (2,1)",
         call -> folded(call, FloatFolds.Fold.LINE));
     add(
