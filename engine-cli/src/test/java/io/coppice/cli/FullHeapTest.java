@@ -55,8 +55,8 @@ class FullHeapTest {
           "SELECT arrayMap(x -> toInt256(x), range(8000000))",
           "SELECT arrayMap(x -> range(x), range(20000))",
           "SELECT splitByChar(',', concat(repeat('a,', 1000000), toString(number))) FROM numbers(200)",
-          "SELECT repeat(toString(number), 100000)" + MANY,
-          "SELECT arrayConcat(range(100000), [number])" + MANY,
+          "SELECT groupArray(repeat(toString(number), 100000))" + MANY,
+          "SELECT groupArray(arrayConcat(range(100000), [number]))" + MANY,
           "SELECT " + list(2000, i -> "number + " + i) + MANY,
           "INSERT INTO t SELECT uniqExact(number)" + MANY,
           "SELECT [" + "1,".repeat(4_000_000) + "1]");

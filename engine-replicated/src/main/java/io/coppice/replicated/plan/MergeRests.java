@@ -36,7 +36,8 @@ final class MergeRests {
           .forEach(dueAt);
     }
     if (parts.size() > 1) {
-      seconds.accept(MAX_REST.toSeconds() / parts.size());
+      // A look costs as much as the parts are many, so the looks must not grow with them too.
+      seconds.accept(Math.max(HELD_UP.toSeconds(), MAX_REST.toSeconds() / parts.size()));
       long age = MergeSettings.of(replica.local().create().settings()).ageToForceSeconds();
       if (age > 0) {
         parts.forEach(part -> dueAt.accept(replica.parts().writtenMillis(part) / 1000 + age + 1));

@@ -31,6 +31,9 @@ final class Backlog {
     if (replica.transactions().filter(member -> !member.isRecorded()).isPresent()) {
       return entries; // only they list the transactions
     }
+    if (entries.stream().allMatch(entry -> entry.sources().isEmpty())) {
+      return entries; // no result can replace others, so the replicas' parts need no listing
+    }
     VirtualParts fetched = worthFetching(tenure, entries);
     Map<PartName, LogEntry> firsts = new HashMap<>();
     List<QueueEntry> kept = new ArrayList<>();
