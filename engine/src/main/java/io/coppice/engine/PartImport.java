@@ -14,6 +14,7 @@ import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.producer.ProducerState;
 import io.coppice.engine.producer.ProducerTree;
 import io.coppice.engine.replicated.ReplicatedStorage;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.TableState;
@@ -151,7 +152,7 @@ public final class PartImport implements AutoCloseable {
       taken = true;
     } finally {
       if (!taken) {
-        table.directory().deleteRecursively(path(name));
+        Cleanup.run("delete " + path(name), () -> table.directory().deleteRecursively(path(name)));
       }
     }
     contents.add(content);

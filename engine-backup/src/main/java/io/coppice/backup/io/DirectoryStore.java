@@ -7,6 +7,7 @@ import io.coppice.base.disk.DiskPath;
 import io.coppice.base.disk.LocalDisk;
 import io.coppice.base.disk.ReadableFile;
 import io.coppice.base.disk.WritableFile;
+import io.coppice.base.error.Closing;
 import io.coppice.base.object.ObjectDisk;
 import io.coppice.base.object.ObjectRef;
 import java.io.IOException;
@@ -267,11 +268,8 @@ public final class DirectoryStore implements FileStore {
     public void close() throws IOException {
       if (!finished) {
         finished = true;
-        try {
-          file.close();
-        } finally {
-          disk.delete(path); // also a file whose upload has failed, which would block its directory
-        }
+        // A file whose upload has failed goes too, because it would block its directory.
+        Closing.all(file, () -> disk.delete(path));
       }
     }
   }

@@ -2,6 +2,7 @@ package io.coppice.merge.mutate;
 
 import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.error.Closing;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.merge.run.MergeTask;
@@ -164,12 +165,12 @@ public final class MutationChain implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    try {
-      task.close();
-    } finally {
-      if (between.isPresent()) {
-        disk.deleteRecursively(between.get());
-      }
-    }
+    Closing.all(
+        task,
+        () -> {
+          if (between.isPresent()) {
+            disk.deleteRecursively(between.get());
+          }
+        });
   }
 }

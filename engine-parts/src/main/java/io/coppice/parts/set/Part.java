@@ -30,6 +30,9 @@ public final class Part {
   /** Whether a part that covers this one has matched its checksums. */
   volatile boolean replacementChecked;
 
+  /** Whether a failed commit may have left it under its name. */
+  volatile boolean stranded;
+
   private volatile boolean ofDrop;
   private volatile boolean frozen;
 

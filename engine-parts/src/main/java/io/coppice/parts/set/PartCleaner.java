@@ -56,7 +56,8 @@ public final class PartCleaner {
 
   /** The same while {@code wanted} holds. What is left goes by a later call, or after a restart. */
   public Cleaned run(BooleanSupplier wanted) {
-    return delete(wanted, set.replacements().run(CHECK_BYTES, wanted), directory -> false);
+    return delete(
+        any -> true, wanted, set.replacements().run(CHECK_BYTES, wanted), directory -> false);
   }
 
   /**
@@ -74,12 +75,23 @@ public final class PartCleaner {
    */
   @Internal
   public Cleaned runWithoutReading(BooleanSupplier wanted, Predicate<String> deferred) {
-    return delete(wanted, new ArrayList<>(), deferred);
+    return delete(any -> true, wanted, new ArrayList<>(), deferred);
+  }
+
+  /** Deletes some of the parts that are due, and throws the first failure. */
+  void deleteNow(Predicate<Part> among) throws IOException {
+    Cleaned cleaned = delete(among, () -> true, new ArrayList<>(), directory -> false);
+    if (!cleaned.failures().isEmpty()) {
+      throw cleaned.failures().get(0);
+    }
   }
 
   private Cleaned delete(
-      BooleanSupplier wanted, List<IOException> failures, Predicate<String> deferred) {
-    List<Part> due = set.takeForDeletion(mostParts);
+      Predicate<Part> among,
+      BooleanSupplier wanted,
+      List<IOException> failures,
+      Predicate<String> deferred) {
+    List<Part> due = set.takeForDeletion(mostParts, among);
 
     List<Part> renamed = new ArrayList<>();
     Set<Part> left = new LinkedHashSet<>(due);

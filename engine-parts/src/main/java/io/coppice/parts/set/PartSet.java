@@ -831,7 +831,11 @@ public final class PartSet {
           disk.syncDirectory("");
           disk.rename(ready, name.text());
         } catch (IOException e) {
-          disk.rename(old, name.text());
+          try {
+            disk.rename(old, name.text());
+          } catch (IOException again) {
+            e.addSuppressed(again);
+          }
           throw e;
         }
         reload(part, loaded.at(disk.within(name.text())));
@@ -1021,6 +1025,7 @@ public final class PartSet {
       }
     } catch (IOException e) {
       withdrawalFailed = true;
+      prepared.forEach(part -> part.stranded = true);
       prepared.forEach(this::rollback);
       return Optional.of(e);
     }
@@ -1050,6 +1055,11 @@ public final class PartSet {
    * @throws EngineException as {@link #prepare} does
    */
   public Part stage(String directory, PartName name) throws IOException {
+    if (withdrawalFailed) {
+      // What a failed commit has left may have this name, or would cover this part after a crash.
+      new PartCleaner(this, Integer.MAX_VALUE)
+          .deleteNow(left -> left.stranded && !left.name().disjoint(name));
+    }
     Part part = new Part(name, PartState.TEMPORARY);
     part.writtenMillis(time.wallMillis());
     lock.lock();
@@ -1426,14 +1436,14 @@ public final class PartSet {
   }
 
   /** Moves parts that may be deleted now to DELETING; the caller deletes them. */
-  List<Part> takeForDeletion(int most) {
+  List<Part> takeForDeletion(int most, Predicate<Part> among) {
     List<Part> taken = new ArrayList<>();
     lock.lock();
     try {
       long now = time.monotonicNanos();
       for (Iterator<Part> all = aged(now).iterator(); all.hasNext() && taken.size() < most; ) {
         Part part = all.next();
-        boolean free = part.state() == PartState.OUTDATED && part.leases == 0;
+        boolean free = part.state() == PartState.OUTDATED && part.leases == 0 && among.test(part);
         if (free && isDue(part, now) && !kept.test(part.name()) && !pinned.test(part)) {
           part.move(PartState.DELETING);
           taken.add(part);

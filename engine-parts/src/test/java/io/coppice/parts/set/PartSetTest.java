@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ExecutorService;
@@ -34,6 +35,8 @@ import org.apache.arrow.memory.RootAllocator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PartSetTest {
   private final BufferAllocator allocator = new RootAllocator();
@@ -116,6 +119,25 @@ class PartSetTest {
     assertThatThrownBy(() -> load(disk))
         .isInstanceOf(EngineException.class)
         .hasMessageContaining("format_version.txt says 0, expected 1");
+  }
+
+  /** Regression: a merged part that could not be renamed back kept its name and its blocks. */
+  @ParameterizedTest
+  @ValueSource(strings = {"all_1_2_1", "all_2_2_1", "all_2_3_1"})
+  void whatAFailedCommitHasLeftGivesWayToTheNextPart(String next) throws IOException {
+    for (String part : List.of("all_1_1_0", "all_2_2_0", "all_3_3_0")) {
+      put(disk, part, 1, allocator);
+    }
+    FaultyDisk faulty = new FaultyDisk(disk);
+    PartSet set = load(faulty);
+    put(disk, "tmp_first", 2, allocator);
+    Part failed = set.prepare("tmp_first", name("all_1_2_1"));
+    faulty.failFrom(faulty.operationCount());
+    assertThat(set.withdraw(List.of(failed), Map.of(failed.name(), "tmp_first"))).isPresent();
+    faulty.heal();
+    put(disk, "tmp_next", 2, allocator);
+    set.add("tmp_next", name(next));
+    assertThat(active(load(disk))).isEqualTo(active(set)).contains(next);
   }
 
   @Test
@@ -332,7 +354,7 @@ class PartSetTest {
     put(disk, "all_1_1_1", 2, allocator);
     PartSet set = load(disk, SETTINGS.oldPartsLifetime(Duration.ZERO));
     int calls = 0;
-    for (; calls < 100 && set.takeForDeletion(1).isEmpty(); calls++) {
+    for (; calls < 100 && set.takeForDeletion(1, any -> true).isEmpty(); calls++) {
       set.replacements().run(1, () -> true);
     }
     assertThat(calls).isBetween(2, 99);

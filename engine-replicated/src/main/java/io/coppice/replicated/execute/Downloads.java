@@ -1,6 +1,5 @@
 package io.coppice.replicated.execute;
 
-import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
@@ -100,7 +99,6 @@ public final class Downloads {
     String source = offer.peer().paths().root();
     ReplicaAddress address = ReplicaAddress.parse(offer.peer().host());
     String directory = replica.registry().temporary("tmp-fetch", part);
-    Disk disk = replica.local().directory();
     long started = replica.time().monotonicNanos();
     running.put(directory, new FetchInfo(part, source, address, toDetached, started, 0, 0));
     CompletableFuture<Void> cancelled = new CompletableFuture<>();
@@ -134,7 +132,7 @@ public final class Downloads {
               },
               linkable);
       if (!header.sameColumns(offer.header()) || !header.sameData(offer.header())) {
-        disk.deleteRecursively(directory);
+        replica.registry().deleteTemporary(directory);
         throw replica.error(
             ErrorCode.CHECKSUM_DOESNT_MATCH,
             "part %s has other checksums than %s says it has; CHECK TABLE there",

@@ -93,7 +93,7 @@ final class FetchBatch {
       }
     } finally {
       for (Downloads.Received part : received.values()) {
-        tenure.replica().local().directory().deleteRecursively(part.directory());
+        tenure.replica().registry().deleteTemporary(part.directory());
       }
     }
   }

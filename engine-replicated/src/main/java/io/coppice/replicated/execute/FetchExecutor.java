@@ -138,7 +138,7 @@ final class FetchExecutor {
           List.of(new Downloads.Received(directory, part, PartHeader.of(disk.within(directory)))));
       return true;
     } finally {
-      disk.deleteRecursively(directory);
+      replica.registry().deleteTemporary(directory);
     }
   }
 
@@ -156,7 +156,7 @@ final class FetchExecutor {
         }
         throw e;
       } finally {
-        replica.local().directory().deleteRecursively(received.get().directory());
+        replica.registry().deleteTemporary(received.get().directory());
       }
     }
     return received.isPresent();
@@ -202,7 +202,7 @@ final class FetchExecutor {
           new Downloads.Received(
               directory, found.get().part(), PartHeader.of(disk.within(directory))));
     } catch (IOException | RuntimeException e) {
-      disk.deleteRecursively(directory);
+      replica.registry().deleteTemporary(directory);
       replica.shared().orElseThrow().noteLoss(found.get(), e);
       throw e;
     }

@@ -244,7 +244,7 @@ final class LostParts {
       }
     } finally {
       replica.registry().abandon(tenure, placed);
-      disk.deleteRecursively(directory);
+      replica.registry().deleteTemporary(directory);
     }
   }
 

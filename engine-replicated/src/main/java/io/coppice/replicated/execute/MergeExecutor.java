@@ -264,7 +264,7 @@ final class MergeExecutor {
       return true;
     } finally {
       replica.registry().abandon(tenure, placed);
-      disk.deleteRecursively(directory);
+      replica.registry().deleteTemporary(directory);
     }
   }
 
@@ -308,7 +308,7 @@ final class MergeExecutor {
       throw Znodes.overtaken("commit part " + result);
     } finally {
       replica.registry().abandon(tenure, placed);
-      disk.deleteRecursively(directory);
+      replica.registry().deleteTemporary(directory);
     }
   }
 }

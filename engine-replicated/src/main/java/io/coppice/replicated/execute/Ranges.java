@@ -129,7 +129,7 @@ final class Ranges {
       }
     } finally {
       for (Downloads.Received one : received) {
-        replica.local().directory().deleteRecursively(one.directory());
+        replica.registry().deleteTemporary(one.directory());
       }
     }
   }

@@ -243,7 +243,7 @@ public final class SchemaFollower {
       replica.registry().refresh(tenure, part);
       return rewritten;
     } finally {
-      local.directory().deleteRecursively(directory);
+      replica.registry().deleteTemporary(directory);
     }
   }
 }

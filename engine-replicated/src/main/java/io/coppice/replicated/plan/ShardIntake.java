@@ -150,7 +150,7 @@ public final class ShardIntake {
       }
     } finally {
       for (String directory : directories) {
-        replica.local().directory().deleteRecursively(directory);
+        replica.registry().deleteTemporary(directory);
       }
     }
   }

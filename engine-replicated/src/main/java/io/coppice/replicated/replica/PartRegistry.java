@@ -5,6 +5,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Scheduler;
 import io.coppice.base.duty.Turn;
+import io.coppice.base.error.IoFailures;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
@@ -209,8 +210,33 @@ public final class PartRegistry {
    */
   public void abandon(Tenure tenure, List<Placed> parts) throws IOException {
     if (!tenure.ended()) {
-      reject(parts.stream().filter(placed -> placed.committed.isEmpty()).toList());
+      try {
+        reject(parts.stream().filter(placed -> placed.committed.isEmpty()).toList());
+      } catch (IOException e) {
+        logLeft("rejected parts", e); // the cleaner tries again
+      }
     }
+  }
+
+  /**
+   * Deletes a temporary directory. A failure is only logged, so that it hides neither a commit nor
+   * an earlier error. The next start deletes what is left.
+   */
+  public void deleteTemporary(String directory) {
+    try {
+      local.directory().deleteRecursively(directory);
+    } catch (IOException e) {
+      logLeft(directory, e);
+    }
+  }
+
+  private static void logLeft(String what, IOException reason) {
+    System.getLogger(PartRegistry.class.getName())
+        .log(
+            System.Logger.Level.WARNING,
+            "can''t delete {0}: {1}",
+            what,
+            IoFailures.describe(reason));
   }
 
   /**

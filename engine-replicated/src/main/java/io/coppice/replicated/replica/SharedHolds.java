@@ -143,7 +143,7 @@ public final class SharedHolds {
       return directory;
     } finally {
       if (!whole) {
-        disk.deleteRecursively(directory);
+        replica.registry().deleteTemporary(directory);
       }
     }
   }

@@ -86,7 +86,7 @@ final class Publishing implements Tenures {
       new InsertCommit(this, ReplicatedInsert.DEFAULT).run(parts);
     } finally {
       for (NewPart part : parts) {
-        replica.local().directory().deleteRecursively(part.directory());
+        replica.registry().deleteTemporary(part.directory());
       }
     }
   }

@@ -172,7 +172,7 @@ final class Rejoining {
       registry.accept(placed, Optional.empty());
     } finally {
       registry.abandon(tenure, placed);
-      replica.local().directory().deleteRecursively(directory);
+      replica.registry().deleteTemporary(directory);
     }
   }
 }

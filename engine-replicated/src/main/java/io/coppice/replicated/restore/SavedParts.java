@@ -112,7 +112,7 @@ final class SavedParts {
     try {
       SecondNames.ofDirectory(disk, written, path(part));
     } finally {
-      disk.deleteRecursively(written);
+      replica.registry().deleteTemporary(written);
     }
   }
 

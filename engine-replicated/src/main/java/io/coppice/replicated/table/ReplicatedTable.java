@@ -682,7 +682,6 @@ public final class ReplicatedTable {
     Disk disk = replica.local().directory();
     List<Downloads.Received> received = new ArrayList<>();
     int placed = 0;
-    boolean done = false;
     try {
       for (PartName part : parts) {
         received.add(
@@ -704,15 +703,18 @@ public final class ReplicatedTable {
       }
       disk.syncDirectory("detached");
       disk.syncDirectory("");
-      done = true;
-    } finally {
-      for (int i = 0; !done && i < received.size(); i++) {
-        if (i < placed) {
-          replica.parts().dropDetached(received.get(i).part().text());
-        } else {
-          disk.deleteRecursively(received.get(i).directory());
+    } catch (Throwable e) {
+      for (Downloads.Received part : received.subList(0, placed)) {
+        try {
+          replica.parts().dropDetached(part.part().text());
+        } catch (IOException left) {
+          e.addSuppressed(left);
         }
       }
+      for (Downloads.Received part : received.subList(placed, received.size())) {
+        replica.registry().deleteTemporary(part.directory());
+      }
+      throw e;
     }
   }
 

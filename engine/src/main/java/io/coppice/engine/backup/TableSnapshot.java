@@ -8,6 +8,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Patches;
 import io.coppice.engine.table.PartCopier;
@@ -196,7 +197,7 @@ final class TableSnapshot implements Closeable {
   public void close() throws IOException {
     try (held) {
       for (String directory : copies) {
-        table.directory().deleteRecursively(directory);
+        Cleanup.run("delete " + directory, () -> table.directory().deleteRecursively(directory));
       }
     } finally {
       table.endReading();

@@ -9,6 +9,7 @@ import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.ReplicaIds;
 import io.coppice.engine.replicated.ReplicatedStorage;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.engine.table.TableState;
 import io.coppice.parts.expression.Surroundings;
@@ -192,7 +193,7 @@ final class ReplicatedInsertBatch {
       try {
         write(Set.copyOf(open.values().iterator().next()), expected, temporary);
       } finally {
-        table.directory().deleteRecursively(temporary);
+        Cleanup.run("delete " + temporary, () -> table.directory().deleteRecursively(temporary));
       }
     }
     return members.stream()

@@ -5,6 +5,7 @@ import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.Patches;
 import io.coppice.language.statement.Alter;
 import io.coppice.merge.mutate.MutationOptions;
@@ -88,7 +89,7 @@ public final class PartCopier {
               table.hooks().forWriting(definition));
       to.disks().copy(to.definition(), table.disks(), place + "/" + followed, directory);
     } finally {
-      table.directory().deleteRecursively(place);
+      Cleanup.run("delete " + place, () -> table.directory().deleteRecursively(place));
     }
   }
 

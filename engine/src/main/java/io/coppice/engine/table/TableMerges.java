@@ -14,6 +14,7 @@ import io.coppice.engine.background.PartBackoff;
 import io.coppice.engine.background.PartReservations;
 import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.resources.EngineResources;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Patches;
 import io.coppice.language.expression.Literal;
@@ -558,7 +559,7 @@ public final class TableMerges {
       taken = true;
     } finally {
       if (!taken) {
-        table.directory().deleteRecursively(directory);
+        Cleanup.run("delete " + directory, () -> table.directory().deleteRecursively(directory));
       }
     }
     backoffs.keepOnly(table.partSet()::isActive);

@@ -461,7 +461,7 @@ public final class TableMutations {
       taken = true;
     } finally {
       if (!taken) {
-        table.directory().deleteRecursively(directory);
+        Cleanup.run("delete " + directory, () -> table.directory().deleteRecursively(directory));
       }
     }
     mutations.succeeded(run.source());
