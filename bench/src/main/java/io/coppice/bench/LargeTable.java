@@ -1,6 +1,7 @@
 package io.coppice.bench;
 
 import io.coppice.bench.Workload.Query;
+import io.coppice.bench.size.Sql;
 import io.coppice.fixtures.peer.ChdbPeer;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -58,10 +59,6 @@ public final class LargeTable {
   private final Map<String, String> options;
   private final long rows;
   private final Path root;
-
-  private interface Sql {
-    String text(String statement) throws IOException;
-  }
 
   /** The milliseconds of each run of a query, and its rows. */
   private record Result(List<Double> millis, String answer) {
@@ -131,6 +128,7 @@ public final class LargeTable {
       engine.text(INSERT_VIEWS.formatted(rows / INSERTS * i, rows / INSERTS, rows));
     }
     long loaded = System.nanoTime();
+    engine.expect("SELECT count() FROM views", rows / INSERTS * INSERTS);
     for (int quiet = 0; quiet < 5; ) {
       Thread.sleep(200);
       quiet = engine.text("SELECT count() FROM system.merges").strip().equals("0") ? quiet + 1 : 0;

@@ -44,10 +44,6 @@ public final class BillionRows {
 
   private long sumOfOne;
 
-  private interface Sql {
-    String text(String statement) throws IOException;
-  }
-
   public BillionRows(String... arguments) {
     options =
         BenchOptions.of(

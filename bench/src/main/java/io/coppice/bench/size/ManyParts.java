@@ -8,7 +8,6 @@ import io.coppice.bench.ServerProcess;
 import io.coppice.fixtures.peer.ChdbPeer;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,8 +17,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -44,11 +41,7 @@ public final class ManyParts {
   private final Map<String, String> options;
   private final Path root = BenchData.directory().resolve("many-parts");
 
-  private interface Sql {
-    String text(String statement) throws IOException;
-  }
-
-  private record Running(Sql sql, ProcessHandle process, AutoCloseable owner) {
+  private record Running(Sql sql, ProcessHandle process, AutoCloseable owner) implements Sql {
     double cpuMillis() {
       return Stream.concat(Stream.of(process), process.descendants())
           .flatMap(one -> one.info().totalCpuDuration().stream())
@@ -56,10 +49,9 @@ public final class ManyParts {
           .sum();
     }
 
-    void expect(String statement, Object answer) throws IOException {
-      String found = sql.text(statement).strip();
-      Check.invariant(
-          found.equals(answer.toString()), "%s gives %s, expected %s", statement, found, answer);
+    @Override
+    public String text(String statement) throws IOException {
+      return sql.text(statement);
     }
   }
 
@@ -109,7 +101,7 @@ public final class ManyParts {
           "| resident memory | %.0f MB |%n",
           ResidentMemory.megabytes(engine.process()));
       if (!chdb) {
-        out.printf("| live heap | %d MB |%n", liveHeapBytes(engine.process()) / 1_000_000);
+        out.printf("| live heap | %d MB |%n", LiveHeap.bytes(engine.process().pid()) / 1_000_000);
       }
       statements(engine, parts);
     }
@@ -159,20 +151,6 @@ public final class ManyParts {
     if (millis > 0) {
       out.printf(Locale.ROOT, "| idle | %.1f %% of a core |%n", 100 * least / millis);
     }
-  }
-
-  private static long liveHeapBytes(ProcessHandle jvm) throws IOException {
-    Process jcmd =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
-                Long.toString(jvm.pid()),
-                "GC.class_histogram")
-            .redirectErrorStream(true)
-            .start();
-    String histogram = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    Matcher total = Pattern.compile("(?m)^Total +\\d+ +(\\d+)").matcher(histogram);
-    Check.invariant(total.find(), "jcmd says: %s", histogram);
-    return Long.parseLong(total.group(1));
   }
 
   private void statements(Running engine, long parts) throws IOException {

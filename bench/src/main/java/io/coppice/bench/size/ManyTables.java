@@ -8,7 +8,6 @@ import io.coppice.bench.Replicas;
 import io.coppice.bench.ResidentMemory;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,8 +16,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.IntFunction;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -105,7 +102,7 @@ public final class ManyTables {
         "delete one row among " + partitions + " partitions",
         1,
         () -> mutate("DELETE WHERE p = 0 AND x = 1"));
-    require("SELECT count() FROM days", 2L * partitions - 1);
+    server.expect("SELECT count() FROM days", 2L * partitions - 1);
     int merges = Math.min(MAX_SAMPLES, partitions);
     measure(
         "insert",
@@ -124,10 +121,10 @@ public final class ManyTables {
               "SELECT count() = %d FROM system.parts WHERE active AND table = 'copy'"
                   .formatted(partitions));
         });
-    require("SELECT sum(x) FROM copy", 3L * partitions - 1 + 3L * merges);
+    server.expect("SELECT sum(x) FROM copy", 3L * partitions - 1 + 3L * merges);
     server.text("DROP TABLE copy");
     measure("partition of TRUNCATE", partitions, () -> server.text("TRUNCATE TABLE days"));
-    require("SELECT count() FROM days", 0);
+    server.expect("SELECT count() FROM days", 0);
     server.text("DROP TABLE days");
   }
 
@@ -186,10 +183,10 @@ public final class ManyTables {
     server.start();
     untilWritable("start until writable", start, Duration.ZERO, requests);
     for (int i = 0; i < tables; i++) {
-      require("SELECT sum(x + 1) FROM t" + i, i + 1L);
+      server.expect("SELECT sum(x + 1) FROM t" + i, i + 1L);
     }
     server.text("INSERT INTO t0 VALUES (0, 1)");
-    require("SELECT count() FROM t0", 2);
+    server.expect("SELECT count() FROM t0", 2);
   }
 
   private void untilWritable(String name, long startNanos, Duration cpu, long requests)
@@ -241,12 +238,6 @@ public final class ManyTables {
         threads);
   }
 
-  private void require(String query, long expected) throws IOException {
-    String answer = server.text(query).strip();
-    Check.invariant(
-        answer.equals(Long.toString(expected)), "%s gave %s, not %d", query, answer, expected);
-  }
-
   /** Asks ever more seldom, so that asking costs little. */
   private void await(String query) throws IOException {
     long start = System.nanoTime();
@@ -281,22 +272,8 @@ public final class ManyTables {
           ResidentMemory.megabytes(ProcessHandle.of(server.pid()).orElseThrow()));
     }
     if (server instanceof ReplicaServer.Coppice) {
-      note(when + ": live heap, MB", liveBytes(server.pid()) / 1e6);
-      note(when + ": the keeper's live heap, MB", liveBytes(keeper.pid()) / 1e6);
+      note(when + ": live heap, MB", LiveHeap.bytes(server.pid()) / 1e6);
+      note(when + ": the keeper's live heap, MB", LiveHeap.bytes(keeper.pid()) / 1e6);
     }
-  }
-
-  private static long liveBytes(long pid) throws IOException {
-    Process jcmd =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
-                Long.toString(pid),
-                "GC.class_histogram")
-            .redirectErrorStream(true)
-            .start();
-    String text = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    Matcher found = Pattern.compile("Total +\\d+ +(\\d+)").matcher(text);
-    Check.invariant(found.find(), "jcmd said %s", text);
-    return Long.parseLong(found.group(1));
   }
 }

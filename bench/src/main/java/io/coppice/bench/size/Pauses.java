@@ -116,7 +116,7 @@ public final class Pauses {
     long start = System.nanoTime();
     try {
       for (int round = Integer.parseInt(options.get("--rounds")); round > 0; round--) {
-        fillHeap(server);
+        fillHeap(server::text);
       }
     } finally {
       inserting = false;
@@ -154,7 +154,7 @@ public final class Pauses {
   }
 
   /** Caches the strings, and then groups by them with nearly all of the budget. */
-  private void fillHeap(ServerProcess server) throws IOException {
+  private void fillHeap(Sql engine) throws IOException {
     String lateSpill = " SETTINGS max_bytes_ratio_before_external_group_by = 0.9";
     String scan = "SELECT count() FROM t WHERE startsWith(s, '-')";
     for (String query :
@@ -163,7 +163,7 @@ public final class Pauses {
             scan,
             "SELECT countIf(c = 1) FROM (SELECT count() AS c FROM t GROUP BY s)" + lateSpill,
             "SELECT sum(u) FROM (SELECT uniqExact(n) AS u, uniq(s) AS v FROM t GROUP BY intDiv(n, 1000) HAVING v > 0)")) {
-      Check.invariant(number(server, query) == rows, "a wrong answer to %s", query);
+      engine.expect(query, rows);
     }
   }
 

@@ -10,10 +10,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /** A server process of either kind that has a keeper. Many threads may send statements. */
-interface ReplicaServer extends AutoCloseable {
-  /** The answer to a statement. */
-  String text(String sql) throws IOException;
-
+interface ReplicaServer extends Sql, AutoCloseable {
   long pid() throws IOException;
 
   void stop() throws IOException;
