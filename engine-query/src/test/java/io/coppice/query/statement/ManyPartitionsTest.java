@@ -167,17 +167,41 @@ class ManyPartitionsTest {
     assertThat(sql("SELECT sum(v) FROM t")).isEqualTo("120");
   }
 
+  /** Regression: the second ALTER failed until merges were started. */
   @Test
-  void aFinishedMutationDoesNotRunAStoppedChangeOfTheDefinition() throws IOException {
+  void aFinishedMutationNeitherRunsNorAwaitsAStoppedChangeOfTheDefinition() throws IOException {
     create(20);
     sql("DELETE FROM t WHERE a = 7");
     sql("SYSTEM STOP MERGES t");
     sql("ALTER TABLE t RENAME COLUMN v TO w SETTINGS alter_sync = 0");
+    String waiting = sql(UNFINISHED);
+    sql("ALTER TABLE t MODIFY COLUMN a UInt32 ALIAS p + 1");
+    assertThat(sql(UNFINISHED)).isEqualTo(waiting);
+    assertThat(sql("SELECT DISTINCT data_version FROM system.parts WHERE active")).isEqualTo("21");
+    assertThat(sql("SELECT sum(w), sum(p) FROM t")).isEqualTo("19\t183");
+    cutPower();
+    engine.runBackgroundWork();
+    assertThat(sql(UNFINISHED)).isEqualTo("0");
+    assertThat(sql("SELECT sum(w), sum(p) FROM t")).isEqualTo("19\t183");
+  }
+
+  @Test
+  void aPartDoesNotSkipItsPatchTogetherWithAFinishedMutation() throws IOException {
+    create(20);
+    sql(
+        "ALTER TABLE t MODIFY SETTING enable_block_number_column = 1, enable_block_offset_column = 1");
+    sql("UPDATE t SET v = 101 WHERE p = 3");
+    sql("ALTER TABLE t DELETE WHERE a = 7");
+    sql("SYSTEM STOP MERGES t");
+    sql("ALTER TABLE t MODIFY COLUMN v Int32 SETTINGS alter_sync = 0");
     String alter = "ALTER TABLE t MODIFY COLUMN a UInt32 ALIAS p + 1";
     assertThatThrownBy(() -> sql(alter)).hasMessageContaining("SYSTEM START MERGES");
     sql("SYSTEM START MERGES t");
     sql(alter);
-    assertThat(sql("SELECT sum(w) FROM t")).isEqualTo("19");
+    assertThat(sql("SELECT sum(v) FROM t")).isEqualTo("119");
+    cutPower();
+    engine.runBackgroundWork();
+    assertThat(sql("SELECT sum(v) FROM t")).isEqualTo("119");
   }
 
   @Test

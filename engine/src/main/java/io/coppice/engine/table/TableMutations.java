@@ -2,6 +2,7 @@ package io.coppice.engine.table;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.check.Threshold;
+import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -755,12 +756,45 @@ public final class TableMutations {
     // a pass.
     List<Mutation> kept = narrowedAndAffected(commands).stream().filter(this::hasSources).toList();
     if (!kept.isEmpty()) {
-      Mutation newest = kept.get(kept.size() - 1);
+      Mutation narrow = kept.get(kept.size() - 1);
+      Mutation wide = mutations.widen(narrow);
       // It changes no row, so it also runs while merges are stopped. But a part cannot be written
       // without following a later change of the definition.
-      finish(
-          mutations.widen(newest),
-          () -> merges.stopped() && Due.lastAlter(mutations.since(newest.number())) > 0);
+      BooleanSupplier heldUp =
+          () -> merges.stopped() && Due.lastAlter(mutations.since(wide.number())) > 0;
+      if (heldUp.getAsBoolean()) {
+        for (PartName part : waiting.all()) {
+          if (!narrow.awaits(part)) {
+            skip(part, wide.number());
+          }
+        }
+      }
+      finish(wide, heldUp);
+    }
+  }
+
+  /** Links a part under the version of its next mutation, which cannot touch its rows. */
+  private void skip(PartName part, long number) throws IOException {
+    List<PartName> taken = List.of(part);
+    Cancellation.current().check();
+    while (!merges.inUse().take(taken)) {
+      Cancellation.current().checkWaiting();
+      awaitFreed(taken);
+    }
+    String copy = table.temporary();
+    table.commits().readLock().lock();
+    try (PartSnapshot held = table.partSet().snapshot(taken).orElse(null)) {
+      if (held != null
+          && table.partSet().isActive(part)
+          && mutations.next(part) == number
+          && Patches.of(part, table.partSet().patchesOf(part.partition()), number).isEmpty()) {
+        SecondNames.ofDirectory(table.directory(), part.text(), copy);
+        table.partSet().addUnchanged(copy, Mutations.through(part, number), held.parts());
+      }
+    } finally {
+      table.commits().readLock().unlock();
+      merges.inUse().free(taken);
+      table.deleteTemporary(copy);
     }
   }
 
