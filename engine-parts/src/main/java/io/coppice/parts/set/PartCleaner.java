@@ -137,7 +137,9 @@ public final class PartCleaner {
     return new Cleaned(deleted, failures, set.nextDeletionMillis());
   }
 
-  private void rename(Part part) throws IOException {
+  /** Gives a part the name under which a start deletes it. The caller syncs the directory. */
+  @Internal
+  public void rename(Part part) throws IOException {
     Disk disk = set.disk();
     // If not, then an attempt before this one came as far as the renaming.
     if (disk.exists(part.name().text())) {

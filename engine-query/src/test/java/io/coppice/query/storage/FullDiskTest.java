@@ -3,22 +3,26 @@ package io.coppice.query.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.WritableFile;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** On a full disk nothing could be dropped from a plain table, and monitoring said nothing. */
 class FullDiskTest {
@@ -125,6 +129,37 @@ class FullDiskTest {
     sql("INSERT INTO d.t SELECT number, 1 FROM numbers(200)"); // with the same names and ids
     cutPower();
     assertThat(sql(ROWS)).isEqualTo("200");
+  }
+
+  /** Regression: only the list kept them dropped, and ClickHouse ignores that. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void partsThatAreStillReadNeedNoListOnceThereIsRoomOrTheTableIsClosed(boolean room)
+      throws IOException {
+    AbstractMergeTreeStorage table = engine.table("d.t").storage();
+    table.state().resources().housekeeping().close();
+    Disk directory = table.state().directory();
+    Predicate<Disk.Entry> list = file -> file.name().startsWith("dropped_");
+    SimDisk found;
+    try (QueryResult reader =
+        new Session(engine).execute("SELECT k FROM d.t SETTINGS max_threads = 1")) {
+      assertThat(reader.next()).isTrue();
+      sql("TRUNCATE TABLE d.t");
+      table.clean();
+      assertThat(directory.list("")).anyMatch(list);
+      if (room) {
+        disk.withCapacity(1L << 40);
+        table.clean();
+      } else {
+        sql("DETACH TABLE d.t");
+      }
+      assertThat(directory.list("")).noneMatch(list);
+      found = disk.reboot();
+    }
+    engine.close();
+    disk = found;
+    open();
+    assertThat(sql(ROWS)).isEqualTo("0");
   }
 
   @Test

@@ -59,6 +59,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
@@ -71,6 +72,10 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   public static final int GROUP_WRITERS = 2;
 
   private final LocalInserts localInserts;
+
+  /** Whether dropped parts that are still read have found no room for their covering parts. */
+  private final AtomicBoolean coversAwaitRoom = new AtomicBoolean();
+
   private final LocalPositions positions;
   private final BlockOrigins origins;
   private final InsertGroups groups =
@@ -230,7 +235,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   private TableInsert.Committed offered(
       TableInsert.Committed committed, TableInsert.Blocks blocks, TableState.Present begun) {
     // A part that followed an ALTER was written by other rules.
-    if (linksFiles() && blocks.ownFiles() && table.mutations().last() == begun.lastMutation()) {
+    if (linksFiles() && blocks.ownFiles() && table.mutations().last() <= begun.lastMutation()) {
       committed.parts().stream()
           .filter(Objects::nonNull)
           .findFirst()
@@ -548,7 +553,13 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   private void deleteOrCoverListed() {
     if (cleaner.hasDropLists()) {
       deleteDropped();
-      partitionCommands.coverListed(table, cleaner);
+      coverListed();
+    }
+  }
+
+  private void coverListed() {
+    if (!partitionCommands.coverListed(table, cleaner)) {
+      coversAwaitRoom.set(true);
     }
   }
 
@@ -587,6 +598,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   @Override
   public void shutdown() {
     cleaner.deleteWithdrawn();
+    cleaner.renameListed();
   }
 
   /** Other disks may be slow, so their files are deleted when the catalog is no longer locked. */
@@ -595,7 +607,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     boolean held = table.disks().spread() && table.tryBegin();
     return () -> {
       try {
-        shutdown();
+        cleaner.deleteWithdrawn();
       } finally {
         if (held) {
           table.end();
@@ -609,6 +621,10 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     if (!table.readOnly()) {
       cleaner.removeNeedless();
       cleaner.cleanOutdated();
+      if (coversAwaitRoom.getAndSet(false)) {
+        coverListed();
+        deleteDropped();
+      }
       moves.clean();
     }
   }

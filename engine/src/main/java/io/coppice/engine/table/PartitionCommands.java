@@ -359,8 +359,11 @@ public final class PartitionCommands {
   /**
    * Covers the listed parts that could not be deleted, as far as the disk has room. ClickHouse and
    * earlier releases ignore the lists.
+   *
+   * @return false if room was lacking
    */
-  public void coverListed(TableState table, TableCleaner cleaner) {
+  public boolean coverListed(TableState table, TableCleaner cleaner) {
+    boolean complete = true;
     for (DroppedParts list : table.dropLists()) {
       Map<PartName, PartSnapshot> held = cleaner.holdListed(list);
       List<PartName> left = List.copyOf(held.keySet());
@@ -371,6 +374,8 @@ public final class PartitionCommands {
           List<PartName> some = left.subList(from, Math.min(left.size(), from + step));
           if (hasRoomToCover(table, some.size())) {
             table.exclusively(() -> cover(table, list, some));
+          } else {
+            complete = false;
           }
         }
       } catch (IOException | EngineException e) {
@@ -383,6 +388,7 @@ public final class PartitionCommands {
         held.values().forEach(PartSnapshot::close);
       }
     }
+    return complete;
   }
 
   private void cover(TableState table, DroppedParts list, List<PartName> held) throws IOException {

@@ -110,6 +110,26 @@ public final class TableCleaner {
     }
   }
 
+  /**
+   * Gives the listed parts of a closed table the names of deleted ones, which needs no room.
+   * ClickHouse would read them again. A query that still reads one may fail.
+   */
+  public void renameListed() {
+    synchronized (cleaner) {
+      table.dropLists().removeIf(list -> Cleanup.run("rename dropped parts", () -> rename(list)));
+    }
+  }
+
+  private void rename(DroppedParts list) throws IOException {
+    for (Part part : parts.parts()) {
+      if (needs(part.name(), list)) {
+        cleaner.rename(part);
+      }
+    }
+    table.directory().syncDirectory("");
+    delete(list);
+  }
+
   /** Takes out needless empty parts and patches, if the table has changed since the last call. */
   public void removeNeedless() {
     long revision = parts.revision();
@@ -224,11 +244,11 @@ public final class TableCleaner {
 
   private boolean deleteIfSpent(DroppedParts list) {
     return !parts.anyOutdated(part -> needs(part, list))
-        && Cleanup.run(
-            "delete a list of dropped parts",
-            () -> {
-              table.directory().deleteRecursively(list.file());
-              table.directory().syncDirectory("");
-            });
+        && Cleanup.run("delete a list of dropped parts", () -> delete(list));
+  }
+
+  private void delete(DroppedParts list) throws IOException {
+    table.directory().deleteRecursively(list.file());
+    table.directory().syncDirectory("");
   }
 }
