@@ -13,6 +13,7 @@ import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.view.DictionaryDefinition;
 import io.coppice.engine.view.DictionaryStorage;
 import io.coppice.engine.view.ManagedStorage;
+import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.Tables;
 import io.coppice.language.expression.Literal;
@@ -394,9 +395,9 @@ public final class Lookups {
   /** Frees the memory of what was dropped or detached, and of all once the engine is closed. */
   public void releaseUnused() {
     if (!held.isEmpty()) {
-      Set<Storage> open = new HashSet<>(tables.open());
+      Routes routes = tables.routes();
       held.keySet().stream()
-          .filter(table -> !open.contains(table))
+          .filter(table -> routes.ifServed(table).isEmpty())
           .forEach(table -> Optional.ofNullable(held.remove(table)).ifPresent(Held::release));
     }
   }

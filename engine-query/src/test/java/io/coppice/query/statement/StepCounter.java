@@ -1,5 +1,6 @@
 package io.coppice.query.statement;
 
+import io.coppice.engine.ddl.TableRegistry;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
@@ -34,6 +35,8 @@ public final class StepCounter extends ClassLoader {
 
   StepCounter() {
     super(StepCounter.class.getClassLoader());
+    // Its assertion walks all tables.
+    setClassAssertionStatus(TableRegistry.class.getName(), false);
   }
 
   public static void step(int method) {

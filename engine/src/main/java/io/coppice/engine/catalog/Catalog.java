@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -85,6 +86,7 @@ public final class Catalog {
   private final DetachedDatabases detached = new DetachedDatabases();
 
   private BiFunction<CreateTable, TableName, CreateTable> binding = (create, name) -> create;
+  private Consumer<TableName> observer = name -> {};
 
   private Catalog(
       Disk disk,
@@ -159,15 +161,15 @@ public final class Catalog {
     }
     if (!readOnly) {
       catalog.finishDrops();
-      catalog.definitionNames.noted(catalog.list(Layout.FUNCTIONS));
-      catalog.definitionNames.noted(catalog.list(Layout.WORKLOADS));
+      catalog.definitionNames.noted(Layout.FUNCTIONS, catalog.list(Layout.FUNCTIONS));
+      catalog.definitionNames.noted(Layout.WORKLOADS, catalog.list(Layout.WORKLOADS));
       catalog.definitionNames.refreshMarker();
     }
     return catalog;
   }
 
   private void loadDatabases() throws IOException {
-    for (Disk.Entry entry : definitionNames.noted(list(Layout.METADATA))) {
+    for (Disk.Entry entry : definitionNames.noted(Layout.METADATA, list(Layout.METADATA))) {
       if (entry.directory() || !entry.name().endsWith(Layout.SQL)) {
         continue;
       }
@@ -205,7 +207,7 @@ public final class Catalog {
 
   private void loadTables(DatabaseEntry database) throws IOException {
     String directory = Layout.store(database.uuid());
-    for (Disk.Entry entry : definitionNames.noted(list(directory))) {
+    for (Disk.Entry entry : definitionNames.noted(directory, list(directory))) {
       String path = directory + "/" + entry.name();
       if (entry.name().endsWith(AtomicFile.TEMPORARY_SUFFIX)) {
         if (!readOnly) {
@@ -234,7 +236,7 @@ public final class Catalog {
       return;
     }
     try {
-      tables.get(database).put(name.table(), tableOf(name, path, text));
+      enter(tableOf(name, path, text));
     } catch (EngineException e) {
       unservedTables.put(name, new Unserved(name.text(), e.getMessage()));
     }
@@ -284,6 +286,12 @@ public final class Catalog {
                   bind.apply(table.create(), table.name()),
                   table.detached()));
     }
+  }
+
+  /** Reports the name of each table now, and again whenever its entry is stored or removed. */
+  public void observe(Consumer<TableName> changed) {
+    observer = changed;
+    tables.values().forEach(all -> all.values().forEach(table -> changed.accept(table.name())));
   }
 
   /** Writes a file that describes no table, or deletes it if there is no text. */
@@ -533,7 +541,7 @@ public final class Catalog {
   public void detachDatabase(String name) {
     detached.add(requireDatabase(name), tables(name));
     databases.remove(name);
-    tables.remove(name);
+    removeTables(name);
     unservedTables.keySet().removeIf(table -> table.database().equals(Optional.of(name)));
   }
 
@@ -631,7 +639,8 @@ public final class Catalog {
       forget(table);
     }
     databases.remove(name);
-    tables.remove(name);
+    removeTables(name);
+    definitionNames.forget(Layout.store(database.uuid()));
     tidy(() -> links.remove(Layout.databaseLink(name)));
     if (!hasUnfinishedChange()) {
       tidy(() -> disk.deleteRecursively(Layout.store(database.uuid())));
@@ -663,7 +672,7 @@ public final class Catalog {
         Map.of());
     tidy(() -> links.remove(Layout.databaseLink(from)));
     tidy(() -> links.make(Layout.databaseLink(to), Layout.store(database.uuid())));
-    Map<String, TableEntry> moved = tables.remove(from);
+    Collection<TableEntry> moved = removeTables(from);
     databases.remove(from);
     add(renamed);
     for (TableName table : List.copyOf(unservedTables.keySet())) {
@@ -674,7 +683,7 @@ public final class Catalog {
             under, new Unserved(under.text(), there.reason(), there.fedBy(), there.query()));
       }
     }
-    for (TableEntry table : moved.values()) {
+    for (TableEntry table : moved) {
       tidy(() -> links.remove(Layout.dataLink(from, table.name().table())));
       put(under(table, TableName.of(to, table.name().table())));
     }
@@ -748,11 +757,12 @@ public final class Catalog {
       others.requireUnused(uuid, attached);
     }
     boolean used =
-        detached.holds(uuid)
-            || databases.values().stream().anyMatch(of -> of.uuid().equals(uuid))
-            || tables.values().stream()
-                .flatMap(of -> of.values().stream())
-                .anyMatch(table -> table.uuid().equals(uuid));
+        there
+            && (detached.holds(uuid)
+                || databases.values().stream().anyMatch(of -> of.uuid().equals(uuid))
+                || tables.values().stream()
+                    .flatMap(of -> of.values().stream())
+                    .anyMatch(table -> table.uuid().equals(uuid)));
     if (there && (used || !(attached || isLeftOver(uuid)))) {
       throw EngineException.of(
           ErrorCode.TABLE_ALREADY_EXISTS,
@@ -843,7 +853,7 @@ public final class Catalog {
     for (Rewrite rewrite : rewrites) {
       TableName name = rewrite.table().name();
       if (table(name).filter(there -> there.uuid().equals(rewrite.table().uuid())).isPresent()) {
-        tables.get(name.database().orElseThrow()).put(name.table(), rewrite.under(name));
+        enter(rewrite.under(name));
       }
     }
   }
@@ -1096,7 +1106,7 @@ public final class Catalog {
       apply(List.of(Journal.Change.delete(flag(table))));
     }
     TableEntry marked = new TableEntry(table.name(), table.uuid(), table.create(), detached);
-    tables.get(table.name().database().orElseThrow()).put(table.name().table(), marked);
+    enter(marked);
     return marked;
   }
 
@@ -1175,9 +1185,20 @@ public final class Catalog {
         name, table.uuid(), named(table.create(), name, table.uuid()), table.detached());
   }
 
+  private void enter(TableEntry table) {
+    tables.get(table.name().database().orElseThrow()).put(table.name().table(), table);
+    observer.accept(table.name());
+  }
+
+  private Collection<TableEntry> removeTables(String database) {
+    Collection<TableEntry> gone = tables.remove(database).values();
+    gone.forEach(table -> observer.accept(table.name()));
+    return gone;
+  }
+
   private void put(TableEntry table) {
     String database = table.name().database().orElseThrow();
-    tables.get(database).put(table.name().table(), table);
+    enter(table);
     tidy(
         () ->
             links.make(
@@ -1187,6 +1208,7 @@ public final class Catalog {
   private void forget(TableEntry table) {
     String database = table.name().database().orElseThrow();
     tables.get(database).remove(table.name().table());
+    observer.accept(table.name());
     tidy(() -> links.remove(Layout.dataLink(database, table.name().table())));
   }
 

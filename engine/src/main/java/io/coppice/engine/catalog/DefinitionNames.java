@@ -10,6 +10,7 @@ import io.coppice.parts.name.FileNames;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,6 +34,30 @@ final class DefinitionNames {
   private final Disk disk;
   private boolean foundTwins;
 
+  /** By directory. */
+  private final Map<String, Spellings> seen = new HashMap<>();
+
+  /** The names that a directory may hold, so that most changes need not list it. */
+  private static final class Spellings {
+    private final Map<String, Set<String>> byKey = new HashMap<>();
+
+    /** Deleted names stay, so the directory is listed again at this size. */
+    private final int maxKeys;
+
+    Spellings(List<Disk.Entry> entries) {
+      entries.forEach(entry -> add(entry.name()));
+      maxKeys = 2 * entries.size() + 16;
+    }
+
+    /** Returns whether the name was seen in another spelling. */
+    boolean add(String name) {
+      Set<String> all =
+          byKey.computeIfAbsent(NameRules.CASE_INSENSITIVE.key(name), any -> new TreeSet<>());
+      all.add(name);
+      return all.size() > 1;
+    }
+  }
+
   DefinitionNames(Disk disk) {
     this.disk = disk;
   }
@@ -50,7 +75,8 @@ final class DefinitionNames {
   }
 
   /** Takes note of the entries of a directory of definitions, while the catalog is loaded. */
-  List<Disk.Entry> noted(List<Disk.Entry> entries) {
+  List<Disk.Entry> noted(String directory, List<Disk.Entry> entries) {
+    seen.put(directory, new Spellings(entries));
     foundTwins |= hasTwins(entries.stream().map(Disk.Entry::name).toList());
     return entries;
   }
@@ -92,7 +118,7 @@ final class DefinitionNames {
       Set<String> names = directory.getValue();
       Set<String> keys =
           names.stream().map(NameRules.CASE_INSENSITIVE::key).collect(Collectors.toSet());
-      if (disk.exists(directory.getKey())) {
+      if (mayHaveTwins(directory.getKey(), names) && disk.exists(directory.getKey())) {
         disk.list(directory.getKey(), name -> keys.contains(NameRules.CASE_INSENSITIVE.key(name)))
             .forEach(entry -> names.add(entry.name()));
       }
@@ -100,6 +126,27 @@ final class DefinitionNames {
       twins |= hasTwins(names);
     }
     return twins ? Optional.of(Journal.Change.write(MARKER, TEXT)) : Optional.empty();
+  }
+
+  /** Notes names that are about to be written. */
+  private boolean mayHaveTwins(String directory, Set<String> names) throws IOException {
+    if (disk.nameRules().ignoresCase()) {
+      return true; // a file that somebody has put there would be replaced
+    }
+    Spellings known = seen.get(directory);
+    if (known == null || known.byKey.size() > known.maxKeys) {
+      known = new Spellings(disk.exists(directory) ? disk.list(directory) : List.of());
+      seen.put(directory, known);
+    }
+    boolean twins = false;
+    for (String name : names) {
+      twins |= known.add(name);
+    }
+    return twins;
+  }
+
+  void forget(String directory) {
+    seen.remove(directory);
   }
 
   /** Refuses a name for a table or database beside others, before anything is done for it. */

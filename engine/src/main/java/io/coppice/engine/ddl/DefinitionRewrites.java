@@ -7,6 +7,7 @@ import io.coppice.engine.alter.ViewColumns;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.FormerNames;
 import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.catalog.NameIndex;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.view.BufferStorage;
 import io.coppice.engine.view.ViewStorage;
@@ -16,6 +17,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -23,6 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -43,6 +47,15 @@ public final class DefinitionRewrites {
   private final Disk disk;
   private final EngineObjects objects;
   private final Map<UUID, FormerNames> remembered = new HashMap<>();
+
+  /** The definitions that {@linkplain #follows follow}, with two indexes. */
+  private final Map<TableName, TableEntry> followers = new TreeMap<>(NameIndex.ORDER);
+
+  private NameIndex<TableName> byTarget = NameIndex.BY_NAME;
+  private NameIndex<UUID> byUuid = NameIndex.BY_UUID;
+
+  /** The followers that have former names, or whose names were not read yet. */
+  private final Set<UUID> remembering = new TreeSet<>();
 
   DefinitionRewrites(Catalog catalog, Disk disk, EngineObjects objects) {
     this.objects = objects;
@@ -76,12 +89,46 @@ public final class DefinitionRewrites {
 
   void forget(TableEntry dropped) {
     remembered.remove(dropped.uuid());
+    classify(dropped.uuid());
+  }
+
+  /** Notes that the catalog has stored or removed the entry of a name. */
+  void noteChange(TableName name) {
+    Optional<TableEntry> before = Optional.ofNullable(followers.remove(name));
+    Optional<TableEntry> now = catalog.table(name).filter(DefinitionRewrites::follows);
+    now.ifPresent(entry -> followers.put(name, entry));
+    byTarget =
+        byTarget.moved(
+            name,
+            before.flatMap(DefinitionRewrites::targetOf).stream().toList(),
+            now.flatMap(DefinitionRewrites::targetOf).stream().toList());
+    List<UUID> left = before.stream().map(TableEntry::uuid).toList();
+    List<UUID> come = now.stream().map(TableEntry::uuid).toList();
+    byUuid = byUuid.moved(name, left, come);
+    left.forEach(this::classify);
+    come.forEach(this::classify);
+  }
+
+  private void classify(UUID uuid) {
+    if (byUuid.get(uuid).isEmpty() || FormerNames.NONE.equals(remembered.get(uuid))) {
+      remembering.remove(uuid);
+    } else {
+      remembering.add(uuid);
+    }
+  }
+
+  private List<TableEntry> remembering() {
+    return remembering.stream()
+        .flatMap(uuid -> byUuid.get(uuid).stream())
+        .sorted(NameIndex.ORDER)
+        .map(followers::get)
+        .toList();
   }
 
   /** The former names that a view remembers. */
   public FormerNames of(TableEntry view) throws IOException {
     if (!remembered.containsKey(view.uuid())) {
-      remembered.put(view.uuid(), FormerNames.read(disk.within(Layout.store(view.uuid()))));
+      remember(view, FormerNames.read(disk.within(Layout.store(view.uuid()))));
     }
     return remembered.get(view.uuid());
   }
@@ -105,8 +152,8 @@ public final class DefinitionRewrites {
         .toList();
   }
 
-  private List<TableEntry> materialized() {
-    return entries().stream().filter(DefinitionRewrites::isMaterialized).toList();
+  private static List<TableEntry> materialized(Collection<TableEntry> among) {
+    return among.stream().filter(DefinitionRewrites::isMaterialized).toList();
   }
 
   private static boolean isMaterialized(TableEntry entry) {
@@ -122,13 +169,13 @@ public final class DefinitionRewrites {
   }
 
   private List<TableEntry> followers() {
-    return entries().stream().filter(DefinitionRewrites::follows).toList();
+    return List.copyOf(followers.values());
   }
 
   /** The renamed tables that materialized views would leave for a new table with this name. */
   Set<TableName> formerlyNamed(TableName name) throws IOException {
     Set<TableName> renamed = new HashSet<>();
-    for (TableEntry view : materialized()) {
+    for (TableEntry view : materialized(remembering())) {
       ofAny(view)
           .tables()
           .forEach(
@@ -144,7 +191,7 @@ public final class DefinitionRewrites {
   /** The changes of the definitions that return to a name, because a table has it again. */
   List<Change> namesTaken(Set<TableName> names) throws IOException {
     List<Change> changes = new ArrayList<>();
-    for (TableEntry entry : followers()) {
+    for (TableEntry entry : remembering()) {
       if (!names.contains(entry.name()) && ofAny(entry).includes(names::contains)) {
         follow(entry, Map.of(), names::contains, UnaryOperator.identity()).ifPresent(changes::add);
       }
@@ -157,7 +204,10 @@ public final class DefinitionRewrites {
     List<Change> changes = namesTaken(Set.of(made.name()));
     Set<String> labels = new HashSet<>();
     String label = made.name().text();
-    for (TableEntry view : materialized()) {
+    // Only a label that is taken over can be the name of another view.
+    TableEntry replaced = followers.get(made.name());
+    boolean takesOver = replaced != null && remembering.contains(replaced.uuid());
+    for (TableEntry view : materialized(takesOver ? followers() : remembering())) {
       FormerNames names = ofAny(view);
       if (view.name().equals(made.name())) {
         label = names.labelOf(view.name());
@@ -265,6 +315,7 @@ public final class DefinitionRewrites {
 
   public void remember(TableEntry view, FormerNames names) {
     remembered.put(view.uuid(), names);
+    classify(view.uuid());
   }
 
   /**
@@ -293,10 +344,10 @@ public final class DefinitionRewrites {
     List<TableEntry> views = new ArrayList<>();
     List<TableName> filled = new ArrayList<>(List.of(table));
     for (int i = 0; i < filled.size(); i++) {
-      for (TableEntry view : followers()) {
-        if (targetOf(view).equals(Optional.of(filled.get(i))) && !filled.contains(view.name())) {
-          filled.add(view.name());
-          views.add(view);
+      for (TableName view : byTarget.get(filled.get(i))) {
+        if (!filled.contains(view)) {
+          filled.add(view);
+          views.add(followers.get(view));
         }
       }
     }

@@ -18,6 +18,7 @@ import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.table.ColumnRenames;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.parse.TableReferences;
@@ -138,15 +139,15 @@ public record Dependents(
    * unavailable.
    */
   public Optional<TableName> viewOf(TableName inner) {
-    return registry.storages().stream()
+    return registry.routes().viewsInto(inner).stream()
+        .map(TableVersion::storage)
         .filter(
             table ->
                 table instanceof ViewTable view
                     && view.create()
                         .view()
                         .filter(CreateTable.Source.View::hasInnerTable)
-                        .isPresent()
-                    && view.target().equals(Optional.of(inner)))
+                        .isPresent())
         .map(Storage::name)
         .findFirst()
         .or(

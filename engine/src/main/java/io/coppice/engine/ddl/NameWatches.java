@@ -2,11 +2,11 @@ package io.coppice.engine.ddl;
 
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.language.statement.TableName;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 
 /** Tells running statements which names have lost or changed their tables. Thread-safe. */
 final class NameWatches {
@@ -34,9 +34,12 @@ final class NameWatches {
   }
 
   /** Notes a change of the catalog, once lookups see it. */
-  void published(Map<TableName, ManagedStorage> before, Map<TableName, ManagedStorage> after) {
+  void published(
+      List<TableName> names,
+      Map<TableName, ManagedStorage> before,
+      Map<TableName, ManagedStorage> after) {
     for (Watch watch : open) {
-      Stream.concat(before.keySet().stream(), after.keySet().stream())
+      names.stream()
           .filter(name -> !Objects.equals(before.get(name), after.get(name)))
           .forEach(watch.changed::add);
     }

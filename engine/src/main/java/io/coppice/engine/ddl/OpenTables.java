@@ -9,6 +9,7 @@ import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
+import io.coppice.engine.catalog.NameIndex;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.AbandonedReplicas;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -50,6 +52,9 @@ public final class OpenTables {
   private final AbandonedReplicas abandoned;
   private final Map<TableName, ManagedStorage> tables = new LinkedHashMap<>();
   private final Map<TableName, String> broken = new LinkedHashMap<>();
+
+  /** The names whose entries or tables may differ from what was last published. */
+  private final Set<TableName> changed = new TreeSet<>(NameIndex.ORDER);
 
   /** The broken tables whose object store has failed. Read without the lock. */
   private final Map<UUID, Waiting> waiting = new ConcurrentHashMap<>();
@@ -115,9 +120,33 @@ public final class OpenTables {
     return populating;
   }
 
+  void noteChange(TableName name) {
+    changed.add(name);
+  }
+
+  /** The names that have to be published. */
+  List<TableName> changed() {
+    return List.copyOf(changed);
+  }
+
+  /** Forgets the changes, except those of tables that have yet to adopt their entries. */
+  void published() {
+    changed.removeIf(name -> unadopted(name).isEmpty());
+  }
+
+  private Optional<TableEntry> unadopted(TableName name) {
+    return catalog.table(name).filter(entry -> has(name) && !entry.equals(get(name).entry()));
+  }
+
+  private void put(TableName name, ManagedStorage table) {
+    changed.add(name);
+    tables.put(name, table);
+  }
+
   /** Frees a name, and returns its open table; null if there is none. */
   ManagedStorage remove(TableName name) {
     broken.remove(name);
+    changed.add(name);
     return tables.remove(name);
   }
 
@@ -125,6 +154,8 @@ public final class OpenTables {
   void rename(Map<TableName, TableName> names) {
     rename(broken, names);
     rename(tables, names);
+    changed.addAll(names.keySet());
+    changed.addAll(names.values());
   }
 
   private static <T> void rename(Map<TableName, T> byName, Map<TableName, TableName> names) {
@@ -204,7 +235,7 @@ public final class OpenTables {
       if (entry.isPresent()) {
         try {
           ManagedStorage table = opened(entry.get());
-          tables.put(name, table);
+          put(name, table);
           broken.remove(name);
           table.start();
           LOG.log(System.Logger.Level.INFO, "table {0} is available now", name.text());
@@ -235,13 +266,13 @@ public final class OpenTables {
   /** Registers an open table. */
   void serve(TableName name, ManagedStorage table) {
     lock.afterwards(table::awaitStart);
-    tables.put(name, table);
+    put(name, table);
     broken.remove(name);
   }
 
   /** Registers and starts a new table; the caller waits for its start. */
   void serveStarting(TableName name, ManagedStorage table) {
-    tables.put(name, table);
+    put(name, table);
     table.start();
   }
 
@@ -262,13 +293,7 @@ public final class OpenTables {
 
   /** Gives each open table the name and the definition that the catalog has for it. */
   public void adoptEntries() {
-    tables.forEach(
-        (name, table) -> {
-          TableEntry entry = catalog.table(name).orElseThrow();
-          if (!entry.equals(table.entry())) {
-            table.become(entry);
-          }
-        });
+    changed().forEach(name -> unadopted(name).ifPresent(entry -> get(name).become(entry)));
   }
 
   /** A table, or a view and its inner table. */

@@ -18,6 +18,8 @@ import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Links;
+import io.coppice.engine.catalog.NameIndex;
+import io.coppice.engine.catalog.PersistentMap;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.catalog.Unserved;
 import io.coppice.engine.distributed.DistributedFactory;
@@ -44,6 +46,7 @@ import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.RunningInserts;
 import io.coppice.engine.view.StorageContext;
 import io.coppice.engine.view.StorageFactory;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.Tables;
 import io.coppice.engine.view.ViewDefinitions;
 import io.coppice.engine.view.ViewStorage;
@@ -63,6 +66,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -95,6 +99,7 @@ public final class TableRegistry implements Tables {
   private final Catalog catalog;
   private final DefinitionRewrites following;
   private final OpenTables open;
+  private PersistentMap<TableName, ManagedStorage> served = NameIndex.emptyMap();
 
   /** The databases and tables after the last change; null when the engine is closed. */
   private volatile CatalogVersion view;
@@ -165,6 +170,11 @@ public final class TableRegistry implements Tables {
     leaving = new LeavingReplicas(this, context);
     open = new OpenTables(this, context, following, detaching, abandoned);
     dropped = new DroppedTables(this, context, open, following, detaching);
+    catalog.observe(
+        name -> {
+          open.noteChange(name);
+          following.noteChange(name);
+        });
     catalog.databases().forEach(open::openTables);
     publish();
     found.ifPresent(this::noteDoubts);
@@ -365,11 +375,12 @@ public final class TableRegistry implements Tables {
   /** Shows the catalog to lookups. Under the lock. */
   void publish() {
     List<DatabaseEntry> databases = List.copyOf(catalog.databases());
-    Map<TableName, ManagedStorage> served = new LinkedHashMap<>();
-    for (DatabaseEntry database : databases) {
-      for (TableEntry entry : catalog.tables(database.name())) {
-        Optional.ofNullable(open.get(entry.name())).ifPresent(t -> served.put(entry.name(), t));
-      }
+    List<TableName> changed = open.changed();
+    for (TableName name : changed) {
+      served =
+          open.has(name) && catalog.table(name).isPresent()
+              ? served.with(name, open.get(name))
+              : served.without(name);
     }
     List<Unserved> unserved = new ArrayList<>(catalog.unserved());
     Map<TableName, Unserved> unservedTables = new LinkedHashMap<>(catalog.unservedTables());
@@ -380,12 +391,12 @@ public final class TableRegistry implements Tables {
               unserved.add(table);
               unservedTables.put(name, table);
             });
-    CatalogVersion before = view;
+    CatalogVersion before = snapshots.catalog();
     CatalogVersion next =
         new CatalogVersion(
             databases,
             databases.stream().filter(DatabaseEntry::replicated).map(DatabaseEntry::name).toList(),
-            Collections.unmodifiableMap(served),
+            served,
             Collections.unmodifiableList(unserved),
             Collections.unmodifiableMap(unservedTables),
             open.broken().keySet().stream()
@@ -393,23 +404,49 @@ public final class TableRegistry implements Tables {
                     name ->
                         catalog.table(name).filter(entry -> open.waits(entry.uuid())).isPresent())
                 .collect(Collectors.toUnmodifiableSet()),
-            new Routes(served.values(), open.populating()),
+            before.routes().after(changed, served, open.populating()),
             snapshots.restrictionMoves());
-    snapshots.publish(next); // first, so that no insert uses a definition that readers lack
+    // Readers come first, so that no insert uses a definition that they lack.
+    snapshots.publish(next, changed);
     view = next;
-    for (ManagedStorage table : served.values()) {
-      if (table instanceof ReplicatedStorage replica) {
-        replica
-            .protocol()
-            .tenures()
-            .replica()
-            .shard()
-            .views()
-            .set(!next.routes().viewsOf(table.name()).isEmpty());
-      }
-    }
+    changed.forEach(this::noteViews);
+    before.routes().sourcesOf(changed).forEach(this::noteViews);
+    next.routes().sourcesOf(changed).forEach(this::noteViews);
     objects.lookups().releaseUnused();
-    watches.published(before == null ? Map.of() : before.tables(), served);
+    watches.published(changed, before.tables(), served);
+    open.published();
+    assert missedNames().isEmpty() : "changes were not published: " + missedNames();
+  }
+
+  /** Tells a replica whether it feeds views. */
+  private void noteViews(TableName name) {
+    if (served.get(name) instanceof ReplicatedStorage replica) {
+      replica.protocol().tenures().replica().shard().views().set(!routes().viewsOf(name).isEmpty());
+    }
+  }
+
+  /** The names that lookups do not see as they are. It walks all tables, so only tests ask. */
+  private List<TableName> missedNames() {
+    Function<TableVersion, List<Object>> facts =
+        one ->
+            List.of(
+                one.storage(),
+                one.entry(),
+                one.present().map(TableState.Present::dataVersion),
+                one.view(),
+                one.columns());
+    return Stream.concat(
+            served.keySet().stream(), following.entries().stream().map(TableEntry::name))
+        .distinct()
+        .filter(
+            name ->
+                !catalog
+                    .table(name)
+                    .map(any -> open.get(name))
+                    .map(ManagedStorage::version)
+                    .map(facts)
+                    .equals(view.find(name).map(facts)))
+        .toList();
   }
 
   /** Begins to collect the names whose tables change. The caller closes it. */
@@ -420,7 +457,7 @@ public final class TableRegistry implements Tables {
   @Override
   public Routes routes() {
     CatalogVersion now = view;
-    return now == null ? new Routes(List.of(), List.of()) : now.routes();
+    return now == null ? new Routes() : now.routes();
   }
 
   @Override

@@ -41,7 +41,7 @@ public record CatalogVersion(
 
   /** A table or view. Its database need not exist. */
   public Optional<TableVersion> find(TableName name) {
-    return Optional.ofNullable(tables.get(name)).map(routes::of);
+    return routes.served(name);
   }
 
   /** A table or view. Throws if there is none. */

@@ -7,17 +7,21 @@ import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.TableVersion;
+import io.coppice.language.statement.TableName;
 import io.coppice.replicated.plan.MoveWatch;
 import io.coppice.replicated.table.ReplicatedTable;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Publishes the catalog of an engine, and opens its snapshots. Thread-safe. */
 public final class SnapshotSource {
@@ -33,27 +37,32 @@ public final class SnapshotSource {
         store.slot(
             CatalogVersion.class,
             new CatalogVersion(
-                List.of(),
-                List.of(),
-                Map.of(),
-                List.of(),
-                Map.of(),
-                Set.of(),
-                new Routes(List.of(), List.of()),
-                0));
+                List.of(), List.of(), Map.of(), List.of(), Map.of(), Set.of(), new Routes(), 0));
     catalog.list(true);
   }
 
-  /** Publishes the names and the definitions of all tables at once. Under the catalog's lock. */
-  public void publish(CatalogVersion next) {
-    Set<ManagedStorage> gone = new HashSet<>(catalog().tables().values());
-    next.tables().values().forEach(gone::remove);
+  /**
+   * Publishes the names and the definitions of all tables at once. Under the catalog's lock.
+   *
+   * @param changed the names whose tables have come, gone or been altered
+   */
+  public void publish(CatalogVersion next, Collection<TableName> changed) {
+    Set<ManagedStorage> listed = tables(next, changed);
+    Set<ManagedStorage> gone = tables(catalog(), changed);
+    gone.removeAll(listed);
     store.atomically(
         () -> {
           catalog.update(any -> next);
           gone.forEach(table -> table.list(false));
-          next.tables().values().forEach(table -> table.list(true));
+          listed.forEach(table -> table.list(true));
         });
+  }
+
+  private static Set<ManagedStorage> tables(CatalogVersion of, Collection<TableName> names) {
+    return names.stream()
+        .map(of.tables()::get)
+        .filter(Objects::nonNull)
+        .collect(Collectors.toCollection(HashSet::new));
   }
 
   /** The catalog of this moment. */

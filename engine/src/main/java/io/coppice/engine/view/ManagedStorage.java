@@ -117,8 +117,8 @@ public interface ManagedStorage extends Storage, WorkSource {
   void become(TableEntry entry);
 
   /**
-   * Adds the table's rows to the versions that readers get, or takes them out. It runs whenever the
-   * catalog is published, under the monitor of the {@code VersionStore}.
+   * Adds the table's rows to the versions that readers get, or takes them out. It runs whenever a
+   * change of the table is published, under the monitor of the {@code VersionStore}.
    */
   default void list(boolean listed) {}
 

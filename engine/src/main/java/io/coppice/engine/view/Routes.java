@@ -1,18 +1,21 @@
 package io.coppice.engine.view;
 
 import io.coppice.engine.DistributedTable;
+import io.coppice.engine.Storage;
+import io.coppice.engine.catalog.NameIndex;
+import io.coppice.engine.catalog.PersistentMap;
 import io.coppice.language.statement.TableName;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
@@ -28,59 +31,138 @@ public final class Routes {
   /** Later routes have higher numbers. */
   final long number = COUNT.incrementAndGet();
 
-  private final Map<TableName, TableVersion> byName = new HashMap<>();
-  private final IdentityHashMap<ManagedStorage, TableVersion> byStorage = new IdentityHashMap<>();
-  private final Map<TableName, List<TableVersion>> bySource = new HashMap<>();
+  // Only the making of routes assigns these. Later routes share most of their nodes.
+  private PersistentMap<TableName, TableVersion> served = NameIndex.emptyMap();
+  private PersistentMap<TableName, TableVersion> dictionaries = NameIndex.emptyMap();
+  private NameIndex<UUID> byUuid = NameIndex.BY_UUID;
+  private NameIndex<TableName> bySource = NameIndex.BY_NAME;
+  private NameIndex<TableName> byUsed = NameIndex.BY_NAME;
+  private List<TableVersion> staged = List.of();
+
   private final Set<ManagedStorage> passed = ConcurrentHashMap.newKeySet();
   private final Map<List<Object>, String> matchedKeys = new ConcurrentHashMap<>();
 
+  /** The routes of no tables. */
+  public Routes() {}
+
   /**
-   * @param staged views that are being populated, each with its inner table. They get the new rows
-   *     of their sources, but do not have their names yet
+   * The routes after a change, at a cost that follows the changed names.
+   *
+   * @param changed the names whose tables have come, gone or been altered
+   * @param tables all that are served now
+   * @param populating views that are being populated, each with its inner table. They get the new
+   *     rows of their sources, but do not have their names yet
    */
-  public Routes(Collection<ManagedStorage> served, Collection<ManagedStorage> staged) {
-    served.stream().map(ManagedStorage::version).forEach(one -> byName.put(one.name(), one));
-    Set<TableName> fitted = new HashSet<>();
-    for (ManagedStorage storage : served) {
-      TableVersion version = fitted(storage.name(), fitted);
-      byStorage.put(storage, version);
-      addToSource(version);
-    }
-    for (ManagedStorage storage : staged) {
-      TableVersion version = storage.version();
-      if (version.view().isEmpty()) {
-        byName.put(version.name(), version);
+  public Routes after(
+      Collection<TableName> changed,
+      Map<TableName, ManagedStorage> tables,
+      Collection<ManagedStorage> populating) {
+    Routes next = new Routes();
+    next.served = served;
+    next.dictionaries = dictionaries;
+    next.byUuid = byUuid;
+    next.bySource = bySource;
+    next.byUsed = byUsed;
+    next.staged = populating.stream().map(ManagedStorage::version).toList();
+    Set<TableName> unfitted = new TreeSet<>(NameIndex.ORDER);
+    for (Deque<TableName> open = new ArrayDeque<>(changed); !open.isEmpty(); ) {
+      TableName name = open.remove();
+      if (unfitted.add(name)) {
+        next.put(name, Optional.ofNullable(tables.get(name)).map(ManagedStorage::version));
+        viewsInto(name).forEach(view -> open.add(view.name()));
       }
-      addToSource(version);
+    }
+    List.copyOf(unfitted).forEach(name -> next.fit(name, unfitted));
+    return next;
+  }
+
+  private void put(TableName name, Optional<TableVersion> now) {
+    Optional<TableVersion> before = served(name);
+    served = now.isPresent() ? served.with(name, now.get()) : served.without(name);
+    dictionaries =
+        now.isPresent() && now.get().storage() instanceof DictionaryStorage
+            ? dictionaries.with(name, now.get())
+            : dictionaries.without(name);
+    byUuid = byUuid.moved(name, uuid(before), uuid(now));
+    bySource = bySource.moved(name, source(before), source(now));
+    byUsed = byUsed.moved(name, used(before), used(now));
+  }
+
+  private static List<UUID> uuid(Optional<TableVersion> table) {
+    return table.stream().map(one -> one.entry().uuid()).toList();
+  }
+
+  private static List<TableName> source(Optional<TableVersion> table) {
+    return table.flatMap(TableVersion::source).stream().toList();
+  }
+
+  private static List<TableName> used(Optional<TableVersion> table) {
+    return table.flatMap(TableVersion::view).stream()
+        .flatMap(view -> Stream.concat(view.reads().stream(), view.target().stream()))
+        .toList();
+  }
+
+  /** Fits a view to its target, once that is fitted to its own. */
+  private void fit(TableName name, Set<TableName> unfitted) {
+    TableVersion version = served.get(name);
+    if (unfitted.remove(name) && version != null) {
+      Optional<TableName> target = version.target().filter(served::containsKey);
+      if (target.isPresent()) {
+        fit(target.get(), unfitted);
+        served = served.with(name, version.fittedTo(served.get(target.get()).definition()));
+      }
     }
   }
 
-  /** The version of a name, fitted to its target once that is fitted to its own. */
-  private TableVersion fitted(TableName name, Set<TableName> done) {
-    TableVersion version = byName.get(name);
-    Optional<TableName> target = version.target().filter(byName::containsKey);
-    if (target.isPresent() && done.add(name)) {
-      byName.put(name, version.fittedTo(fitted(target.get(), done).definition()));
-    }
-    return byName.get(name);
-  }
-
-  private void addToSource(TableVersion version) {
-    version
-        .view()
-        .flatMap(ViewStorage.Links::source)
-        .ifPresent(
-            source -> bySource.computeIfAbsent(source, any -> new ArrayList<>()).add(version));
+  /** As {@link #find}, without the inner tables of views that are being populated. */
+  public Optional<TableVersion> served(TableName name) {
+    return Optional.ofNullable(served.get(name));
   }
 
   public Optional<TableVersion> find(TableName name) {
-    return Optional.ofNullable(byName.get(name));
+    TableVersion found = served.get(name);
+    for (TableVersion one : staged) {
+      if (one.view().isEmpty() && one.name().equals(name)) {
+        found = one;
+      }
+    }
+    return Optional.ofNullable(found);
   }
 
   /** The version of a table. One that is temporary, staged or retired is taken as it is now. */
   public TableVersion of(ManagedStorage storage) {
-    TableVersion known = byStorage.get(storage);
-    return known == null ? storage.version() : known;
+    return ifServed(storage).orElseGet(storage::version);
+  }
+
+  /** The version of a table, if it is served. */
+  public Optional<TableVersion> ifServed(Storage storage) {
+    for (TableName name : byUuid.get(storage.uuid())) {
+      TableVersion version = served.get(name);
+      if (version.storage().equals(storage)) {
+        return Optional.of(version);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** The served views and Buffer tables that read or fill the table of a name. */
+  public List<TableVersion> usersOf(TableName name) {
+    return byUsed.get(name).stream().map(served::get).toList();
+  }
+
+  /** The served materialized views and Buffer tables whose target has a name. */
+  public List<TableVersion> viewsInto(TableName name) {
+    return usersOf(name).stream().filter(one -> one.target().equals(Optional.of(name))).toList();
+  }
+
+  Collection<TableVersion> dictionaries() {
+    return dictionaries.values();
+  }
+
+  /** The sources of the views that have some names, or are being populated. */
+  public Stream<TableName> sourcesOf(Collection<TableName> views) {
+    return Stream.concat(views.stream().flatMap(name -> find(name).stream()), staged.stream())
+        .flatMap(view -> view.source().stream());
   }
 
   /** The keys that {@code ProducerKeys} has matched with the views of these routes. */
@@ -99,17 +181,28 @@ public final class Routes {
 
   /** The tables that feed materialized views. */
   public List<TableVersion> sources() {
-    return bySource.keySet().stream().flatMap(name -> find(name).stream()).toList();
+    return Stream.concat(bySource.keys().stream(), sourcesOf(List.of()))
+        .distinct()
+        .flatMap(name -> find(name).stream())
+        .toList();
   }
 
   /** The materialized views whose source has a name. */
   public List<TableVersion> viewsOf(TableName source) {
-    return bySource.getOrDefault(source, List.of());
+    List<TableVersion> views = new ArrayList<>();
+    bySource.get(source).forEach(name -> views.add(served.get(name)));
+    for (TableVersion one : staged) {
+      if (one.source().equals(Optional.of(source))) {
+        views.add(one);
+      }
+    }
+    return views;
   }
 
   /** The materialized views that a table feeds; none unless it is served. */
   public List<TableVersion> viewsOf(TableVersion table) {
-    return byStorage.containsKey(table.storage()) ? viewsOf(table.name()) : List.of();
+    List<TableVersion> views = viewsOf(table.name());
+    return views.isEmpty() || ifServed(table.storage()).isPresent() ? views : List.of();
   }
 
   /** The table and the views and tables that its new rows reach. */
@@ -186,10 +279,12 @@ public final class Routes {
       return List.of(Tables.inDefault(distributed.remoteTable()));
     }
     if (table.storage() instanceof MergeStorage merge) {
-      return byName.keySet().stream().filter(merge.pattern()).toList();
+      return Stream.concat(
+              served.keySet().stream(),
+              staged.stream().filter(one -> one.view().isEmpty()).map(TableVersion::name))
+          .filter(merge.pattern())
+          .toList();
     }
-    return Stream.concat(
-            table.view().stream().flatMap(view -> view.reads().stream()), table.target().stream())
-        .toList();
+    return used(Optional.of(table));
   }
 }

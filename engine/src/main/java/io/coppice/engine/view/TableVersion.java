@@ -74,6 +74,11 @@ public record TableVersion(
         own.expression().or(() -> inherited));
   }
 
+  /** The table whose new rows a materialized view gets. */
+  Optional<TableName> source() {
+    return view.flatMap(ViewStorage.Links::source);
+  }
+
   /** The table that gets the rows of a materialized view. */
   public Optional<TableName> target() {
     return view.flatMap(ViewStorage.Links::target);

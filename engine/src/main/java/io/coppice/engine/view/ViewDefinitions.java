@@ -451,7 +451,7 @@ public final class ViewDefinitions {
    */
   private void refuseBreakingReaders(Storage table, List<Alter.Command> commands) {
     Map<String, Alter.Command> freed = ViewRules.freed(commands);
-    for (Storage reader : freed.isEmpty() ? List.<Storage>of() : tables.storages()) {
+    for (Storage reader : freed.isEmpty() ? List.<Storage>of() : possibleUsers(table)) {
       Optional<Query.Body> query = queryOver(reader, table.name());
       if (query.isEmpty()) {
         continue;
@@ -470,6 +470,14 @@ public final class ViewDefinitions {
             }
           });
     }
+  }
+
+  /** The views that read or fill a table, and all dictionaries. */
+  private List<Storage> possibleUsers(Storage table) {
+    Routes routes = tables.routes();
+    return Stream.concat(routes.usersOf(table.name()).stream(), routes.dictionaries().stream())
+        .<Storage>map(TableVersion::storage)
+        .toList();
   }
 
   /** The query of a view or a dictionary, if it reads a table other than for its new rows. */
@@ -498,11 +506,9 @@ public final class ViewDefinitions {
   private List<Storage> viewsInto(Storage table) {
     List<Storage> filled = new ArrayList<>(List.of(table));
     for (int i = 0; i < filled.size(); i++) {
-      for (Storage storage : tables.storages()) {
-        if (storage instanceof ViewTable view
-            && view.target().equals(Optional.of(filled.get(i).name()))
-            && !filled.contains(view)) {
-          filled.add(view);
+      for (TableVersion view : tables.routes().viewsInto(filled.get(i).name())) {
+        if (!filled.contains(view.storage())) {
+          filled.add(view.storage());
         }
       }
     }
@@ -568,7 +574,7 @@ public final class ViewDefinitions {
                         c.expression()))
             .toList();
     Optional<TableName> name = Optional.of(table.name());
-    for (Storage storage : tables.storages()) {
+    for (Storage storage : possibleUsers(table)) {
       if (storage instanceof ViewStorage view
           && (view.source().equals(name) || view.target().equals(name))
           && failure(view, Storage::columns).isEmpty()) {
