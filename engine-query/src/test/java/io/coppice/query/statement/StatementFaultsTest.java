@@ -350,6 +350,15 @@ class StatementFaultsTest {
     }
   }
 
+  /** Regression: workloads were read from files that lacked a committed change. */
+  @Test
+  void aDroppedWorkloadIsGoneAlthoughTheDiskHasDied() throws IOException {
+    FaultTrial trial = trial(Site.plain(FIRST_SEED), "CREATE WORKLOAD w; DROP WORKLOAD w", false);
+    for (long operation = 0; operation < trial.operations(); operation++) {
+      trial.run(Fault.DEAD_DISK, operation, operation);
+    }
+  }
+
   @Test
   void soItDoesAfterARandomHistory() throws IOException {
     long minutes = Long.getLong("coppice.minutes", 0);

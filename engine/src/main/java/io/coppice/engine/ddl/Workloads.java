@@ -47,7 +47,13 @@ public final class Workloads {
 
   /** The workloads in the order of their names. */
   public List<CreateWorkload> all() throws IOException {
-    return tables.lock().reading(() -> List.copyOf(read().values()));
+    return tables
+        .lock()
+        .reading(
+            () -> {
+              tables.lock().get().finishChange(); // until then the files lack a committed change
+              return List.copyOf(read().values());
+            });
   }
 
   private Map<String, CreateWorkload> read() throws IOException {
