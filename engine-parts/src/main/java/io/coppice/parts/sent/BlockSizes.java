@@ -1,9 +1,12 @@
 package io.coppice.parts.sent;
 
 import io.coppice.base.hash.SipHash;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Hashes where the blocks of an insert end. Confined to one thread at a time. */
 public final class BlockSizes {
+  private final List<Long> prefixes = new ArrayList<>();
   private long hash;
   private long rowCount;
   private boolean several;
@@ -11,6 +14,9 @@ public final class BlockSizes {
   /** Adds the next block. */
   public void add(long rows) {
     several = rowCount > 0;
+    if (several) {
+      prefixes.add(hash);
+    }
     rowCount += rows;
     hash = SipHash.combine(hash, rows);
   }
@@ -25,10 +31,11 @@ public final class BlockSizes {
 
   /**
    * The claim after the last block. An insert with another number of rows is no retry, and has
-   * another id.
+   * another id. {@link SplitClaim#inPartition} catches it.
    */
   public SplitClaim claim(long depth, String token) {
-    return SplitClaim.of(SplitClaim.Kind.SIZES, depth, token + ":rows-" + rowCount, hash, several);
+    return SplitClaim.of(SplitClaim.Kind.SIZES, depth, token + ":rows-" + rowCount, hash, several)
+        .withPrefixes(prefixes);
   }
 
   /** The claim of an insert that is one block. */

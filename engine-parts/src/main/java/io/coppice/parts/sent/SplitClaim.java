@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.SipHash;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -14,11 +15,13 @@ import java.util.regex.Pattern;
  *
  * @param depth how many Distributed tables the rows had passed before the split
  * @param note what a table remembers: a hash of the split, and in the lowest bit {@link #binds}
+ * @param prefixes the hashes of the sizes of each number of first blocks; {@link #text} lacks them
  */
-public record SplitClaim(Kind kind, long depth, String token, long note) {
+public record SplitClaim(Kind kind, long depth, String token, long note, List<Long> prefixes) {
   private static final Pattern TEXT =
       Pattern.compile(
           "(SHARDS|SEED|BLOCKS|SIZES|PARTITIONS):([0-9]{1,9}):([0-9]{1,15}):(.*)", Pattern.DOTALL);
+  private static final Pattern COUNTED = Pattern.compile("(?s)(.*):rows-[0-9]+(.*)");
   private static final long HASH_MASK = (1L << 48) - 1;
 
   /** What has split the rows. The names are stored. */
@@ -34,6 +37,9 @@ public record SplitClaim(Kind kind, long depth, String token, long note) {
     /** The sizes of the blocks. */
     SIZES(
         "had blocks of other sizes. Repeat it with its format and settings, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
+    /** The sizes of the blocks, whatever their sum. A table derives it for each partition. */
+    ROWS(
+        "had another number of rows, or blocks of other sizes. Give other rows another token, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
     /** The partitions of a block. */
     PARTITIONS(
         "had other partitions, and a materialized view needs whole blocks. Repeat it unchanged");
@@ -50,6 +56,20 @@ public record SplitClaim(Kind kind, long depth, String token, long note) {
           "the retry could lose or double rows: an earlier attempt %s, or store all rows again with deduplicate_insert = 'disable'",
           advice);
     }
+  }
+
+  public SplitClaim(Kind kind, long depth, String token, long note) {
+    this(kind, depth, token, note, List.of());
+  }
+
+  SplitClaim withPrefixes(List<Long> hashes) {
+    return new SplitClaim(kind, depth, token, note, List.copyOf(hashes));
+  }
+
+  /** Whether its insert has the blocks of an earlier one, and then more. */
+  public boolean continues(long earlier) {
+    return kind == Kind.ROWS
+        && prefixes.stream().anyMatch(hash -> (hash & HASH_MASK) == earlier >> 1);
   }
 
   public static SplitClaim of(Kind kind, long depth, String token, long hash, boolean binds) {
@@ -102,12 +122,32 @@ public record SplitClaim(Kind kind, long depth, String token, long note) {
         kind,
         depth,
         kind == Kind.SEED ? "token-" + token + ":block-0:view-" + view : token + ":to-" + view,
-        note);
+        note,
+        prefixes);
+  }
+
+  /**
+   * What a claim of sizes implies for a partition. Several blocks with another number of rows would
+   * be stored in part. A single block is dropped whole, and other partitions may share the token.
+   */
+  public Optional<SplitClaim> inPartition(String partition) {
+    Matcher counted = COUNTED.matcher(token);
+    return kind == Kind.SIZES && counted.matches()
+        ? Optional.of(
+            new SplitClaim(
+                Kind.ROWS,
+                depth,
+                counted.group(1) + ":in-" + partition + counted.group(2),
+                note,
+                prefixes))
+        : Optional.empty();
   }
 
   /** Throws {@link #refusal} unless this agrees with the note of an earlier claim. */
   public void check(long earlier) {
-    if (earlier >> 1 != note >> 1 && ((earlier | note) & 1) != 0) {
+    if (earlier >> 1 != note >> 1
+        && !continues(earlier)
+        && (binds() || (kind != Kind.ROWS && (earlier & 1) != 0))) {
       throw refusal();
     }
   }

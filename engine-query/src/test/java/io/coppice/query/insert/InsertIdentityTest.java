@@ -695,6 +695,44 @@ class InsertIdentityTest {
                 .collect(Collectors.joining(", ", "VALUES ", "")));
   }
 
+  /** Regression: the blocks beyond those of the first attempt were stored. */
+  @ParameterizedTest
+  @MethodSource("routesAndPartitions")
+  void aTokenIsRefusedWithAnotherNumberOfRows(Route chosen, String partitionKey, boolean withViews)
+      throws IOException {
+    views = withViews;
+    create(chosen, "k UInt32, d UInt64 DEFAULT rand64()", partitionKey, "k");
+    for (int first : List.of(40, 1000)) {
+      insertTwice("(k)", inBlocks(rowCount, first));
+      for (int size : List.of(20, 40)) {
+        String longer = inBlocks(rowCount, size).replace(", 100)", ", 130)");
+        assertThatThrownBy(() -> insertTwice("(k)", ", distributed_foreground_insert = 1" + longer))
+            .hasMessageContaining("other sizes");
+      }
+      rowCount += 100;
+      expect(rowCount, "blocks of " + first);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REPLICATED"})
+  void anotherPartitionMayHaveTheSameToken(Route chosen) throws IOException {
+    create(chosen, "k UInt32", "k < 100", "k");
+    insertTwice("", inBlocks(0, 40));
+    insertTwice("", inBlocks(0, 20).replace("(0, 100)", "(100, 50)"));
+    expect(150, "two partitions");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REPLICATED"})
+  void aTokenMayComeBackWithFurtherBlocks(Route chosen) throws IOException {
+    create(chosen, "k UInt32", "tuple()", "k");
+    insertTwice("", inBlocks(0, 40).replace(", 100)", ", 80)"));
+    insertTwice("", inBlocks(0, 40));
+    refused(inBlocks(0, 40).replace(", 100)", ", 130)"), "other sizes");
+    expect(100, "continued");
+  }
+
   static Stream<Arguments> routesAndPartitions() {
     return Stream.of(Route.values())
         .flatMap(

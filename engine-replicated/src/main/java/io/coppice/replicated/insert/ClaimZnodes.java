@@ -87,6 +87,13 @@ public final class ClaimZnodes {
     if (claim.kind() != SplitClaim.Kind.SEED && !partition.equals("all")) {
       waiting.put(path(partition, claim), wanted);
     }
+    addRowCount(claim, partition, partition);
+  }
+
+  private void addRowCount(SplitClaim sizes, String partitionOfIds, String partition) {
+    sizes
+        .inPartition(partitionOfIds)
+        .ifPresent(claim -> waiting.put(path(partitionOfIds, claim), new Wanted(claim, partition)));
   }
 
   /**
@@ -102,6 +109,7 @@ public final class ClaimZnodes {
       SplitClaim claim, String id, String partition, String first, List<String> later) {
     String path = DedupIds.unified(id);
     waiting.put(path, new Wanted(claim, partition));
+    addRowCount(claim, id.substring(0, id.indexOf(SIZES)), partition);
     if (!later.isEmpty()) {
       sized.put(
           path,
@@ -250,8 +258,14 @@ public final class ClaimZnodes {
     } else if (open.containsKey(path) && !isSizes(path) && isExpired(node)) {
       expired.add(path);
     } else if (open.containsKey(path)) {
-      Wanted wanted = open.remove(path);
-      wanted.claim().check(BlockNote.in(node.text()).orElseThrow(wanted.claim()::refusal).block());
+      SplitClaim claim = open.get(path).claim();
+      long earlier = BlockNote.in(node.text()).orElseThrow(claim::refusal).block();
+      claim.check(earlier);
+      if (claim.continues(earlier) && !onlyChecks) {
+        expired.add(path);
+      } else {
+        open.remove(path);
+      }
     }
   }
 

@@ -4,6 +4,7 @@ import io.coppice.engine.TableInsert;
 import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
+import io.coppice.replicated.insert.DedupIds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -60,7 +61,7 @@ public record KnownIds(
   /** Finds the new parts of an insert. Throws if an earlier attempt was split in another way. */
   public Sifted sift(List<PartName> written, List<PartIds> ids, List<SplitClaim> claims) {
     for (int i = 0; i < written.size(); i++) {
-      for (SplitClaim claim : claimsOf(ids.get(i), claims)) {
+      for (SplitClaim claim : claimsOf(ids.get(i), written.get(i), claims)) {
         check(claim, written.get(i).partition());
       }
     }
@@ -93,7 +94,7 @@ public record KnownIds(
   public static Stream<DeduplicationLog.Entry> entriesOf(
       PartIds ids, PartName part, List<SplitClaim> claims) {
     Map<String, Long> notes =
-        claimsOf(ids, claims).stream()
+        claimsOf(ids, part, claims).stream()
             .filter(SplitClaim::isRemembered)
             .collect(
                 Collectors.toUnmodifiableMap(
@@ -111,7 +112,7 @@ public record KnownIds(
   }
 
   /** The claims of an insert, and the note of a part that has a token. */
-  private static List<SplitClaim> claimsOf(PartIds part, List<SplitClaim> ofInsert) {
+  private static List<SplitClaim> claimsOf(PartIds part, PartName name, List<SplitClaim> ofInsert) {
     Optional<SplitClaim> own =
         part.note()
             .filter(any -> part.former().separate().isPresent())
@@ -123,7 +124,11 @@ public record KnownIds(
                         part.former().unified(),
                         note.block(),
                         note.whole()));
-    return Stream.concat(ofInsert.stream(), own.stream()).toList();
+    String partition = part.moving().isEmpty() ? name.partition() : DedupIds.ANY_PARTITION;
+    List<SplitClaim> all = new ArrayList<>(ofInsert);
+    own.ifPresent(all::add);
+    ofInsert.forEach(claim -> claim.inPartition(partition).ifPresent(all::add));
+    return all;
   }
 
   private void check(SplitClaim claim, String partition) {
