@@ -9,7 +9,7 @@ SELECT deltaSumTimestamp(toUInt8(number % 2 * 200), number) FROM numbers(5);
 SELECT deltaSumTimestamp(1, 'noon');
 -- expect:
 -- 96
--- 9
+-- error 36
 -- 4	0
 -- 0
 -- error 407
@@ -241,14 +241,18 @@ SELECT DISTINCT round(l.1, 9), round(l.2, 3) FROM (SELECT simpleLinearRegression
 -- expect:
 -- 1	5
 
--- case falls_among_rises: states that overlap fail if their counter falls meanwhile, and a table can take a lower bound
+-- case falls_among_rises: states that overlap fail, because they may hide a fall, and a setting takes a lower bound
+SELECT deltaSumTimestampMerge(s) FROM (SELECT deltaSumTimestampState([0, 1, 9, 2, 3, 10][number + 1], number) AS s FROM numbers(6) GROUP BY number IN (0, 2, 5));
+SELECT deltaSumTimestampMerge(s) FROM (SELECT deltaSumTimestampState(7, number) AS s FROM numbers(6) GROUP BY number % 2);
 SELECT deltaSumTimestampMerge(s) FROM (SELECT deltaSumTimestampState(number + number % 2 * 100, number) AS s FROM numbers(10) GROUP BY number % 2);
-SELECT deltaSumTimestampMerge(s) FROM (SELECT deltaSumTimestampState(number % 10, number) AS s FROM numbers(20) GROUP BY number < 10, number % 2);
-SELECT round(deltaSumTimestampMerge(s), 6) FROM (SELECT deltaSumTimestampState(number / 10, number) AS s FROM numbers(100) GROUP BY number % 3);
+SELECT deltaSumTimestampMerge(s) FROM (SELECT deltaSumTimestampState(number % 10, number) AS s FROM numbers(20) GROUP BY number < 10, number % 2) SETTINGS coppice_allow_value_loss = 1;
+SELECT round(deltaSumTimestampMerge(s), 6) FROM (SELECT deltaSumTimestampState(number / 10, number) AS s FROM numbers(100) GROUP BY number % 3) SETTINGS coppice_allow_value_loss = 1;
 CREATE TABLE m (k UInt8, s AggregateFunction(deltaSumTimestamp, UInt8, UInt64)) ENGINE = AggregatingMergeTree ORDER BY k SETTINGS allow_wrapped_averages = 1;
 INSERT INTO m SELECT 1, deltaSumTimestampState(number % 7, number) FROM numbers(30) GROUP BY number IN (0, 29);
 SELECT finalizeAggregation(s) FROM m FINAL;
 -- expect:
+-- error 36
+-- 0
 -- error 36
 -- 18
 -- 9.9
@@ -399,3 +403,66 @@ SELECT finalizeAggregation(simpleLinearRegressionState(number % 10, 1.7e15 + 2 *
   finalizeAggregation(simpleLinearRegressionState(number % 10, 500)).1 FROM numbers(300000);
 -- expect:
 -- nan	0
+
+-- case name_beside_alias: a table's name qualifies its columns although it has an alias, unless the name has another meaning
+CREATE TABLE t (id UInt8) ENGINE = MergeTree ORDER BY id;
+INSERT INTO t VALUES (1), (2);
+SELECT id FROM (SELECT t.id FROM t AS a WHERE t.id > 1 GROUP BY a.id);
+SELECT t.id FROM numbers(2) AS n JOIN t AS a ON t.id = n.number;
+SELECT id FROM t WHERE EXISTS (SELECT 1 FROM t AS a WHERE a.id > t.id);
+SELECT t.id FROM t AS a JOIN t ON t.id = a.id + 1;
+SELECT t.id FROM t AS a, t AS b;
+DELETE FROM t WHERE id = (SELECT max(a.id) FROM t AS a WHERE a.id = t.id);
+DELETE FROM t WHERE id IN (SELECT * FROM (SELECT a.id FROM t AS a WHERE a.id = t.id + 1));
+-- expect:
+-- 2
+-- 1
+-- 1
+-- 2
+-- error 47
+-- error 47
+-- error 47
+
+-- case counts_of_null_containers: a count skipped the check of an array that should be NULL
+SET standard_sql = 1;
+CREATE TABLE a (id INTEGER PRIMARY KEY);
+CREATE TABLE b (id INTEGER PRIMARY KEY, l Array(Int32));
+INSERT INTO a VALUES (1), (2), (3);
+INSERT INTO b VALUES (1, [1]), (2, []);
+CREATE VIEW v AS SELECT a.id, l FROM a LEFT JOIN b ON a.id = b.id;
+SELECT count(n) FROM (SELECT length(l) AS n FROM v);
+SELECT count(arraySum(l)) FROM a LEFT JOIN b ON a.id = b.id;
+SET standard_sql = 0;
+SELECT count(l) FROM v;
+SELECT count(length(l)) FROM merge('^v$');
+SELECT count(l) FROM (SELECT l FROM v SETTINGS max_threads = 1);
+SELECT (SELECT count(l) FROM v WHERE v.id = a.id) FROM a;
+SELECT count(id), countIf(id, 1), count() FROM v;
+SELECT count(l) FROM v WHERE id < 3;
+-- expect:
+-- error 69
+-- 2
+-- error 69
+-- error 69
+-- error 69
+-- error 69
+-- 3	3	3
+-- 2
+
+-- case sorted_null_containers: an array that is NULL can be summed and sorted
+SET standard_sql = 1;
+CREATE TABLE a (id INTEGER PRIMARY KEY);
+CREATE TABLE b (id INTEGER PRIMARY KEY, l Array(Int32));
+INSERT INTO a VALUES (1), (2), (3);
+INSERT INTO b VALUES (1, [1]), (2, []);
+SELECT a.id FROM a LEFT JOIN b ON a.id = b.id WHERE arraySum(l) > 0 AND b.id IS NOT NULL;
+SELECT a.id, arrayMax(x -> x + 1, l), l IS DISTINCT FROM NULL FROM a LEFT JOIN b ON a.id = b.id ORDER BY l DESC NULLS FIRST;
+SELECT sum(id) FROM b GROUP BY ROLLUP(l) ORDER BY l;
+-- expect:
+-- 1
+-- 3	\N	false
+-- 1	2	true
+-- 2	0	true
+-- 2
+-- 1
+-- 3

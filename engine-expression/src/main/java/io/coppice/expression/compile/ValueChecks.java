@@ -7,6 +7,7 @@ import io.coppice.expression.vector.NullFlags;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.parts.expression.Values;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -19,6 +20,10 @@ import java.util.regex.Pattern;
  * Stateless.
  */
 public final class ValueChecks {
+  /** The reason by which {@link #refusesNull} knows its check. Views store it. */
+  public static final String NULL_CONTAINER =
+      "an array, a map or a tuple would be NULL, which its type cannot hold; use COALESCE or CASE";
+
   private static final Pattern ERROR = Pattern.compile("(?s)error (\\d{1,4}): (.*)");
   private static final Literal PASSED = new Literal.StringLiteral("0");
 
@@ -67,6 +72,14 @@ public final class ValueChecks {
   public static Expression failingIf(Expression condition, ErrorCode code, String reason) {
     Literal error = new Literal.StringLiteral("error " + code.number() + ": " + reason);
     return FunctionCall.of("toUInt8", FunctionCall.of("if", condition, error, PASSED));
+  }
+
+  /** Whether an expression fails where an array, a map or a tuple should be NULL. */
+  public static boolean refusesNull(Expression expression) {
+    return ExpressionRewriter.any(
+        expression,
+        part ->
+            part instanceof Literal.StringLiteral text && text.value().endsWith(NULL_CONTAINER));
   }
 
   /** The function of a call, which raises the named error if the call is a check. */

@@ -8,6 +8,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.sort.MultiKeySort;
 import io.coppice.expression.vector.BatchColumn;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.MergeKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -16,9 +17,7 @@ import io.coppice.parts.aggregate.values.NumberVectors;
 import io.coppice.parts.aggregate.values.Results;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.expression.Values;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -128,7 +127,7 @@ final class CounterRises extends Aggregator {
         extend(run, all, order[to++]);
       }
       if (to > from + 1 && !wraps) {
-        requireNoFall(all, Arrays.copyOfRange(order, from, to));
+        requireFlat(all, Arrays.copyOfRange(order, from, to));
       }
       if (from == 0) {
         System.arraycopy(run, 0, whole, 0, SPAN);
@@ -140,39 +139,21 @@ final class CounterRises extends Aggregator {
     return whole;
   }
 
-  /** Spans that overlap have a known sum only if their counter does not fall meanwhile. */
-  private void requireNoFall(long[] all, int[] overlapping) {
-    record End(long time, long value) {}
-    List<End> ends = new ArrayList<>();
-    boolean falls = false;
+  /**
+   * Spans that overlap have a known sum only if they hold one value. Two that rise may still cross
+   * between their ends.
+   */
+  private void requireFlat(long[] all, int[] overlapping) {
+    long value = all[overlapping[0] + FIRST];
     for (int at : overlapping) {
-      falls |= exceedsItsEnds(all, at);
-      ends.add(new End(all[at + FIRST_TIME], all[at + FIRST]));
-      ends.add(new End(all[at + LAST_TIME], all[at + LAST]));
+      if (all[at + SUM] != 0 || all[at + FIRST] != value || all[at + LAST] != value) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "deltaSumTimestamp: the times of states overlap, so the counter's rises are unknown; aggregate the rows, or merge each counter by itself. For a lower bound, which is exact if it never falls, give a table %s = 1 and a query %s = 1",
+            MergeKeys.ALLOW_WRAPPED_AVERAGES,
+            ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
+      }
     }
-    Comparator<End> byTime = (one, other) -> compare(one.time(), other.time(), time);
-    Comparator<End> byValue = (one, other) -> compare(one.value(), other.value(), type());
-    ends.sort(byTime.thenComparing(byValue));
-    for (int i = 1; i < ends.size(); i++) {
-      falls |= byValue.compare(ends.get(i - 1), ends.get(i)) > 0;
-    }
-    if (falls) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS,
-          "deltaSumTimestamp: the counter falls in states whose times overlap, so its rises are unknown; aggregate the rows, or merge each counter by itself. With %s = 1 the merges of a table keep a lower bound",
-          MergeKeys.ALLOW_WRAPPED_AVERAGES);
-    }
-  }
-
-  /** Whether a span has risen by more than from its first value to its last, beyond rounding. */
-  private boolean exceedsItsEnds(long[] all, int at) {
-    long direct = withRise(0, all[at + FIRST], all[at + LAST]);
-    if (!type().isFloat()) {
-      return all[at + SUM] != direct;
-    }
-    double rounding = type().widthBytes() == Double.BYTES ? 1e-9 : 1e-5;
-    return Double.longBitsToDouble(all[at + SUM])
-        > Double.longBitsToDouble(direct) * (1 + rounding);
   }
 
   /**

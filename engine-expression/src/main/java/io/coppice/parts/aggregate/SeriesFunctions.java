@@ -115,7 +115,7 @@ final class SeriesFunctions {
     add(
         "deltaSumTimestamp(Float64, DateTime)",
         "The sum of a counter's rises, in the order of time; ClickHouse takes rows as they come."
-            + " A state keeps only its sum and ends. States whose times overlap are merged as one rising counter, or fail if they show a fall.",
+            + " A state keeps only its sum and ends. States whose times overlap fail, unless `coppice_allow_value_loss = 1` merges them as one rising counter.",
         "deltaSumTimestamp(number % 3, number) => 3",
         SeriesFunctions::rises);
     add(

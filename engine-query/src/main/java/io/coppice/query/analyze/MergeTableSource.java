@@ -83,6 +83,13 @@ final class MergeTableSource extends DeclaredSource {
     this.finalRead = true;
   }
 
+  /** Whether a member is anything but a table of parts. */
+  boolean mayReadViews() {
+    return members.stream()
+        .flatMap(member -> context.find(member).stream())
+        .anyMatch(member -> member.storage().table().isEmpty());
+  }
+
   /** The tables that the user knows of. */
   static List<TableName> shown(Context context, List<TableName> tables) {
     return tables.stream()

@@ -20,6 +20,7 @@ import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.rewrite.QueryRewriter;
 import io.coppice.language.rewrite.StandardNames;
 import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.AggregateFunctions;
@@ -107,6 +108,7 @@ public final class NameResolver {
   private boolean inAggregate;
 
   private final NamedTuples namedTuples = new NamedTuples();
+  private List<Select.Source> tables = List.of();
   private OuterNames outer = OuterNames.NONE;
   private Optional<Correlations> correlations = Optional.empty();
 
@@ -127,6 +129,32 @@ public final class NameResolver {
           }
           return value;
         });
+  }
+
+  /** Lets the name of a table qualify its columns although it has an alias. */
+  NameResolver from(List<Select.Source> written) {
+    tables = written;
+    return this;
+  }
+
+  /** A column with its table's alias in place of that table's name, if FROM has the table once. */
+  private Optional<Identifier> byAlias(Identifier identifier) {
+    List<String> parts = new ArrayList<>(identifier.parts());
+    String first = parts.get(0);
+    List<Select.Source> named =
+        tables.stream()
+            .filter(
+                one ->
+                    one.alias().equals(Optional.of(first))
+                        || (one instanceof Select.Source.Table table
+                            && table.name().table().equals(first)))
+            .toList();
+    // In a subquery of an expression, the name may mean the outer table.
+    if (outer != OuterNames.NONE || parts.size() < 2 || named.size() != 1 || knows(identifier)) {
+      return Optional.empty();
+    }
+    parts.set(0, named.get(0).alias().orElse(first));
+    return Optional.of(new Identifier(parts)).filter(name -> column(name).isPresent());
   }
 
   /** Leaves unknown names as they are. The engine resolves them when it computes the expression. */
@@ -514,6 +542,9 @@ public final class NameResolver {
     }
     if (expression instanceof Expression.Over over) {
       return over.withChildren(this::unqualified);
+    }
+    if (expression instanceof Identifier name && byAlias(name).isPresent()) {
+      return unqualified(byAlias(name).orElseThrow());
     }
     if (source instanceof JoinedRelation joined && expression instanceof Identifier identifier) {
       return joined.shown(identifier, aliases.keySet());
@@ -1061,7 +1092,7 @@ public final class NameResolver {
     Optional<Expression> around = nested(parts);
     if (around.isEmpty()) {
       subqueries.dependOnStatement();
-      around = outer.resolve(identifier, false);
+      around = outer.resolve(identifier, false).or(() -> byAlias(identifier).map(this::identifier));
     }
     if (around.isPresent()) {
       return around.get();

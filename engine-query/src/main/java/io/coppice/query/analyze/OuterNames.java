@@ -11,6 +11,9 @@ interface OuterNames {
   /** There is no query around it. */
   OuterNames NONE = (identifier, isTable) -> Optional.empty();
 
+  /** For a query that is planned apart from its statement, such as a subquery of a mutation. */
+  OuterNames HIDDEN = (identifier, isTable) -> Optional.empty();
+
   /**
    * The expression that a name stands for; empty if the outer queries do not know it either.
    *

@@ -93,7 +93,7 @@ public final class QueryPlanner {
   /** A planner of subqueries: it applies their SETTINGS clauses. */
   public static QueryPlanner ofSubqueries(Context context) {
     return new QueryPlanner(
-        context, WithQueries.NONE, Map.of(), OuterNames.NONE, WithValues.NONE, true);
+        context, WithQueries.NONE, Map.of(), OuterNames.HIDDEN, WithValues.NONE, true);
   }
 
   /** A planner of whole statements, whose settings are in the context. */

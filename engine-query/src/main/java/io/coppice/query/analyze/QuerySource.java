@@ -1,8 +1,11 @@
 package io.coppice.query.analyze;
 
 import io.coppice.expression.compile.SafeCalls;
+import io.coppice.expression.compile.ValueChecks;
 import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
 import io.coppice.parts.search.TextIndex;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.query.clause.NullMembers;
@@ -16,6 +19,7 @@ import io.coppice.query.physical.PhysicalPlanner;
 import io.coppice.query.plan.Optimizer;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.SearchedIndex;
+import io.coppice.query.plan.Source;
 import io.coppice.query.source.ColumnSupply;
 import io.coppice.query.source.DeclaredColumns;
 import io.coppice.query.source.DeclaredSource;
@@ -54,7 +58,45 @@ abstract class QuerySource extends DeclaredSource {
 
   /** A plan in which the rules reach the queries of views and those with SETTINGS. */
   static PlanNode expanded(PlanNode node, Analysis analysis) {
-    return node.withInputs(input -> expandedInput(input, analysis));
+    PlanNode plan = node.withInputs(input -> expandedInput(input, analysis));
+    return plan instanceof PlanNode.Aggregate groups ? withCheckedCounts(groups) : plan;
+  }
+
+  /**
+   * A count skips an argument whose type holds no NULL. It would miss the check of a container that
+   * should be NULL, so it becomes a countIf, which computes its argument.
+   */
+  private static PlanNode withCheckedCounts(PlanNode.Aggregate groups) {
+    List<FunctionCall> calls = new ArrayList<>(groups.calls());
+    for (int i = 0; i < calls.size(); i++) {
+      FunctionCall call = calls.get(i);
+      if (call.name().equalsIgnoreCase("count")
+          && call.arguments().size() == 1
+          && !Conjuncts.names(call).isEmpty()) {
+        // The calls must stay distinct.
+        Expression always = Literal.IntegerLiteral.of(1);
+        while (calls.contains(FunctionCall.of("countIf", call.arguments().get(0), always))) {
+          always = FunctionCall.of("toUInt8", always);
+        }
+        calls.set(i, FunctionCall.of("countIf", call.arguments().get(0), always));
+      }
+    }
+    return calls.equals(groups.calls()) || !mayRefuseNull(groups)
+        ? groups
+        : new PlanNode.Aggregate(
+            groups.input(), groups.keys(), List.copyOf(calls), groups.columns(), groups.method());
+  }
+
+  private static boolean mayRefuseNull(PlanNode node) {
+    return (node instanceof PlanNode.Read read && hidesQuery(read.source()))
+        || node.expressions().stream().anyMatch(ValueChecks::refusesNull)
+        || node.inputs().stream().anyMatch(QuerySource::mayRefuseNull);
+  }
+
+  private static boolean hidesQuery(Source source) {
+    return source instanceof QuerySource
+        || (source instanceof GuardedSource guarded && hidesQuery(guarded.inner()))
+        || (source instanceof MergeTableSource merged && merged.mayReadViews());
   }
 
   /** As {@link #expanded}, for a plan that is itself the input of another. */

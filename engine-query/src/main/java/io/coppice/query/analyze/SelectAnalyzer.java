@@ -176,7 +176,7 @@ final class SelectAnalyzer {
   private void begin(Relation from, Subqueries own) {
     subqueries = own;
     scope = select.joins().isEmpty() ? from : new JoinedRelation(from);
-    names = new NameResolver(scope, own);
+    names = new NameResolver(scope, own).from(select.sources());
     names.inside(planner.outer());
   }
 

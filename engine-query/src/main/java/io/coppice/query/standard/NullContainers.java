@@ -1,6 +1,7 @@
 package io.coppice.query.standard;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.ValueChecks;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
@@ -18,7 +19,7 @@ import java.util.function.Function;
  */
 final class NullContainers {
   private static final String STRICT =
-      "arrayelement|tupleelement|length|cardinality|empty|notempty|has|hasany|hasall|mapcontains";
+      "arrayelement|tupleelement|length|cardinality|empty|notempty|has|hasany|hasall|mapcontains|arraysum|arrayavg|arraymin|arraymax|arrayuniq|indexof";
 
   /**
    * @param filled has default values where it should be NULL
@@ -42,11 +43,7 @@ final class NullContainers {
 
   /** The same value, but an error where a condition is true. */
   private static Value refusedIf(Value isNull, Value value) {
-    Value check =
-        Calls.check(
-            isNull,
-            ErrorCode.ARGUMENT_OUT_OF_BOUND,
-            "an array, a map or a tuple would be NULL, which its type cannot hold; use COALESCE or CASE");
+    Value check = Calls.check(isNull, ErrorCode.ARGUMENT_OUT_OF_BOUND, ValueChecks.NULL_CONTAINER);
     return Calls.known(value.type(), "if", check, value, value);
   }
 
@@ -96,6 +93,9 @@ final class NullContainers {
 
   /** IS DISTINCT FROM or its negation. */
   Value distinction(String function, Value left, Value right) {
+    if ((lacksNull(left) && right.isNull()) || (left.isNull() && lacksNull(right))) {
+      return calls.test(function, isNull(left), isNull(right));
+    }
     Comparisons comparisons = new Comparisons(calls);
     Value result = comparisons.compared(function, filled(left), filled(right));
     if (!has(left) && !has(right)) {
@@ -137,8 +137,13 @@ final class NullContainers {
 
   /** Something that is NULL just where a value is. */
   Value presence(Value value) {
-    // A count would not compute a column of an inner query, and so skip its check.
+    // ClickHouse's count would not compute a column of an inner query, and so skip its check.
     return lacksNull(value) ? nullIf(isNull(value), Value.of(1)) : value;
+  }
+
+  /** Keys that sort as a value does. */
+  List<Value> sortKeys(Value value) {
+    return has(value) ? List.of(presence(value), filled(value)) : List.of(value);
   }
 
   Value coalesce(List<Value> values) {

@@ -83,7 +83,7 @@ final class SelectBinder {
     List<Select.OrderElement> order =
         select.orderByAll()
             ? select.orderBy()
-            : select.orderBy().stream().map(this::order).toList();
+            : select.orderBy().stream().flatMap(this::order).toList();
     boolean grouped =
         !groups.keys().isEmpty() || select.groupByAll() || expressions.hasAggregates();
     if (!grouped
@@ -192,15 +192,18 @@ final class SelectBinder {
     return expressions.key(binding.conversions.exact(value));
   }
 
-  private Select.OrderElement order(Select.OrderElement element) {
+  private Stream<Select.OrderElement> order(Select.OrderElement element) {
     if (element.fill().flatMap(Select.Fill::interpolate).isPresent()) {
       throw Refusals.unsupported("INTERPOLATE");
     }
-    return new Select.OrderElement(
-        sortKey(element.expression()).sql(),
-        element.descending(),
-        element.nullsFirst(),
-        element.collation(),
-        element.fill().map(fill -> fill.withBounds(expressions::plain)));
+    return binding.containers.sortKeys(sortKey(element.expression())).stream()
+        .map(
+            key ->
+                new Select.OrderElement(
+                    expressions.key(key).sql(),
+                    element.descending(),
+                    element.nullsFirst(),
+                    element.collation(),
+                    element.fill().map(fill -> fill.withBounds(expressions::plain))));
   }
 }
