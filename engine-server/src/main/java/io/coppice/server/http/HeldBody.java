@@ -1,14 +1,12 @@
 package io.coppice.server.http;
 
 import io.coppice.base.bytes.ByteWriter;
+import io.coppice.server.listen.Resets;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
-import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
 import org.eclipse.jetty.http.HttpHeader;
@@ -34,7 +32,6 @@ final class HeldBody extends OutputStream {
   private FileChannel spool;
   private boolean broken;
   private boolean dropping;
-  private boolean finished;
 
   /** With {@code whole}, all is held back, beyond a megabyte in a file. */
   HeldBody(Response response, boolean whole, Runnable beforeSending) {
@@ -101,20 +98,8 @@ final class HeldBody extends OutputStream {
     }
   }
 
-  /** HTTP/1.0 would take an orderly close for the end of the rows, so its connection is reset. */
-  private void resetConnection() throws IOException {
-    EndPoint end = response.getRequest().getConnectionMetaData().getConnection().getEndPoint();
-    while (end instanceof EndPoint.Wrapper wrapper) {
-      end = wrapper.unwrap();
-    }
-    if (end.getTransport() instanceof SocketChannel socket) {
-      try {
-        socket.setOption(StandardSocketOptions.SO_LINGER, 0);
-      } catch (ClosedChannelException e) {
-        // The client has hung up.
-      }
-      end.close();
-    }
+  private EndPoint endPoint() {
+    return response.getRequest().getConnectionMetaData().getConnection().getEndPoint();
   }
 
   private boolean hasChunks() {
@@ -134,6 +119,8 @@ final class HeldBody extends OutputStream {
       if (hasChunks()) {
         // For "Connection: close" Jetty would use none, and a cut would look like the end.
         response.getHeaders().put(HttpHeader.TRANSFER_ENCODING, "chunked");
+      } else {
+        Resets.arm(endPoint(), true);
       }
     }
     try {
@@ -162,8 +149,13 @@ final class HeldBody extends OutputStream {
     }
     if (!response.isCommitted()) {
       beforeSending.run();
+    } else if (!hasChunks()) {
+      // With a length, the client would not wait for the caller's last step.
+      if (spool == null) {
+        sendHeld();
+      }
+      Resets.arm(endPoint(), false);
     }
-    finished = true;
     return held.toByteBuffer();
   }
 
@@ -172,8 +164,8 @@ final class HeldBody extends OutputStream {
     if (spool != null) {
       spool.close();
     }
-    if (!finished && response.isCommitted() && !hasChunks()) {
-      resetConnection();
+    if (!hasChunks()) {
+      Resets.closeIfArmed(endPoint());
     }
   }
 }

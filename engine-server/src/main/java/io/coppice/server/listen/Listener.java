@@ -15,6 +15,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.UnaryOperator;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.io.Content;
+import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.AbstractConnectionFactory;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
@@ -197,6 +198,9 @@ public final class Listener implements AutoCloseable {
   public void close() {
     try {
       for (ServerConnector connector : connectors) {
+        for (EndPoint end : connector.getConnectedEndPoints()) {
+          Resets.closeIfArmed(end);
+        }
         connector.stop();
       }
       busy.forEach(Thread::interrupt);
