@@ -298,7 +298,8 @@ class TypeContractTest {
   }
 
   static Stream<DataFormat> outputFormats() {
-    return Stream.of(DataFormat.values()).filter(f -> !f.input() && f != DataFormat.NULL);
+    return Stream.of(DataFormat.values())
+        .filter(f -> !f.input() && f != DataFormat.NULL && f != DataFormat.RAW_BLOB);
   }
 
   @ParameterizedTest

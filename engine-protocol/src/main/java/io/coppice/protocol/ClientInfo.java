@@ -35,7 +35,8 @@ public record ClientInfo(
     String initialAddress,
     long startMicros,
     int distributedDepth,
-    TraceContext trace) {
+    TraceContext trace,
+    Program program) {
   /** The name under which Coppice introduces itself. */
   static final String PRODUCT = "Coppice";
 
@@ -55,6 +56,29 @@ public record ClientInfo(
     INITIAL,
     /** A server, on behalf of its client's query. */
     SECONDARY
+  }
+
+  /** What a native client says of itself. */
+  public record Program(String osUser, String host, String agent, long patch) {}
+
+  /** That of a query that Coppice sends. */
+  public ClientInfo(
+      Kind kind,
+      String initialUser,
+      String initialQueryId,
+      String initialAddress,
+      long startMicros,
+      int distributedDepth,
+      TraceContext trace) {
+    this(
+        kind,
+        initialUser,
+        initialQueryId,
+        initialAddress,
+        startMicros,
+        distributedDepth,
+        trace,
+        new Program("", "", "", kind == Kind.NONE ? 0 : Revision.PATCH));
   }
 
   /** That of a query that is not traced. */
@@ -82,6 +106,10 @@ public record ClientInfo(
 
   /** Reads the fields that packets and spool files share. */
   public static ClientInfo read(WireReader in, int revision) throws IOException {
+    return read(in, revision, false);
+  }
+
+  private static ClientInfo read(WireReader in, int revision, boolean hasAgent) throws IOException {
     int kind = (int) in.fixed(1);
     if (kind >= Kind.values().length) {
       throw EngineException.of(ErrorCode.INCORRECT_DATA, "unknown kind of query %d", kind);
@@ -94,8 +122,10 @@ public record ClientInfo(
     String address = in.name();
     long startMicros = revision >= Revision.QUERY_START_TIME ? in.fixed(8) : 0;
     long via = in.fixed(1);
+    String osUser = via == TCP ? in.name() : "";
+    String host = via == TCP ? in.name() : "";
     if (via == TCP) {
-      skipNames(in, 3);
+      skipNames(in, 1);
       skipNumbers(in, 3);
     } else if (via == HTTP) {
       in.fixed(1);
@@ -103,7 +133,7 @@ public record ClientInfo(
     }
     skipNames(in, revision >= Revision.QUOTA_KEY ? 1 : 0);
     int depth = revision >= Revision.DISTRIBUTED_DEPTH ? in.count("forwardings", 1 << 20) : 0;
-    skipNumbers(in, via == TCP && revision >= Revision.VERSION_PATCH ? 1 : 0);
+    long patch = via == TCP && revision >= Revision.VERSION_PATCH ? in.varUInt() : 0;
     TraceContext trace =
         revision >= Revision.OPEN_TELEMETRY && in.flag()
             ? new TraceContext(
@@ -114,14 +144,15 @@ public record ClientInfo(
     if (revision >= Revision.JWT && in.flag()) {
       in.name();
     }
-    return new ClientInfo(Kind.values()[kind], user, queryId, address, startMicros, depth, trace);
+    Program program = new Program(osUser, host, hasAgent ? in.name() : "", patch);
+    return new ClientInfo(
+        Kind.values()[kind], user, queryId, address, startMicros, depth, trace, program);
   }
 
   /** Reads all fields of a Query packet. */
   static ClientInfo readInPacket(WireReader in, int revision) throws IOException {
-    ClientInfo info = read(in, revision);
+    ClientInfo info = read(in, revision, revision >= Revision.CLIENT_AGENT);
     if (info.kind != Kind.NONE) {
-      skipNames(in, revision >= Revision.CLIENT_AGENT ? 1 : 0);
       in.fixed(revision >= Revision.INTERNAL_QUERY ? 1 : 0);
       if (revision >= Revision.CURRENT_ROLES && in.flag()) {
         skipNames(in, in.count("roles", MAX_ROLES));
@@ -152,12 +183,12 @@ public record ClientInfo(
     if (revision >= Revision.QUERY_START_TIME) {
       out.u64(startMicros);
     }
-    out.u8(TCP).string("").string("").string(PRODUCT);
+    out.u8(TCP).string(program.osUser()).string(program.host()).string(PRODUCT);
     out.varUInt(Revision.MAJOR).varUInt(Revision.MINOR).varUInt(Revision.CURRENT).string("");
     if (revision >= Revision.DISTRIBUTED_DEPTH) {
       out.varUInt(distributedDepth);
     }
-    out.varUInt(Revision.PATCH);
+    out.varUInt(program.patch());
     if (revision >= Revision.OPEN_TELEMETRY) {
       out.u8(trace.isTraced() ? 1 : 0);
       if (trace.isTraced()) {
@@ -175,8 +206,10 @@ public record ClientInfo(
   void writeInPacket(ByteWriter out, int revision) {
     write(out, revision);
     if (kind != Kind.NONE) {
-      out.zeros(revision >= Revision.CLIENT_AGENT ? 1 : 0)
-          .zeros(revision >= Revision.INTERNAL_QUERY ? 1 : 0)
+      if (revision >= Revision.CLIENT_AGENT) {
+        out.string(program.agent());
+      }
+      out.zeros(revision >= Revision.INTERNAL_QUERY ? 1 : 0)
           .zeros(revision >= Revision.CURRENT_ROLES ? 1 : 0);
     }
   }

@@ -34,12 +34,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import javax.net.SocketFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A server as clients meet it, good ones and bad ones. */
 @Timeout(180)
@@ -510,6 +513,57 @@ class HttpInterfaceTest {
     start("");
     assertThat(overHttp10("max_rows_to_read=100000000&query=SELECT+*+FROM+system.numbers")[1])
         .startsWith("0\n1\n");
+  }
+
+  /** Regression: the rows so far looked like the whole answer. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aServerThatStopsResetsAnAnswerOverHttp10(boolean secure) throws Exception {
+    Path keys = directory.resolve("keys.p12");
+    SocketFactory sockets =
+        secure ? Keys.make(keys).getSocketFactory() : SocketFactory.getDefault();
+    start(
+        "shutdown_wait_unfinished: 0\n"
+            + (secure ? "https_port: 0\ntls: {key_store: " + keys + ", password: secret}" : ""));
+    int port = server.addresses().get(secure ? 1 : 0).getPort();
+    try (Socket socket = sockets.createSocket(InetAddress.getLoopbackAddress(), port)) {
+      socket
+          .getOutputStream()
+          .write(bytes("GET /?query=SELECT+*+FROM+system.numbers HTTP/1.0\r\n\r\n"));
+      assertThat(socket.getInputStream().readNBytes(1000)).hasSize(1000);
+      server.close();
+      assertThatThrownBy(() -> socket.getInputStream().transferTo(OutputStream.nullOutputStream()))
+          .hasMessageContaining("reset");
+    }
+  }
+
+  @Test
+  void systemTablesTellOfTheClientTheThreadsAndTheIdOfAStatement() throws IOException {
+    start("");
+    assertThat(
+            client.sql(
+                "SELECT port > 0, initial_port = port, quota_key, peak_threads_usage BETWEEN 1 AND length(thread_ids), ProfileEvents['SelectQuery'] FROM system.processes",
+                "quota_key=mine"))
+        .isEqualTo("1\t1\tmine\t1\t1\n");
+    client.sql("INSERT INTO t (s) VALUES ('a')", "query_id=writes", "async_insert=0");
+    client.sql(
+        "INSERT INTO t (s) SETTINGS async_insert = 1, wait_for_async_insert = 0, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_ms = 600000 VALUES ('b')",
+        "query_id=waits");
+    assertThatThrownBy(() -> client.sql("SELECT throwIf(1)", "query_id=fails"))
+        .hasMessageContaining("395");
+    assertThat(client.sql("SELECT query_id FROM system.part_log")).isEqualTo("writes\n");
+    assertThat(client.sql("SELECT entries.query_id FROM system.asynchronous_inserts"))
+        .isEqualTo("['waits']\n");
+    assertThat(client.sql("SELECT query_id FROM system.errors")).isEqualTo("fails\n");
+  }
+
+  @Test
+  void rawBlobHasOnlyTheBytesOfStrings() throws IOException {
+    start("");
+    assertThat(client.sql("SELECT arrayJoin(['a\\t', NULL, 'b']) FORMAT RawBLOB"))
+        .isEqualTo("a\tb");
+    assertThatThrownBy(() -> client.sql("SELECT 'a', 'b' FORMAT RawBLOB"))
+        .hasMessageContaining("one column");
   }
 
   /** The head and the body of an answer's first four megabytes. */

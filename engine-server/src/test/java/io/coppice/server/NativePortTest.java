@@ -167,6 +167,8 @@ class NativePortTest {
                         "SELECT log_comment, type FROM system.query_log WHERE log_comment != '' ORDER BY ALL"))
                 .isEqualTo("http\tQueryFinish\nnative\tQueryStart\nnative\tQueryFinish\n"));
     assertThat(ask("SELECT max(client_version_major) FROM system.processes")).startsWith("26");
+    assertThat(ask("SELECT max(client_version_patch), min(port) > 0 FROM system.processes"))
+        .isEqualTo("2\t1\n");
   }
 
   @Test

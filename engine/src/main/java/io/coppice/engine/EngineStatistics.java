@@ -2,6 +2,8 @@ package io.coppice.engine;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.check.Internal;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.StatementUsage;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -33,7 +35,13 @@ public final class EngineStatistics {
    *
    * @param lastMillis when it last did, since 1970
    */
-  public record ErrorCount(ErrorCode code, long count, long lastMillis, String lastMessage) {}
+  public record ErrorCount(
+      ErrorCode code, long count, long lastMillis, String lastMessage, String lastQueryId) {
+    /** Without the id of a server's statement. */
+    public ErrorCount(ErrorCode code, long count, long lastMillis, String lastMessage) {
+      this(code, count, lastMillis, lastMessage, "");
+    }
+  }
 
   @Internal
   public EngineStatistics(TimeSource time) {
@@ -46,6 +54,7 @@ public final class EngineStatistics {
   /** Counts something. */
   public void count(Event event, long times) {
     events.get(event).add(times);
+    Cancellation.currentUsage().ifPresent(usage -> usage.count(event.text(), times));
   }
 
   /** The counter of an event, for code that does not know the engine. */
@@ -63,9 +72,15 @@ public final class EngineStatistics {
   public synchronized void failed(EngineException error) {
     errors.merge(
         error.code(),
-        new ErrorCount(error.code(), 1, time.wallMillis(), String.valueOf(error.getMessage())),
+        new ErrorCount(
+            error.code(),
+            1,
+            time.wallMillis(),
+            String.valueOf(error.getMessage()),
+            StatementUsage.currentQueryId()),
         (before, now) ->
-            new ErrorCount(now.code, before.count + 1, now.lastMillis, now.lastMessage));
+            new ErrorCount(
+                now.code, before.count + 1, now.lastMillis, now.lastMessage, now.lastQueryId));
   }
 
   /** The errors that happened, in the order of their codes in {@link ErrorCode}. */

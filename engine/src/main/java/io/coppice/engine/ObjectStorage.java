@@ -134,11 +134,17 @@ public final class ObjectStorage {
 
   /** Empties all cache disks: SYSTEM DROP FILESYSTEM CACHE. */
   public void clearCaches() {
-    for (StorageDisk disk : disks.all()) {
-      if (disk.objects().map(ObjectDisk::store).orElse(null) instanceof CachedStore cache) {
-        cache.clear();
-      }
-    }
+    caches().forEach(CachedStore::clear);
+  }
+
+  /** The stores of all cache disks. */
+  @Internal
+  public List<CachedStore> caches() {
+    return disks.all().stream()
+        .flatMap(disk -> disk.objects().map(ObjectDisk::store).stream())
+        .filter(CachedStore.class::isInstance)
+        .map(CachedStore.class::cast)
+        .toList();
   }
 
   /**

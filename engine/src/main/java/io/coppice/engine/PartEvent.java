@@ -27,8 +27,9 @@ public record PartEvent(
     Optional<Merge> merge,
     String disk,
     Optional<Move> move,
-    long uncompressedBytes) {
-  /** An event without the size before compression. */
+    long uncompressedBytes,
+    String queryId) {
+  /** An event without the size before compression, and without the id of a server's statement. */
   public PartEvent(
       Kind kind,
       long atMillis,
@@ -42,7 +43,9 @@ public record PartEvent(
       Optional<Merge> merge,
       String disk,
       Optional<Move> move) {
-    this(kind, atMillis, table, tableUuid, part, compact, path, rows, bytes, merge, disk, move, 0);
+    this(
+        kind, atMillis, table, tableUuid, part, compact, path, rows, bytes, merge, disk, move, 0,
+        "");
   }
 
   /** An event of a part in the data directory. */

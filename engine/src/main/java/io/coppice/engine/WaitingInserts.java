@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -10,9 +11,21 @@ import java.util.List;
  * @param sizes bytes of data of each
  */
 public record WaitingInserts(
-    Table table, String query, String format, long firstMillis, List<Long> sizes) {
+    Table table,
+    String query,
+    String format,
+    long firstMillis,
+    List<Long> sizes,
+    List<String> queryIds) {
+  /** Without the ids of a server's statements. */
+  public WaitingInserts(
+      Table table, String query, String format, long firstMillis, List<Long> sizes) {
+    this(table, query, format, firstMillis, sizes, Collections.nCopies(sizes.size(), ""));
+  }
+
   public WaitingInserts {
     sizes = List.copyOf(sizes);
+    queryIds = List.copyOf(queryIds);
   }
 
   /** Bytes of data of all. */

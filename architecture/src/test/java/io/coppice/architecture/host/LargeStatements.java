@@ -116,7 +116,7 @@ final class LargeStatements {
 
   static List<String> ofFormats(Path directory) {
     return Stream.of(DataFormat.values())
-        .filter(DataFormat::output)
+        .filter(format -> format.output() && format != DataFormat.RAW_BLOB)
         .map(
             format -> {
               String file =

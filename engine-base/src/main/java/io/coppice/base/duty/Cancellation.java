@@ -1,5 +1,6 @@
 package io.coppice.base.duty;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -42,6 +43,8 @@ public final class Cancellation {
   private volatile Runnable wake = () -> {};
 
   private Optional<Cancellation> parent = Optional.empty();
+
+  private volatile Optional<StatementUsage> usage = Optional.empty();
 
   /** The work since the last check. Threads that race on it only move a check. */
   private long steps;
@@ -116,7 +119,9 @@ public final class Cancellation {
   /** As {@link #finishing}, for work that the statement's cancellation does not end either. */
   public static Binding shield() {
     Binding finishing = finishing();
-    Binding bound = new Cancellation().bind();
+    Cancellation own = new Cancellation();
+    own.usage = currentUsage();
+    Binding bound = own.bind();
     return () -> {
       bound.close();
       finishing.close();
@@ -151,6 +156,7 @@ public final class Cancellation {
   public Cancellation child() {
     Cancellation child = new Cancellation();
     child.parent = Optional.of(this);
+    child.usage = usage;
     return child;
   }
 
@@ -158,7 +164,32 @@ public final class Cancellation {
   public Binding bind() {
     Cancellation before = BOUND.get();
     BOUND.set(this);
-    return () -> BOUND.set(before);
+    Optional<StatementUsage> entered = usage.filter(StatementUsage::enter);
+    return () -> {
+      BOUND.set(before);
+      entered.ifPresent(StatementUsage::leave);
+    };
+  }
+
+  /** Sets where it and its later children record their threads and events. */
+  @Internal
+  public void recordIn(Optional<StatementUsage> record) {
+    usage = record;
+    if (BOUND.get() == this) {
+      record.ifPresent(StatementUsage::enter);
+    }
+  }
+
+  @Internal
+  public Optional<StatementUsage> usage() {
+    return usage;
+  }
+
+  /** The usage of the statement to which this thread is bound. */
+  @Internal
+  public static Optional<StatementUsage> currentUsage() {
+    Cancellation bound = BOUND.get();
+    return bound == null ? Optional.empty() : bound.usage;
   }
 
   /**

@@ -17,6 +17,7 @@ import io.coppice.rowformat.write.MarkdownWriter;
 import io.coppice.rowformat.write.NativeBatches;
 import io.coppice.rowformat.write.NullWriter;
 import io.coppice.rowformat.write.PrettyWriter;
+import io.coppice.rowformat.write.RawBlobWriter;
 import io.coppice.rowformat.write.RowBinaryWriter;
 import io.coppice.rowformat.write.SeparatedWriter;
 import io.coppice.rowformat.write.SqlInsertWriter;
@@ -175,6 +176,7 @@ public interface BatchWriter extends AutoCloseable {
               "format %s is for input; to write, use RowBinary",
               format);
       case VALUES -> new ValuesWriter(out, schema, options);
+      case RAW_BLOB -> new RawBlobWriter(out, schema, options);
       case SQL_INSERT -> new SqlInsertWriter(out, schema, options);
       case MARKDOWN -> new MarkdownWriter(out, schema, options);
       case VERTICAL -> new VerticalWriter(out, schema, options);

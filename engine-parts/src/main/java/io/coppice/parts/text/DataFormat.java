@@ -157,7 +157,9 @@ public enum DataFormat {
   CUSTOM_SEPARATED_WITH_NAMES_AND_TYPES(
       Family.OTHER, Head.TYPES, Use.BOTH, "CustomSeparatedWithNamesAndTypes"),
   /** Each line is the value of a row's one column of the type String. */
-  LINE_AS_STRING(Family.OTHER, Head.NONE, Use.IN, "LineAsString");
+  LINE_AS_STRING(Family.OTHER, Head.NONE, Use.IN, "LineAsString"),
+  /** The bytes of one column of the type String, with nothing between the rows. */
+  RAW_BLOB(Family.BINARY, Head.NONE, Use.OUT, "RawBLOB");
 
   /** Formats that are handled alike. */
   @Internal
@@ -243,6 +245,24 @@ public enum DataFormat {
           JSON_COLUMNS ->
           true;
       default -> false;
+    };
+  }
+
+  /** Whether several threads can print one result. */
+  @Internal
+  public boolean printsOnThreads() {
+    return switch (this) {
+      case NULL,
+          NATIVE,
+          ARROW,
+          ARROW_STREAM,
+          PARQUET,
+          JSON_COLUMNS,
+          JSON_COMPACT_COLUMNS,
+          JSON_COLUMNS_WITH_METADATA,
+          VERTICAL ->
+          false;
+      default -> output() && family != Family.PRETTY;
     };
   }
 

@@ -2,6 +2,7 @@ package io.coppice.rowformat.write;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.parts.column.IndexedVector;
+import io.coppice.parts.column.Vectors;
 import io.coppice.parts.text.TextBuffer;
 import io.coppice.parts.text.ValueText;
 import java.util.List;
@@ -45,6 +46,11 @@ final class PrintedColumns {
 
   static PrintedColumns of(VectorSchemaRoot batch) {
     return new PrintedColumns(IndexedVector.of(batch));
+  }
+
+  boolean isNull(int column, int row) {
+    Printed known = dictionaries[column];
+    return Vectors.isNull(vectors[column], known == null ? row : known.places[row]);
   }
 
   /** Appends a value. All calls for a column give the same form of text. */

@@ -34,7 +34,7 @@ class TextPeerTest {
   private static final List<DataFormat> FORMATS =
       Arrays.stream(DataFormat.values())
           .filter(format -> format != DataFormat.ARROW && format != DataFormat.ARROW_STREAM)
-          .filter(format -> format.output() && !format.wholeFile())
+          .filter(format -> format.output() && !format.wholeFile() && format != DataFormat.RAW_BLOB)
           .toList();
 
   @TempDir Path directory;

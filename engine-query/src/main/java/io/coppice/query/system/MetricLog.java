@@ -1,6 +1,7 @@
 package io.coppice.query.system;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.object.CachedStore;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Event;
 import io.coppice.engine.MergeInfo;
@@ -74,6 +75,12 @@ public final class MetricLog {
     Map<String, Long> events = system.events();
     for (Event event : Event.values()) {
       events.put(event.text(), engine.statistics().count(event));
+    }
+    for (CachedStore cache : engine.objectStorage().caches()) {
+      CachedStore.Usage usage = cache.usage();
+      events.merge("CachedReadBufferReadFromCacheBytes", usage.hitBytes(), Long::sum);
+      events.merge("CachedReadBufferReadFromSourceBytes", usage.missBytes(), Long::sum);
+      columns.merge("CurrentMetric_FilesystemCacheSize", usage.sizeBytes(), Long::sum);
     }
     events.forEach(
         (name, total) ->

@@ -2,6 +2,7 @@ package io.coppice.query.system;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.StatementUsage;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -84,7 +85,8 @@ public final class ProcessList {
       int revision,
       int distributedDepth,
       long major,
-      long minor) {
+      long minor,
+      Details details) {
     /** A client that tells no version. */
     public Client(
         String httpMethod,
@@ -93,7 +95,16 @@ public final class ProcessList {
         String forwardedFor,
         int revision,
         int distributedDepth) {
-      this(httpMethod, agent, referer, forwardedFor, revision, distributedDepth, 0, 0);
+      this(
+          httpMethod,
+          agent,
+          referer,
+          forwardedFor,
+          revision,
+          distributedDepth,
+          0,
+          0,
+          Details.of(0, ""));
     }
 
     public Client {
@@ -112,7 +123,29 @@ public final class ProcessList {
           .set("client_revision", revision)
           .set("client_version_major", Long.toUnsignedString(major))
           .set("client_version_minor", Long.toUnsignedString(minor))
+          .set("client_version_patch", Long.toUnsignedString(details.patch()))
+          .set("port", details.port())
+          .set("quota_key", details.quotaKey())
+          .set("os_user", details.osUser())
+          .set("client_hostname", details.host())
+          .set("client_agent", details.agent())
           .set("distributed_depth", distributedDepth);
+    }
+  }
+
+  /** A client's port, and what it says of itself. */
+  public record Details(
+      int port, String quotaKey, String osUser, String host, String agent, long patch) {
+    public Details {
+      quotaKey = cut(quotaKey);
+      osUser = cut(osUser);
+      host = cut(host);
+      agent = cut(agent);
+    }
+
+    /** All that HTTP tells. */
+    public static Details of(int port, String quotaKey) {
+      return new Details(port, quotaKey, "", "", "", 0);
     }
   }
 
@@ -249,6 +282,7 @@ public final class ProcessList {
       counts = last;
       client = Optional.empty(); // the log does not show it
       settings = Map.of();
+      cancellation.recordIn(Optional.empty());
       synchronized (ProcessList.this) {
         end = new End(elapsedMillis(), code, cut(message));
         running.remove(origin.id());
@@ -289,20 +323,8 @@ public final class ProcessList {
     }
 
     private SystemRow runningRow() {
-      Counts now = counts;
       SystemRow row =
-          row(now)
-              .counts(
-                  "ProfileEvents",
-                  Map.of(
-                      "SelectedRows",
-                      now.readRows(),
-                      "SelectedBytes",
-                      now.readBytes(),
-                      "InsertedRows",
-                      now.writtenRows(),
-                      "InsertedBytes",
-                      now.writtenBytes()))
+          row(counts)
               .set("elapsed", elapsedMillis() / 1e3)
               .set("is_cancelled", cancellation.cancelled())
               .set("total_rows_approx", totalRows)
@@ -312,9 +334,17 @@ public final class ProcessList {
           (name, value) ->
               texts.put(name, cut(Secrets.maskSetting(name, SettingType.text(value)))));
       row.texts("Settings", texts);
+      cancellation
+          .usage()
+          .ifPresent(
+              usage ->
+                  row.counts("ProfileEvents", usage.events())
+                      .numbers("thread_ids", usage.threadIds())
+                      .set("peak_threads_usage", usage.peakThreads()));
       client.ifPresent(sender -> sender.addTo(row));
       return origin.initialId().equals(origin.id())
           ? row.set("initial_address", origin.address())
+              .set("initial_port", client.map(sender -> sender.details().port()))
           : row;
     }
 
@@ -382,6 +412,7 @@ public final class ProcessList {
           "query %s is running; wait for it, or KILL QUERY",
           origin.id());
     }
+    cancellation.recordIn(Optional.of(new StatementUsage(origin.id())));
     return statement;
   }
 

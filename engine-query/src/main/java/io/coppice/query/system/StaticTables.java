@@ -84,6 +84,7 @@ final class StaticTables {
               .set("supports_append", format.output() && format.canAppend())
               .set("supports_random_access", format.input() && format.wholeFile())
               .set("supports_parallel_parsing", format.parsesOnThreads())
+              .set("supports_parallel_formatting", format.printsOnThreads())
               .set("has_schema_inference", format.hasStructure())
               .set("supports_subsets_of_columns", format.namesItsColumns())
               .set("content_type", format.contentType())

@@ -56,7 +56,7 @@ final class StatisticsTables {
               .set("format", waiting.format())
               .micros("first_update", waiting.firstMillis())
               .set("total_bytes", waiting.totalBytes())
-              .set("entries.query_id", waiting.sizes().stream().map(size -> "").toList())
+              .set("entries.query_id", waiting.queryIds())
               .numbers("entries.bytes", waiting.sizes()));
     }
     return rows;
@@ -70,6 +70,7 @@ final class StatisticsTables {
               .set("name", error.code().name())
               .set("code", error.code().number())
               .set("value", error.count())
+              .set("query_id", error.lastQueryId())
               .time("last_error_time", error.lastMillis())
               .set("last_error_message", Secrets.mask(error.lastMessage())));
     }
@@ -156,6 +157,8 @@ final class StatisticsTables {
         .counts(
             "ProfileEvents",
             Map.of(
+                "MergeSourceParts",
+                (long) merge.sources().size(),
                 "MergedRows",
                 merge.rowsRead(),
                 "MergedUncompressedBytes",
@@ -326,6 +329,7 @@ final class StatisticsTables {
       SystemRow row =
           new SystemRow()
               .set("hostname", host)
+              .set("query_id", event.queryId())
               .set("event_type", event.kind().text())
               .set("merge_reason", "NotAMerge")
               .set("merge_algorithm", "Undecided")

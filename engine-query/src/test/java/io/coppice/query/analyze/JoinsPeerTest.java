@@ -97,7 +97,8 @@ class JoinsPeerTest {
     try (ChdbPeer peer = ChdbPeer.start();
         Engine engine = Engine.open(directory)) {
       for (DataFormat format : DataFormat.values()) {
-        if (format.output() && !format.text().matches("(Native|RowBinary|Arrow|Parquet).*")) {
+        if (format.output()
+            && !format.text().matches("(Native|RowBinary|Arrow|Parquet|RawBLOB).*")) {
           // A line of progress has the elapsed time.
           String progress = "\n\\{\"progress\".*";
           assertThat(

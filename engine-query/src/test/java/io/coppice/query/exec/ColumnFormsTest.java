@@ -349,7 +349,10 @@ class ColumnFormsTest {
   @Test
   void everyFormatWritesTheBytesOfVectors() throws IOException {
     Random random = new Random(Seeds.seed());
-    List<DataFormat> formats = Stream.of(DataFormat.values()).filter(DataFormat::output).toList();
+    List<DataFormat> formats =
+        Stream.of(DataFormat.values())
+            .filter(format -> format.output() && format != DataFormat.RAW_BLOB)
+            .toList();
     Set<DataFormat> written = new HashSet<>();
     forEachForm(
         random,

@@ -198,6 +198,7 @@ class ThreadsPropertyTest {
     String query = "SELECT id, word, x, [v, NULL] AS a FROM parts WHERE id % 7 = 0";
     for (DataFormat format : DataFormat.values()) {
       if (format.output()
+          && format != DataFormat.RAW_BLOB
           && !format
               .text()
               .startsWith("Pretty")) { // tables are slow to draw, and are drawn on one thread

@@ -191,7 +191,14 @@ final class RequestParameters {
         header("Referer").orElse(""),
         header("X-Forwarded-For").orElse(""),
         0,
-        0);
+        0,
+        0,
+        0,
+        ProcessList.Details.of(Request.getRemotePort(request), quotaKey().orElse("")));
+  }
+
+  private Optional<String> quotaKey() {
+    return either("quota_key", "X-ClickHouse-Quota");
   }
 
   /** Where the request comes from, as an IPv6. */
@@ -263,7 +270,7 @@ final class RequestParameters {
 
   /** Gives a session the roles and settings of the URL, and the external tables. */
   void configure(Session session) throws IOException {
-    either("quota_key", "X-ClickHouse-Quota").ifPresent(session::quotaKey);
+    quotaKey().ifPresent(session::quotaKey);
     if (!roles.isEmpty()) {
       session.execute(new AccessStatement.SetRole(Optional.of(Members.of(roles)))).close();
     }

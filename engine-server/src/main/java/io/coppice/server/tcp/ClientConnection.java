@@ -33,7 +33,7 @@ import io.coppice.server.listen.Port;
 import java.io.EOFException;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
-import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,7 +62,7 @@ final class ClientConnection implements AutoCloseable {
   private static final String BY_SECRET = " INTERSERVER SECRET ";
 
   private final Connection connection;
-  private final InetAddress from;
+  private final InetSocketAddress from;
   private final Admission admission;
 
   /** Of the tables whose status was asked for since the last statement. */
@@ -87,7 +87,8 @@ final class ClientConnection implements AutoCloseable {
       Connection connection,
       ClientHello hello,
       Account user,
-      InetAddress from,
+      InetSocketAddress from,
+      String quotaKey,
       Session session,
       BufferAllocator allocator) {
     int revision() {
@@ -97,7 +98,7 @@ final class ClientConnection implements AutoCloseable {
 
   private ClientConnection(
       Connection connection,
-      InetAddress from,
+      InetSocketAddress from,
       Admission admission,
       TcpSettings settings,
       BufferAllocator allocator) {
@@ -118,7 +119,7 @@ final class ClientConnection implements AutoCloseable {
       BufferAllocator allocator =
           admission.engine().allocator().newChildAllocator("connection", 0, Long.MAX_VALUE);
       owned.add(allocator);
-      InetAddress from = socket.socket().getInetAddress();
+      InetSocketAddress from = (InetSocketAddress) socket.getRemoteAddress();
       Connection connection =
           Connection.accepted(socket, port.tls(), Timeouts.of(LOGIN_TIME), allocator);
       return new ClientConnection(connection, from, admission, settings, allocator);
@@ -150,7 +151,7 @@ final class ClientConnection implements AutoCloseable {
       }
     } catch (IOException e) {
       if (!(e instanceof EOFException)) {
-        LOG.log(Level.DEBUG, "the connection from " + from.getHostAddress() + " has ended: " + e);
+        LOG.log(Level.DEBUG, "the connection from " + from.getHostString() + " has ended: " + e);
       }
     } finally {
       counted.ifPresent(UserLimits.OpenSession::close);
@@ -179,7 +180,8 @@ final class ClientConnection implements AutoCloseable {
           "a cluster's secret is not supported; give the replica a user and a password");
     }
     Account user =
-        admission.login(hello.user().isEmpty() ? "default" : hello.user(), hello.password(), from);
+        admission.login(
+            hello.user().isEmpty() ? "default" : hello.user(), hello.password(), from.getAddress());
     Session session = admission.session(user);
     counted = Optional.of(session.open());
     // Drivers send the name default unasked, also for a user who has no grant there.
@@ -192,9 +194,10 @@ final class ClientConnection implements AutoCloseable {
             .filter(id -> !id.isEmpty())
             .orElse("UTC");
     connection.send(ServerHello.ofCoppice(hello.revision(), zone, "coppice").packet());
-    session.quotaKey(hello.readQuotaKey(connection.reader()));
+    String quotaKey = hello.readQuotaKey(connection.reader());
+    session.quotaKey(quotaKey);
     loggedIn = true;
-    return new Client(admission, connection, hello, user, from, session, allocator);
+    return new Client(admission, connection, hello, user, from, quotaKey, session, allocator);
   }
 
   private void answer(Client client) throws IOException {

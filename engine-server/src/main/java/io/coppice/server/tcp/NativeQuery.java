@@ -281,10 +281,11 @@ final class NativeQuery implements AutoCloseable {
         new ProcessList.Origin(
             caller.queryId(),
             caller.user(),
-            Admission.address(client.from()),
+            Admission.address(client.from().getAddress()),
             database,
             text,
             Admission.queryId(Optional.of(initialId.isEmpty() ? caller.queryId() : initialId)));
+    ClientInfo.Program program = packet.client().program();
     ProcessList.Client sender =
         new ProcessList.Client(
             "",
@@ -294,7 +295,14 @@ final class NativeQuery implements AutoCloseable {
             client.revision(),
             caller.distributedDepth(),
             client.hello().major(),
-            client.hello().minor());
+            client.hello().minor(),
+            new ProcessList.Details(
+                client.from().getPort(),
+                client.quotaKey(),
+                program.osUser(),
+                program.host(),
+                program.agent(),
+                program.patch()));
     listed = Optional.of(caller.server().processes().begin(origin, cancellation).from(sender));
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.engine.batch;
 
+import io.coppice.base.duty.StatementUsage;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.AsyncInsertSettings;
@@ -54,7 +55,19 @@ public final class AsyncInsertBatch {
       Optional<String> token,
       CompletableFuture<InsertResult> result,
       Optional<String> alias,
-      List<SplitClaim> claims) {
+      List<SplitClaim> claims,
+      String queryId) {
+    /** An insert of this thread's statement. */
+    public Entry(
+        List<VectorSchemaRoot> batches,
+        long sizeBytes,
+        Optional<String> token,
+        CompletableFuture<InsertResult> result,
+        Optional<String> alias,
+        List<SplitClaim> claims) {
+      this(batches, sizeBytes, token, result, alias, claims, StatementUsage.currentQueryId());
+    }
+
     /** An insert without an alias. */
     public Entry(
         List<VectorSchemaRoot> batches,
@@ -145,7 +158,8 @@ public final class AsyncInsertBatch {
         key.query(),
         key.format(),
         firstMillis,
-        entries.stream().map(Entry::sizeBytes).toList());
+        entries.stream().map(Entry::sizeBytes).toList(),
+        entries.stream().map(Entry::queryId).toList());
   }
 
   /** Writes all, and tells each insert what became of it. */

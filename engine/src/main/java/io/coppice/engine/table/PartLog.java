@@ -1,5 +1,6 @@
 package io.coppice.engine.table;
 
+import io.coppice.base.duty.StatementUsage;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -111,7 +112,8 @@ public final class PartLog implements PartSet.Listener {
             merge,
             disk.disk().name(),
             move,
-            PartSizes.uncompressed(part.loaded().get())));
+            PartSizes.uncompressed(part.loaded().get()),
+            StatementUsage.currentQueryId()));
   }
 
   private PartEvent.Merge described(MergeInfo info, Optional<EngineException> failure) {
