@@ -59,7 +59,13 @@ public enum Threshold {
   PLAN_FEW_JOINED_ROWS(10_000, 0, 32),
 
   /** More tables are joined as written, because the search takes cubic time. */
-  PLAN_ORDERED_TABLES(24, 2, 3),
+  PLAN_ORDERED_TABLES(80, 2, 4),
+  /** IN builds a set of so many rows without looking whether a join costs less. */
+  PLAN_SET_ROWS(50_000, 0, 16),
+  /** The most granules that are read for an estimate. */
+  PLAN_SAMPLED_GRANULES(10, 2, 6),
+  /** A join is grouped early if it adds strings with more values to the keys. */
+  PLAN_EARLY_GROUPS(2048, 0, 2),
 
   /** A higher limit does not choose its rows before it reads their other columns. */
   PLAN_TOP_ROWS(10_000, 1, 16),

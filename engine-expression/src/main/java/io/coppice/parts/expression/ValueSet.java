@@ -71,6 +71,7 @@ public final class ValueSet implements QueryBody {
   private long spilledRows;
 
   private volatile boolean spilled;
+  private volatile boolean hiddenFromIndexes;
 
   /** Whether the overflow has rows that {@link #own} lacks. Only a lookup or a count adds them. */
   private boolean ownIsIncomplete;
@@ -143,6 +144,12 @@ public final class ValueSet implements QueryBody {
   public ValueSet spillingTo(Overflow given) {
     overflow = given;
     return this;
+  }
+
+  /** Says that no index can use the set, so that no ranges are made to cover it. */
+  @Internal
+  public void hideFromIndexes() {
+    hiddenFromIndexes = true;
   }
 
   /** Whether some members are on disk. */
@@ -328,7 +335,9 @@ public final class ValueSet implements QueryBody {
   public Optional<Expression> covering(Expression subject, ExpressionCompiler compiler) {
     boolean tuple = type.isTuple();
     List<Expression> sides = tuple ? subject.keyElements() : List.of(subject);
-    if (hasSpilled() || sides.size() != (type instanceof TupleType of ? of.elements().size() : 1)) {
+    if (hasSpilled()
+        || hiddenFromIndexes
+        || sides.size() != (type instanceof TupleType of ? of.elements().size() : 1)) {
       return Optional.empty();
     }
     List<Expression> conditions = new ArrayList<>();

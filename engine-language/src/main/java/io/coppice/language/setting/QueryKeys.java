@@ -137,6 +137,11 @@ public final class QueryKeys {
           true,
           "Conditions and limits move into subqueries, views and the operands of a UNION, and their"
               + " unused columns are not computed.");
+  public static final SettingKey<Boolean> USE_STATISTICS =
+      KEYS.flag(
+          "use_statistics",
+          true,
+          "The plan of a join follows a sample of its tables' rows, and not only their sizes.");
   public static final SettingKey<Boolean> ENABLE_JOIN_RUNTIME_FILTERS =
       KEYS.flag(
           "enable_join_runtime_filters",

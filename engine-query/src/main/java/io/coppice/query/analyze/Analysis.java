@@ -31,6 +31,7 @@ public final class Analysis implements AutoCloseable {
   private final List<PlanNode> repeated = new ArrayList<>();
 
   private Optional<TableLookups> lookups = Optional.empty();
+  private boolean usesValues;
 
   /**
    * @param explaining whether the plan will only be printed
@@ -81,6 +82,15 @@ public final class Analysis implements AutoCloseable {
     return lookups;
   }
 
+  /** Notes that the plan is right only for the present constants of its conditions. */
+  void useValues() {
+    usesValues = true;
+  }
+
+  boolean usesValues() {
+    return usesValues;
+  }
+
   boolean explaining() {
     return explaining;
   }
@@ -118,6 +128,8 @@ public final class Analysis implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    Closing.all(() -> Closing.all(owned), inner ? () -> {} : shared);
+    List<AutoCloseable> all = List.copyOf(owned);
+    owned.clear(); // that of a subquery may be closed by its rows and by the query around it
+    Closing.all(() -> Closing.all(all), inner ? () -> {} : shared);
   }
 }

@@ -45,6 +45,7 @@ import io.coppice.query.clause.WindowPlan;
 import io.coppice.query.exec.ColumnNames;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Needed;
+import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.shard.Trees;
 import java.io.IOException;
@@ -255,7 +256,7 @@ public final class NameResolver {
   }
 
   /** Resolves a subquery in the scope of its place. */
-  private Expression scoped(Subquery subquery, Supplier<Expression> resolver) {
+  private <T> T scoped(Subquery subquery, Supplier<T> resolver) {
     Set<String> around = Set.copyOf(bound.keySet());
     appliedParameters
         .getOrDefault(subquery, List.of())
@@ -942,6 +943,12 @@ public final class NameResolver {
           chosen);
     }
     return chosen;
+  }
+
+  /** See {@link Subqueries#analysedAhead}. */
+  Optional<PlanNode> analysedAhead(Subquery subquery) {
+    subqueries.dependOnStatement();
+    return scoped(subquery, () -> subqueries.analysedAhead(subquery));
   }
 
   /** The set after IN, if it is a query or a table. */

@@ -32,6 +32,7 @@ final class PlanCache {
    * is planned again. If the two plans differ in nothing but these values, they become parameters of the plan.
    * A value that a rule has used, as the 3 of row_number() OVER (…) <= 3, makes the plans differ in more.
    * Of two such bounds the rule uses the smaller, and the plan does not show which, so neither becomes a parameter.
+   * A plan has no parameters if a value has emptied a branch or made an outer join an inner one.
    */
   private static final long MAX_BYTES = Math.min(16L << 20, Heap.budgetBytes() / 64);
   private static final long MAX_ENTRY_BYTES = MAX_BYTES / 8;
@@ -162,7 +163,7 @@ final class PlanCache {
                 all.get(),
                 functions,
                 (int) sizeBytes);
-        plans.put(key, kept == null ? entry : kept.with(entry));
+        plans.put(key, kept == null || analysis.usesValues() ? entry : kept.with(entry));
       }
     }
     return plan;

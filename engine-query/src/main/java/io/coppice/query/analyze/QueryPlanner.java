@@ -209,10 +209,15 @@ public final class QueryPlanner {
 
   /** The rows of a subquery in an expression of another query; the caller closes them. */
   Rows planSubquery(Query.Body body, Analysis around) throws IOException {
+    return planSubquery(around.ofSubquery(), analysis -> analyze(body, analysis));
+  }
+
+  /** As the other form, with the subquery's own analysis, which is taken over. */
+  Rows planSubquery(Analysis own, Analyzer analyzer) throws IOException {
     return open(
-        around.ofSubquery(),
+        own,
         analysis -> {
-          PlanNode plan = optimized(body, analysis);
+          PlanNode plan = optimized(analyzer.analyze(analysis), analysis);
           if (QueryKeys.QUERY_PLAN_ENABLE_OPTIMIZATIONS.in(context.settings())) {
             keepGroups(plan, analysis);
           }
@@ -288,7 +293,10 @@ public final class QueryPlanner {
 
   private PlanNode optimized(PlanNode analyzed, Analysis analysis) {
     return Optimizer.optimize(
-        QuerySource.expanded(analyzed, analysis), context.settings(), context::compiler);
+        QuerySource.expanded(analyzed, analysis),
+        context.settings(),
+        context::compiler,
+        analysis::useValues);
   }
 
   /** The logical plan of a query. */

@@ -2,6 +2,7 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -15,6 +16,7 @@ import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.search.Searches;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.ArrayExpansions;
+import io.coppice.query.clause.InSubqueries;
 import io.coppice.query.clause.JoinedRelation;
 import io.coppice.query.clause.KeyTypes;
 import io.coppice.query.clause.RandomColumns;
@@ -241,9 +243,15 @@ final class SelectAnalyzer {
       rows = first(from);
       names.correlate(Optional.of(correlations));
     }
+    InSubqueries.Joined joined =
+        randomPrewhere.isPresent() || !items.stream().allMatch(Effects::isRepeatable)
+            ? new InSubqueries.Joined(rows, select.where())
+            : new InSubqueries(context, new NamesOfIn(names, subqueries, correlations))
+                .of(rows, select.where());
+    rows = joined.rows();
     Optional<Expression> where =
         PlanNode.Filter.both(
-            PlanNode.Filter.both(sampled, randomPrewhere), condition(select.where(), "WHERE"));
+            PlanNode.Filter.both(sampled, randomPrewhere), condition(joined.where(), "WHERE"));
     SelectClauses clauses = clauses(items);
     boolean grouped =
         !select.groupBy().isEmpty()
@@ -289,6 +297,29 @@ final class SelectAnalyzer {
     }
     PlanNode computed = steps.finish();
     return result(computed, steps.clauses(), itemNames());
+  }
+
+  private record NamesOfIn(NameResolver names, Subqueries subqueries, Correlations correlations)
+      implements InSubqueries.Names {
+    @Override
+    public Expression resolve(Expression written) {
+      return names.resolve(written);
+    }
+
+    @Override
+    public Optional<PlanNode> analysedAhead(Expression.Subquery subquery) {
+      return names.analysedAhead(subquery);
+    }
+
+    @Override
+    public boolean takeAnalysed(PlanNode plan) {
+      return subqueries.takeAnalysed(plan);
+    }
+
+    @Override
+    public boolean isCorrelated(Expression resolved) {
+      return correlations.in(resolved);
+    }
   }
 
   /** Adds the steps from the items to LIMIT. */

@@ -37,6 +37,7 @@ import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.SetOverflow;
 import io.coppice.query.physical.MeasuredRows;
+import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.profile.Meter;
 import io.coppice.query.shard.Trees;
@@ -68,6 +69,11 @@ public final class Subqueries implements AutoCloseable {
   private QueryPlanner planner;
   private final Map<Map.Entry<Expression, SubqueryScope>, Expression> done = new HashMap<>();
   private final Map<Expression, Expression> drawn = new HashMap<>();
+
+  /** The queries behind IN that are analysed and have not run. */
+  private final Map<Map.Entry<Expression, SubqueryScope>, Analysed> ahead = new HashMap<>();
+
+  private record Analysed(PlanNode plan, Analysis analysis) {}
 
   /** Told apart by identity: two queries may give equal sets. */
   private final List<Expression> sets = new ArrayList<>();
@@ -158,7 +164,7 @@ public final class Subqueries implements AutoCloseable {
   }
 
   /** Runs a subquery in its scope. */
-  Expression in(SubqueryScope place, Supplier<Expression> run) {
+  <T> T in(SubqueryScope place, Supplier<T> run) {
     SubqueryScope before = scope;
     scope = place;
     try {
@@ -432,10 +438,46 @@ public final class Subqueries implements AutoCloseable {
         key,
         meter -> meter.set(key),
         () -> {
-          try (Rows rows = rows(planner(), (Query.Body) subquery.body())) {
+          Analysed known = ahead.remove(Map.<Expression, SubqueryScope>entry(subquery, scope));
+          try (Rows rows =
+              known == null
+                  ? rows(planner(), (Query.Body) subquery.body())
+                  : planner().planSubquery(known.analysis(), any -> known.plan())) {
             return set(rows, subject);
           }
         });
+  }
+
+  /**
+   * Analyses the query of an IN, so that a join may take its place. Otherwise {@link #set} runs
+   * that plan.
+   *
+   * @return empty if it is correlated, has run, or may share its groups with other subqueries
+   */
+  Optional<PlanNode> analysedAhead(Subquery subquery) {
+    Map.Entry<Expression, SubqueryScope> key = Map.entry(subquery, scope);
+    if (owner.isEmpty()
+        || ahead.containsKey(key)
+        || done.keySet().stream().anyMatch(one -> one.getKey().children().contains(subquery))) {
+      return Optional.empty();
+    }
+    Analysis inner = owner.get().ofSubquery();
+    owner.get().hold(inner);
+    try {
+      PlanNode plan = planner().analyze((Query.Body) subquery.body(), inner);
+      ahead.put(key, new Analysed(plan, inner));
+      return Optional.of(plan).filter(any -> inner.repeated().isEmpty());
+    } catch (OuterNames.Correlated e) {
+      return Optional.empty();
+    } catch (IOException e) {
+      throw failed(e);
+    }
+  }
+
+  /** Takes a plan of {@link #analysedAhead} for a join; false if a set has used it meanwhile. */
+  @SuppressWarnings("ReferenceEquality") // each analysis gives a plan of its own
+  boolean takeAnalysed(PlanNode plan) {
+    return ahead.values().removeIf(one -> one.plan() == plan);
   }
 
   /** A resolved IN with constants or a query, under {@code transform_null_in}. */

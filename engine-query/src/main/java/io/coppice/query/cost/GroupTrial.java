@@ -34,6 +34,16 @@ public final class GroupTrial {
         leading && Threshold.GROUP_MANY.isExceededBy(inputRows) && !isLong(inputRows) ? 0 : BATCHES;
   }
 
+  private GroupTrial() {
+    this.toleratedGroups = Long.MAX_VALUE;
+    this.batch = BATCHES;
+  }
+
+  /** A trial that any number of groups passes. */
+  public static GroupTrial lenient() {
+    return new GroupTrial();
+  }
+
   /** Whether the runs of an input are long enough to repay larger tables. */
   private static boolean isLong(long inputRows) {
     return Threshold.GROUP_MANY.isExceededBy(inputRows / INPUT_ROWS_OF_GROUP);

@@ -148,12 +148,19 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
     return handOver();
   }
 
+  /**
+   * Partitions would take each row once for each grouping set, so subtotals go on while they fit.
+   */
+  private GroupTrial trial(long inputRows, boolean leading) {
+    return subtotals == null ? new GroupTrial(inputRows, leading) : GroupTrial.lenient();
+  }
+
   private boolean isMemoryShort() {
     return limitBytes < RunReader.UNMEASURED_RUN_BYTES;
   }
 
   private void addBatches() throws IOException {
-    try (GroupingSink sink = new GroupingSink(newStates(), new GroupTrial(0, false), this);
+    try (GroupingSink sink = new GroupingSink(newStates(), trial(0, false), this);
         BatchMemory memory = new BatchMemory(resources.allocator())) {
       while (rows.next()) {
         sink.addColumns(rows.columnBatch(memory));
@@ -172,15 +179,14 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
    * judged lets a fixed number of later ones begin, whatever the number of threads.
    */
   private boolean mergeRuns(RunSource runs, Workers workers) throws IOException {
-    boolean large = grouping.keyed() && Threshold.GROUP_MANY.isExceededBy(expectedRows);
+    boolean large =
+        grouping.keyed() && subtotals == null && Threshold.GROUP_MANY.isExceededBy(expectedRows);
     try (RunReader<GroupingSink> reader =
         RunReader.numbering(
             runs,
             run ->
                 new GroupingSink(
-                    runStates(),
-                    new GroupTrial(expectedRows, grouping.keyed() && run < TRIAL_RUNS),
-                    this),
+                    runStates(), trial(expectedRows, grouping.keyed() && run < TRIAL_RUNS), this),
             GroupingSink::endBatch,
             workers,
             resources.read().cancellation())) {
@@ -329,7 +335,8 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
   @Override
   public boolean isTooLarge(GroupStates states, long grownBytes) {
     if (expectedRows < 0) {
-      return Threshold.GROUP_MANY.isExceededBy(states.count()) || !fits(states, limitBytes / 4);
+      return (subtotals == null && Threshold.GROUP_MANY.isExceededBy(states.count()))
+          || !fits(states, limitBytes / 4);
     }
     return runBytes.addAndGet(grownBytes) > limitOfSet() / 2 || !fits(states, limitBytes / 8);
   }

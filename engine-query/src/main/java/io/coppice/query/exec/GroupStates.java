@@ -164,7 +164,8 @@ public final class GroupStates implements BatchSink {
     }
   }
 
-  private int[] groupsOfStates(Block keys) {
+  /** The group of each row of keys. New groups get their states from {@link #merge}. */
+  int[] groupsOfStates(Block keys) {
     try {
       return groups.ofScattered(keys.open(memory), keys.rows(), memory);
     } finally {

@@ -1,15 +1,19 @@
 package io.coppice.query.exec;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.ColumnBuffer;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.DefaultValues;
+import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.TypedExpression;
 import io.coppice.parts.expression.Values;
 import io.coppice.query.profile.Meter;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.apache.arrow.memory.BufferAllocator;
@@ -22,6 +26,9 @@ import org.apache.arrow.memory.BufferAllocator;
  * <p>Immutable; any thread may use it.
  */
 public final class Subtotals {
+
+  /** A set's groups come from the smallest of so many sets before it that has its keys. */
+  private static final int MAX_KEPT_LEVELS = 16;
 
   private final Grouping finest;
   private final Grouping all;
@@ -100,9 +107,23 @@ public final class Subtotals {
       meter.gaveUnread(groups.rowCount() * sets.size());
       states.use(resources, spareBytes);
       Block keys = groups.keys();
+      int[] each = Selection.fillWithAll(Heap.ints(keys.rows()), keys.rows());
+      Level finestLevel = new Level(List.of(), each, each, 0);
+      Deque<Level> recent = new ArrayDeque<>();
       for (int set = 0; keys.rows() > 0 && set < sets.size(); set++) {
         resources.read().refuseIfCancelled();
-        states.add(keysOf(set, keys), groups);
+        Level finer = finestLevel;
+        for (Level known : recent) {
+          if (known.members.length < finer.members.length
+              && known.keys.containsAll(sets.get(set))) {
+            finer = known;
+          }
+        }
+        recent.addFirst(level(set, finer, keys, states));
+        states.merge(groups, recent.getFirst().groups);
+        if (recent.size() > MAX_KEPT_LEVELS) {
+          recent.removeLast();
+        }
       }
       done = true;
       return states;
@@ -112,6 +133,36 @@ public final class Subtotals {
         states.close();
       }
     }
+  }
+
+  /**
+   * The groups of one set.
+   *
+   * @param members one of the finest groups for each of them
+   * @param groups the number of the group of each finest one
+   * @param first the least of those numbers
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Level(List<Integer> keys, int[] members, int[] groups, int first) {}
+
+  /** Adds the groups of a set. It looks up only one key for each group of a finer set. */
+  private Level level(int set, Level finer, Block finestKeys, GroupStates to) {
+    int first = to.count();
+    int count = finer.members.length;
+    int[] ofFiner =
+        to.groupsOfStates(
+            keysOf(
+                set,
+                count == finestKeys.rows()
+                    ? finestKeys
+                    : finestKeys.take(finer.members, 0, count)));
+    int[] members = Heap.ints(to.count() - first);
+    int[] groups = Heap.ints(finestKeys.rows());
+    for (int i = 0; i < groups.length; i++) {
+      groups[i] = ofFiner[finer.groups[i] - finer.first];
+      members[groups[i] - first] = i;
+    }
+    return new Level(sets.get(set), members, groups, first);
   }
 
   /** The keys of a set, defaults for the others, and the number of the set. */

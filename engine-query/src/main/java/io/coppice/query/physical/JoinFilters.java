@@ -10,21 +10,25 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Join;
 import io.coppice.language.type.DataType;
-import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.expression.ValueSet;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.SetOperand;
 import io.coppice.query.context.SetSubject;
+import io.coppice.query.cost.ValueSpread;
 import io.coppice.query.exec.JoinSpec;
 import io.coppice.query.exec.JoinTable;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.plan.Estimates;
 import io.coppice.query.plan.JoinCondition;
 import io.coppice.query.plan.PlanNode;
+import io.coppice.query.plan.Plans;
 import io.coppice.query.plan.ProbedRead;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,17 +39,29 @@ import java.util.Set;
  * Lets the keys of the side of a join that is held in memory choose what the other side reads. Such
  * a join is built before the tables of its other side are opened.
  *
- * <p>Indexes get the keys, or the least and the greatest of many. Rows are tested only if a filter
- * has left few keys. Confined to the thread that opens one plan.
+ * <p>Indexes get the keys, or the least and the greatest of many. Rows are tested only if the keys
+ * drop many, and by the strictest keys first. Confined to the thread that opens one plan.
  */
 final class JoinFilters {
   private static final long MAX_MEMBER_BYTES = 4 << 20;
 
-  /** Rows are tested if a filter leaves one in so many keys at most. */
-  private static final int MIN_SELECTIVITY = 5;
+  /** Rows are tested if no greater share of them is expected to pass. */
+  private static final double MAX_SHARE = 0.4;
+
+  /** Putting a key into a set costs about as much as testing so many rows saves. */
+  private static final int MIN_ROWS_OF_KEY = 8;
+
+  /** So many keys are constants for the indexes of a table of any size. */
+  private static final int FEW_CONSTANTS = 16;
+
+  /** Stands for the number of constants where no index has the key. */
+  private static final long NO_INDEX = -1;
+
+  /** A condition for a read, and about the share of rows that pass it. */
+  private record Test(Expression condition, double share) {}
 
   private final Context context;
-  private final Map<PlanNode.Read, List<Expression>> conditions = new IdentityHashMap<>();
+  private final Map<PlanNode.Read, List<Test>> conditions = new IdentityHashMap<>();
   private final Set<PlanNode> excluded = Collections.newSetFromMap(new IdentityHashMap<>());
   private boolean enabled;
   private int setCount;
@@ -73,8 +89,8 @@ final class JoinFilters {
   /** A read with the conditions that joins have for it. */
   PlanNode.Read applied(PlanNode.Read read) {
     Optional<Expression> where = read.where();
-    for (Expression condition : conditions.getOrDefault(read, List.of())) {
-      where = PlanNode.Filter.both(where, Optional.of(condition));
+    for (Test test : conditions.getOrDefault(read, List.of())) {
+      where = PlanNode.Filter.both(where, Optional.of(test.condition()));
     }
     return where.equals(read.where())
         ? read
@@ -88,66 +104,111 @@ final class JoinFilters {
     if (!enabled || spec.keepsUnmatched(Join.Kind.LEFT)) {
       return;
     }
-    double allRows = ProbedRead.rowsWithoutFilters(join.right());
+    boolean filtered = ProbedRead.isFiltered(join.right()) || reach(join.right());
     for (int i = 0; i < spec.keys().size(); i++) {
       JoinSpec.Key key = spec.keys().get(i);
       OutputColumn stored = spec.stored().get(key.right());
-      if (key.nullSafe() || !isExact(stored.type().bare())) {
+      if (key.nullSafe() || !ProbedRead.isExact(stored.type().bare())) {
         continue;
       }
       List<ProbedRead> reads =
           ProbedRead.of(join.left(), condition.keys().get(i).left()).stream()
               .filter(one -> !excluded.contains(one.read()))
-              .filter(one -> one.isIndexed() || allRows > 0 && one.testsRows())
+              .filter(
+                  one ->
+                      one.isIndexed()
+                          || (filtered || join.strictness() == Join.Strictness.SEMI)
+                              && one.testsRows())
               .filter(one -> typeOf(one).bare().equals(stored.type().bare()))
               .toList();
       if (!reads.isEmpty()) {
         table.build();
         if (!table.hasSpilled()) {
-          add(reads, table, key.right(), table.rows() <= allRows / MIN_SELECTIVITY);
+          add(
+              reads,
+              table,
+              key.right(),
+              filtered || join.strictness() == Join.Strictness.SEMI
+                  ? Optional.of(join.right())
+                  : Optional.empty());
         }
       }
     }
   }
 
-  /** Whether IN and comparisons take the same values for equal as a join does. */
-  private static boolean isExact(DataType type) {
-    return type.isNativeInteger()
-        || type.isDateOrDate32()
-        || type.isDateTime()
-        || type == PlainType.STRING
-        || type == PlainType.UUID;
+  /** Whether the keys of a join filter a read below a node. */
+  boolean reach(PlanNode node) {
+    return !conditions.isEmpty()
+        && Plans.has(
+            node, one -> one instanceof PlanNode.Read read && conditions.containsKey(read));
   }
 
   private DataType typeOf(ProbedRead probed) {
     return context.compiler(probed.read().source().types()).typeOf(probed.key());
   }
 
-  private void add(List<ProbedRead> reads, JoinTable table, int column, boolean selective) {
-    List<ProbedRead> served =
-        reads.stream().filter(one -> one.isIndexed() || selective && one.testsRows()).toList();
-    if (served.isEmpty()) {
-      return;
-    }
+  /**
+   * @param selective the side that is held, if it may lack many keys
+   */
+  private void add(
+      List<ProbedRead> reads, JoinTable table, int column, Optional<PlanNode> selective) {
     CompactColumn keys = table.column(column);
     OutputColumn stored = table.spec().stored().get(column);
-    if (!Threshold.JOIN_FILTER_MEMBERS.isExceededBy(table.rows())
-        && keys.flatBytes() <= MAX_MEMBER_BYTES) {
-      Optional<Expression> members = members(stored, keys, table.rows());
-      for (ProbedRead read : served) {
-        Expression test =
-            members
-                .<Expression>map(set -> FunctionCall.of("in", read.key(), set))
-                .orElse(Literal.IntegerLiteral.of(0));
-        add(read, test, members.isEmpty() || selective && read.testsRows());
+    if (Threshold.JOIN_FILTER_MEMBERS.isExceededBy(table.rows())
+        || keys.flatBytes() > MAX_MEMBER_BYTES) {
+      addBounds(reads.stream().filter(ProbedRead::isIndexed).toList(), table, column);
+      return;
+    }
+    Map<Long, Optional<Expression>> sets = new HashMap<>();
+    for (ProbedRead read : reads) {
+      double share =
+          selective.isPresent() && read.testsRows() ? share(read, table, keys, selective.get()) : 1;
+      if (share <= MAX_SHARE || read.isIndexed()) {
+        // An index takes about as long for a constant as a scan for a granule.
+        long maxConstants =
+            read.isIndexed()
+                ? Threshold.SET_SHORT_LIST_MEMBERS.cap(Math.max(FEW_CONSTANTS, read.granuleCount()))
+                : NO_INDEX;
+        Optional<Expression> test =
+            sets.computeIfAbsent(maxConstants, max -> members(stored, keys, table.rows(), max))
+                .map(set -> FunctionCall.of("in", read.key(), set));
+        add(read, test.orElse(Literal.IntegerLiteral.of(0)), test.isEmpty() ? 0 : share);
       }
-    } else if (keys.values().nulls() == null) {
-      Expression low = constant(keys, table.extreme(column, false), stored.type());
-      Expression high = constant(keys, table.extreme(column, true), stored.type());
-      for (ProbedRead read : served) {
-        add(read, FunctionCall.of("greaterOrEquals", read.key(), low), false);
-        add(read, FunctionCall.of("lessOrEquals", read.key(), high), false);
-      }
+    }
+  }
+
+  /** About the share of a read's rows that have one of some keys; 1 if a test cannot pay. */
+  private static double share(ProbedRead read, JoinTable table, CompactColumn keys, PlanNode side) {
+    if (table.rows() == 0) {
+      return 0;
+    }
+    if (table.rows() > Estimates.largestTable(read.read()) / MIN_ROWS_OF_KEY) {
+      return 1;
+    }
+    // A few granules that an index leaves are read sooner than a sample.
+    return (read.isIndexed() && table.rows() <= FEW_CONSTANTS
+            ? Optional.<ValueSpread>empty()
+            : read.spread())
+        .map(
+            all ->
+                all.countWithin(keys.values(), table.rows())
+                    / table.rows()
+                    * table.keyCount()
+                    / all.distinct())
+        .orElseGet(() -> table.keyCount() / ProbedRead.rowsWithoutFilters(side));
+  }
+
+  private void addBounds(List<ProbedRead> reads, JoinTable table, int column) {
+    CompactColumn keys = table.column(column);
+    if (reads.isEmpty() || keys.values().nulls() != null) {
+      return;
+    }
+    DataType type = table.spec().stored().get(column).type();
+    Expression low = constant(keys, table.extreme(column, false), type);
+    Expression high = constant(keys, table.extreme(column, true), type);
+    for (ProbedRead read : reads) {
+      add(read, FunctionCall.of("greaterOrEquals", read.key(), low), 1);
+      add(read, FunctionCall.of("lessOrEquals", read.key(), high), 1);
     }
   }
 
@@ -155,18 +216,22 @@ final class JoinFilters {
     return ConstantExpressions.typed(keys.take(new int[] {row}, 1).values(), 0, type);
   }
 
-  private void add(ProbedRead to, Expression condition, boolean forRows) {
-    conditions
-        .computeIfAbsent(to.read(), any -> new ArrayList<>())
-        .add(forRows ? condition : Hints.forIndexes(condition));
+  private void add(ProbedRead to, Expression condition, double share) {
+    List<Test> tests = conditions.computeIfAbsent(to.read(), any -> new ArrayList<>());
+    tests.add(new Test(share <= MAX_SHARE ? condition : Hints.forIndexes(condition), share));
+    tests.sort(Comparator.comparingDouble(Test::share));
   }
 
   /** The right side of IN for the first keys of a column; empty if all are NULL. */
-  private Optional<Expression> members(OutputColumn column, CompactColumn keys, int rows) {
+  private Optional<Expression> members(
+      OutputColumn column, CompactColumn keys, int rows, long maxConstants) {
+    boolean indexed = maxConstants != NO_INDEX;
     ValueSet set = new ValueSet("_join" + ++setCount, List.of(column.type()), bytes -> {});
+    if (!indexed) {
+      set.hideFromIndexes();
+    }
     SetOperand operand =
-        new SetOperand(
-            set, List.of(column), Threshold.SET_SHORT_LIST_MEMBERS.size(), SetSubject.OF_SAME_TYPE);
+        new SetOperand(set, List.of(column), maxConstants, SetSubject.OF_SAME_TYPE);
     try (BatchMemory memory = new BatchMemory(context.allocator())) {
       operand.add(List.of(keys.open(0, rows, column.type(), memory)), rows);
     }

@@ -43,6 +43,7 @@ import io.coppice.query.exec.UnionRows;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.RepeatedGroups;
+import io.coppice.query.plan.RepeatedRows;
 import io.coppice.query.plan.Source;
 import io.coppice.query.profile.Meter;
 import io.coppice.query.source.RowsSource;
@@ -58,6 +59,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Builds the operators of a logical plan. It decides nothing that EXPLAIN shows. */
 public final class PhysicalPlanner {
@@ -77,6 +79,9 @@ public final class PhysicalPlanner {
   /** The aggregation that each use of a repeated one reads, and the rows of those that are open. */
   private Map<PlanNode, PlanNode.Aggregate> origins = Map.of();
 
+  /** The same for joins and windows, whose uses may also run by themselves. */
+  private Map<PlanNode, PlanNode> rowOrigins = Map.of();
+
   private final Map<PlanNode, SharedRows> shared = new IdentityHashMap<>();
 
   private final KeptGroups earlier;
@@ -93,7 +98,7 @@ public final class PhysicalPlanner {
     this.context = context;
     this.meters = new PlanMeters(context);
     this.filters = new JoinFilters(context);
-    this.pipelines = new PipelinePlanner(context, meters, filters, this::rows);
+    this.pipelines = new PipelinePlanner(context, meters, filters, this::rows, this::sharesRows);
   }
 
   /** The rows of a plan; the caller closes them. */
@@ -107,6 +112,7 @@ public final class PhysicalPlanner {
       if (QueryKeys.QUERY_PLAN_ENABLE_OPTIMIZATIONS.in(context.settings())) {
         origins = RepeatedGroups.of(plan);
         origins.keySet().forEach(filters::exclude);
+        rowOrigins = RepeatedRows.of(plan, origins);
       }
       Rows rows = rows(plan);
       return new QueryRows(rows, () -> hasTotals() ? totals(plan) : rows.totals(), held(), limited);
@@ -233,7 +239,34 @@ public final class PhysicalPlanner {
     }
   }
 
+  /** A use runs by itself if a LIMIT or the keys of a join can spare some of its work. */
+  private boolean sharesRows(PlanNode use) {
+    PlanNode origin = rowOrigins.get(use);
+    return origin != null
+        && (shared.containsKey(origin)
+            || Stream.of(use, origin)
+                .noneMatch(one -> demands.mayEndEarly(one) || filters.reach(one)));
+  }
+
+  @SuppressWarnings("ReferenceEquality") // each use is a node of its own
+  private Rows sharedRows(PlanNode use) throws IOException {
+    PlanNode origin = rowOrigins.get(use);
+    if (!shared.containsKey(origin)) {
+      int uses = (int) rowOrigins.values().stream().filter(one -> one == origin).count();
+      GroupResources resources = context.groupResources();
+      rowOrigins.remove(origin); // so that it is computed
+      shared.put(origin, new SharedRows(rows(origin), uses, resources));
+      rowOrigins.put(origin, origin);
+    }
+    Meter meter = use == origin ? Meter.NONE : meters.of(use);
+    meter.note("Rows of an earlier use");
+    return MeasuredRows.of(shared.get(origin).open(use.columns()), meter);
+  }
+
   private Rows rows(PlanNode node) throws IOException {
+    if (sharesRows(node)) {
+      return sharedRows(node);
+    }
     Meter meter = meters.of(node);
     try (Meter.Span span = meter.enter()) {
       // A pipeline measures its own operators.

@@ -33,6 +33,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 
@@ -43,12 +44,21 @@ final class PipelinePlanner {
   private final Inputs inputs;
   private final JoinFilters filters;
 
+  /** Whether the rows of a node are kept for several uses. */
+  private final Predicate<PlanNode> shared;
+
   /** Opens the nodes that are no part of a pipeline. */
   interface Inputs {
     Rows open(PlanNode node) throws IOException;
   }
 
-  PipelinePlanner(Context context, PlanMeters meters, JoinFilters filters, Inputs inputs) {
+  PipelinePlanner(
+      Context context,
+      PlanMeters meters,
+      JoinFilters filters,
+      Inputs inputs,
+      Predicate<PlanNode> shared) {
+    this.shared = shared;
     this.filters = filters;
     this.context = context;
     this.meters = meters;
@@ -84,7 +94,7 @@ final class PipelinePlanner {
     if (node instanceof PlanNode.Read read && read.order().isEmpty()) {
       return new Pipeline(context, filters.applied(read), meters.source(read));
     }
-    if (!streams(node)) {
+    if (!streams(node) || shared.test(node)) {
       Source rows = new RowsSource(context, inputs.open(node), Optional.empty());
       return new Pipeline(context, PlanNode.Read.of(rows, ""), rows);
     }

@@ -2,6 +2,7 @@ package io.coppice.query.physical;
 
 import io.coppice.query.context.Context;
 import io.coppice.query.explain.PlanStep;
+import io.coppice.query.plan.Estimates;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Source;
 import io.coppice.query.profile.Meter;
@@ -14,6 +15,7 @@ import java.util.Map;
  */
 final class PlanMeters {
   private final Context context;
+  private final Estimates estimates = new Estimates();
 
   /** Told apart by identity, because two nodes may be equal. */
   private Map<PlanNode, Meter> meters = Map.of();
@@ -36,6 +38,7 @@ final class PlanMeters {
     PlanNode node = OperatorSteps.operator(given);
     Meter meter = parent.input(key, step.title(), step.details());
     meters.putIfAbsent(node, meter);
+    meter.expect(estimates.rows(node));
     if (node instanceof PlanNode.Exchange && !context.access().readsAll()) {
       meter.conceal(); // the shards read with all rights
     }

@@ -66,6 +66,9 @@ final class ProfileExplanation {
     if (own.runCount() != parentRunCount) {
       details.add("Runs: " + own.runCount());
     }
+    if (!Double.isNaN(own.estimatedRows())) {
+      details.add("Estimated rows: " + Math.round(own.estimatedRows()));
+    }
     if (own.threadCount() == 0) {
       details.add("Not run");
     } else {

@@ -33,7 +33,7 @@ final class FilterMoves {
   /** Whether this is the pass for searches. It takes along the conditions beside them. */
   private final boolean searching;
 
-  private final JoinRewrite joins = new JoinRewrite(this);
+  private final JoinRewrite joins;
 
   /** Which conditions leave the SELECT in which they are written. */
   enum Reach {
@@ -43,18 +43,19 @@ final class FilterMoves {
     ALL
   }
 
-  FilterMoves(Reach reach) {
-    this(reach, false);
+  FilterMoves(Reach reach, Planning planning) {
+    this(reach, false, planning);
   }
 
-  private FilterMoves(Reach reach, boolean searching) {
+  private FilterMoves(Reach reach, boolean searching, Planning planning) {
+    this.joins = new JoinRewrite(this, planning, reach != Reach.NONE);
     this.reach = reach;
     this.searching = searching;
   }
 
   /** The pass that moves searches as far as a table or a join. */
-  static FilterMoves ofSearches(Reach reach) {
-    return new FilterMoves(reach, true);
+  static FilterMoves ofSearches(Reach reach, Planning planning) {
+    return new FilterMoves(reach, true, planning);
   }
 
   /** A plan with all its conditions moved. */

@@ -79,6 +79,11 @@ public final class Guards {
         && condition.children().stream().anyMatch(within(right));
   }
 
+  /** Whether a join may compute a part of a condition for all rows of a side, and fail by that. */
+  public boolean isRiskyKey(Expression condition) {
+    return Expressions.any(condition, part -> equatesColumns(part) && canFail(part));
+  }
+
   private boolean equatesColumns(Expression condition) {
     return condition instanceof FunctionCall call
         && (call.name().equals("equals") || call.name().equals("isNotDistinctFrom"))

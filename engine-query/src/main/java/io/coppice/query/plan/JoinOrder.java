@@ -12,7 +12,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -25,8 +24,7 @@ import java.util.stream.Stream;
 
 /**
  * Orders a tree of inner and cross joins. Of all pairs of inputs that an equality connects, it
- * joins the pair with the smallest estimated result, until one input is left. A key is taken to
- * have as many values as the smallest table with that key has rows.
+ * joins the pair with the smallest estimated result, until one input is left.
  *
  * <p>Where a size is unknown, or all tables but the first are small, the written order stays as far
  * as it needs no cross join. Used once.
@@ -55,18 +53,22 @@ final class JoinOrder {
 
   private final IdentityHashMap<Expression, Set<String>> columnsOf = new IdentityHashMap<>();
 
-  /** The unfiltered rows of the table of each column. */
-  private final Map<String, Double> tableRows = new HashMap<>();
+  private final Estimates estimates;
+
+  /** The cost of joining each input with a later one. */
+  private final IdentityHashMap<Input, IdentityHashMap<Input, Double>> costs =
+      new IdentityHashMap<>();
 
   /**
    * Some tables, joined.
    *
    * @param largest the unfiltered rows of the largest of them
    */
-  private record Input(PlanNode node, Set<String> columns, double rows, double largest) {}
+  private record Input(PlanNode node, Set<String> columns, double largest) {}
 
   private JoinOrder(JoinRewrite rewrite, Map<String, DataType> types) {
     this.rewrite = rewrite;
+    this.estimates = rewrite.planning.estimates();
     this.types = types;
     this.guards = new Guards(types);
   }
@@ -108,7 +110,7 @@ final class JoinOrder {
     leaves.forEach(leaf -> inputs.add(input(leaf)));
     boolean free =
         !Threshold.PLAN_ORDERED_TABLES.isExceededBy(inputs.size())
-            && inputs.stream().noneMatch(one -> Double.isNaN(one.rows()))
+            && inputs.stream().noneMatch(one -> Double.isNaN(one.largest()))
             && inputs.stream()
                 .skip(1)
                 .anyMatch(one -> Threshold.PLAN_FEW_JOINED_ROWS.isExceededBy((long) one.largest()));
@@ -176,9 +178,7 @@ final class JoinOrder {
           .ifPresent(own::add);
     }
     PlanNode node = rewrite.pushed(leaf, own);
-    double all = Math.max(1, Estimates.unfiltered(node));
-    columns.forEach(column -> tableRows.put(column, all));
-    return new Input(node, columns, Math.max(1, Estimates.rows(node)), all);
+    return new Input(node, columns, Math.max(1, Estimates.unfiltered(node)));
   }
 
   /** Removes some conditions, and returns them. */
@@ -194,13 +194,13 @@ final class JoinOrder {
     double least = Double.POSITIVE_INFINITY;
     for (int a = 0; a < (free ? inputs.size() : 1); a++) {
       for (int b = a + 1; b < inputs.size(); b++) {
-        Cancellation.spend(1L + equal.size());
-        double keys = keyCount(inputs.get(a), inputs.get(b));
-        double rows = free ? inputs.get(a).rows() * inputs.get(b).rows() / Math.max(1, keys) : 1;
+        Input one = inputs.get(a);
         double cost =
-            keys == 0
-                ? rows * Float.MAX_VALUE
-                : hasFreeKey(inputs.get(a), inputs.get(b)) ? rows : rows * GUARDED_COST;
+            inputs.size() == 2
+                ? 0
+                : costs
+                    .computeIfAbsent(one, any -> new IdentityHashMap<>())
+                    .computeIfAbsent(inputs.get(b), other -> cost(one, other, free));
         if (cost < least) {
           least = cost;
           first = a;
@@ -210,24 +210,40 @@ final class JoinOrder {
     }
     Input b = inputs.remove(second);
     Input a = inputs.get(first);
-    inputs.set(first, free && b.rows() > a.rows() ? joined(b, a) : joined(a, b));
+    inputs.set(first, free && weight(b, a) > weight(a, b) ? joined(b, a) : joined(a, b));
   }
 
-  /** How many values the keys between two inputs have; 0 if there are no keys. */
-  private double keyCount(Input a, Input b) {
-    double smaller = Math.min(a.largest(), b.largest());
-    double count = 0;
+  /** The cost of holding an input. The keys of a held side spare more of a larger table. */
+  private double weight(Input held, Input other) {
+    return estimates.rows(held.node()) * (held.largest() > other.largest() ? 2 : 1);
+  }
+
+  private double cost(Input a, Input b, boolean free) {
+    Cancellation.spend(1L + equal.size());
+    List<Estimates.Key> keys = new ArrayList<>();
     for (Set<String> set : equal) {
       if (connects(set, a, b)) {
-        count = Math.max(1, count) * set.stream().mapToDouble(tableRows::get).min().orElseThrow();
+        keys.add(new Estimates.Key(member(set, a), member(set, b)));
       }
     }
-    if (count == 0) {
-      return conditions.stream().anyMatch(one -> isKey(Hints.prefiltered(one).orElse(one), a, b))
-          ? smaller
-          : 0;
+    boolean keyed = !keys.isEmpty();
+    for (int i = 0; !keyed && i < conditions.size(); i++) {
+      Expression condition = Hints.prefiltered(conditions.get(i)).orElse(conditions.get(i));
+      if (isKey(condition, a, b)) {
+        keyed = true;
+        keys.add(
+            estimates
+                .key(condition, a.node(), b.node())
+                .orElse(new Estimates.Key(condition, condition)));
+      }
     }
-    return Math.min(count, smaller);
+    double pairs = free ? estimates.pairs(a.node(), b.node(), keys) : 1;
+    double rows = Double.isNaN(pairs) ? Math.max(a.largest(), b.largest()) : Math.max(1, pairs);
+    return !keyed ? rows * Float.MAX_VALUE : hasFreeKey(a, b) ? rows : rows * GUARDED_COST;
+  }
+
+  private static Identifier member(Set<String> set, Input input) {
+    return Identifier.of(set.stream().filter(input.columns()::contains).findFirst().orElseThrow());
   }
 
   private boolean isKey(Expression condition, Input a, Input b) {
@@ -253,7 +269,7 @@ final class JoinOrder {
   }
 
   private Input joined(Input left, Input right) {
-    double rows = Math.max(1, left.rows() * right.rows() / Math.max(1, keyCount(left, right)));
+
     Set<String> columns = new HashSet<>(left.columns());
     columns.addAll(right.columns());
     List<Expression> on = new ArrayList<>();
@@ -287,7 +303,6 @@ final class JoinOrder {
             right.node(),
             guards.withoutGuardedKeys(on, written, left.columns(), right.columns())),
         columns,
-        rows,
         Math.max(left.largest(), right.largest()));
   }
 }

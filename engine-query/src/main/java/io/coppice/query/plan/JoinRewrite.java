@@ -28,12 +28,20 @@ import java.util.stream.Stream;
  * smaller side of a join the one that is held in memory. It works from the root down.
  */
 public final class JoinRewrite {
+  private static final int MIN_GROUPS_OF_KEY = 16;
+
   private final FilterMoves others;
+  final Planning planning;
+
+  /** Whether outer joins may change their kinds and places. */
+  final boolean movesOuterJoins;
 
   /**
    * @param others takes the conditions on at the nodes that join nothing
    */
-  JoinRewrite(FilterMoves others) {
+  JoinRewrite(FilterMoves others, Planning planning, boolean movesOuterJoins) {
+    this.planning = planning;
+    this.movesOuterJoins = movesOuterJoins;
     this.others = others;
   }
 
@@ -58,6 +66,23 @@ public final class JoinRewrite {
     if (node.dependsOnRowOrder()) {
       return filtered(node.withInputs(others::of), conditions);
     }
+    if (!movesOuterJoins || !OuterJoins.occurIn(node)) {
+      return below(node, conditions);
+    }
+    Map<String, DataType> before = node.types();
+    PlanNode narrow = new OuterJoins(planning, new Guards(before)).narrowed(node, conditions);
+    Map<String, DataType> after = narrow.types();
+    return after.entrySet().containsAll(before.entrySet())
+        ? below(narrow, conditions)
+        : new PlanNode.Compute(
+            below(narrow, OuterJoins.widened(conditions, before, after)),
+            node.columns(),
+            Passage.identifiers(node).stream()
+                .map(one -> OuterJoins.widened(one, before, after))
+                .toList());
+  }
+
+  private PlanNode below(PlanNode node, List<Expression> conditions) {
     List<Expression> above = new ArrayList<>(conditions);
     PlanNode result;
     if (node instanceof PlanNode.Compute compute) {
@@ -66,14 +91,68 @@ public final class JoinRewrite {
       List<Expression> below = take(above, node.types(), names(arrays.kept()), !arrays.left());
       result = arrays.withInputs(input -> pushed(input, below));
     } else if (JoinOrder.reorders(node)) {
-      return JoinOrder.of(this, node, conditions);
+      return movesOuterJoins && OuterJoins.occurIn(node)
+          ? innerJoinsFirst(node, conditions)
+          : JoinOrder.of(this, node, conditions);
     } else {
       result = belowJoin((PlanNode.Join) node, above);
     }
     return filtered(result, above);
   }
 
-  static PlanNode filtered(PlanNode node, List<Expression> conditions) {
+  /**
+   * Puts a large LEFT JOIN behind the inner joins that do not need it, since they may drop rows.
+   */
+  private PlanNode innerJoinsFirst(PlanNode tree, List<Expression> where) {
+    List<PlanNode.Join> late = new ArrayList<>();
+    PlanNode plan = JoinOrder.of(this, withoutLeftJoins(tree, where, late), where);
+    for (PlanNode.Join join : late) {
+      Set<String> right = names(join.right().columns());
+      List<OutputColumn> columns = new ArrayList<>(plan.columns());
+      join.columns().stream().filter(one -> right.contains(one.name())).forEach(columns::add);
+      List<Expression> on = new ArrayList<>(join.conditions());
+      PlanNode side =
+          pushed(
+              join.right(), both(takeOn(join, on, right), implied(where, on, plan, join.right())));
+      plan =
+          holdingSmaller(
+              new PlanNode.Join(plan, side, Kind.LEFT, Strictness.ALL, on, Map.of(), columns),
+              plan,
+              side,
+              on);
+    }
+    return plan;
+  }
+
+  private static PlanNode withoutLeftJoins(
+      PlanNode node, List<Expression> above, List<PlanNode.Join> late) {
+    if (!(node instanceof PlanNode.Join join)) {
+      return node;
+    }
+    if (JoinOrder.reorders(join)) {
+      return PlanNode.Join.inner(
+          withoutLeftJoins(join.left(), both(join.conditions(), above), late),
+          join.right(),
+          join.conditions());
+    }
+    if (join.kind() != Kind.LEFT
+        || join.strictness() != Strictness.ALL
+        || !Threshold.PLAN_FEW_JOINED_ROWS.isExceededBy((long) Estimates.unfiltered(join.right()))
+        || !Needed.columns(above, join.right().types()).isEmpty()
+        || !both(above, join.conditions()).stream().allMatch(Effects::isRepeatable)
+        || !join.conditions().stream()
+            .allMatch(
+                one ->
+                    Expressions.operands("or", one).size() == 1
+                        && new SafeCalls(join.types()).cannotFail(one))) {
+      return node;
+    }
+    late.add(0, join);
+    return withoutLeftJoins(join.left(), above, late);
+  }
+
+  /** A node with a filter over it, unless there are no conditions. */
+  public static PlanNode filtered(PlanNode node, List<Expression> conditions) {
     return Expressions.chain("and", conditions)
         .<PlanNode>map(all -> new PlanNode.Filter(node, all, PlanNode.Filter.Clause.WHERE))
         .orElse(node);
@@ -283,16 +362,32 @@ public final class JoinRewrite {
     }
     List<Expression> conditions =
         filtersSidesFirst(join) ? on : new Guards(all).withoutGuardedKeys(on, written, left, right);
-    PlanNode first = pushed(join.left(), ofLeft);
-    PlanNode second = pushed(join.right(), ofRight);
+    return holdingSmaller(
+        join, pushed(join.left(), ofLeft), pushed(join.right(), ofRight), conditions);
+  }
+
+  /** Whether the keys of few unsorted rows would spare most of an aggregation's work. */
+  private boolean sparesGroups(PlanNode few, PlanNode groups) {
+    return Plans.has(groups, PlanNode.Aggregate.class::isInstance)
+        && InJoin.mayFilter(few)
+        && Estimates.areSampled(groups)
+        && planning.estimates().rows(groups) > MIN_GROUPS_OF_KEY * planning.estimates().rows(few);
+  }
+
+  /** A join of the same kind over other sides, which change places if that pays. */
+  private PlanNode holdingSmaller(
+      PlanNode.Join join, PlanNode first, PlanNode second, List<Expression> conditions) {
+    Kind kind = join.kind();
     // Probing is parallel in a left join only, so a right join must save more.
     double ratio = kind == Kind.LEFT ? 3 : 1;
-    double held = Estimates.rows(second);
+    Estimates estimates = planning.estimates();
     boolean swaps =
         (kind == Kind.LEFT || kind == Kind.RIGHT)
             && join.strictness() != Strictness.ASOF
-            && Threshold.PLAN_FEW_JOINED_ROWS.isExceededBy((long) held)
-            && held > ratio * Estimates.rows(first);
+            && Threshold.PLAN_FEW_JOINED_ROWS.isExceededBy((long) Estimates.unfiltered(second))
+            && (Threshold.PLAN_FEW_JOINED_ROWS.isExceededBy((long) estimates.rows(second))
+                || sparesGroups(first, second))
+            && estimates.rows(second) > ratio * estimates.rows(first);
     return swaps
         ? new PlanNode.Join(
             second,

@@ -9,7 +9,6 @@ import io.coppice.parts.search.TextIndexes;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * Binds the searches of a plan, moves its conditions down, orders its joins and prunes its columns.
@@ -30,7 +29,24 @@ public final class Optimizer {
       PlanNode analyzed,
       Map<String, Literal> settings,
       Function<Map<String, DataType>, ExpressionCompiler> compilers) {
-    return optimize(analyzed, settings, compilers, FilterMoves.Reach.ALL);
+    return optimize(analyzed, settings, compilers, () -> {});
+  }
+
+  /**
+   * The plan that runs, for a caller that may keep it.
+   *
+   * @param usedValues is run if the plan is right only for the present constants of its conditions
+   */
+  public static PlanNode optimize(
+      PlanNode analyzed,
+      Map<String, Literal> settings,
+      Function<Map<String, DataType>, ExpressionCompiler> compilers,
+      Runnable usedValues) {
+    return optimize(
+        analyzed,
+        settings,
+        new Planning(compilers, new Estimates(), usedValues),
+        FilterMoves.Reach.ALL);
   }
 
   /**
@@ -40,17 +56,30 @@ public final class Optimizer {
       PlanNode analyzed,
       Map<String, Literal> settings,
       Function<Map<String, DataType>, ExpressionCompiler> compilers) {
-    return optimize(analyzed, settings, compilers, FilterMoves.Reach.SAFE);
+    return optimize(
+        analyzed,
+        settings,
+        new Planning(compilers, new Estimates(), () -> {}),
+        FilterMoves.Reach.SAFE);
   }
 
   private static PlanNode optimize(
       PlanNode analyzed,
       Map<String, Literal> settings,
-      Function<Map<String, DataType>, ExpressionCompiler> compilers,
+      Planning planning,
       FilterMoves.Reach reach) {
+    Function<Map<String, DataType>, ExpressionCompiler> compilers = planning.compilers();
     boolean across = QueryKeys.QUERY_PLAN_ENABLE_OPTIMIZATIONS.in(settings);
-    PlanNode plan = withReads(analyzed, compilers, reach, across);
-    if (has(plan, node -> node instanceof PlanNode.Exchange || node instanceof PlanNode.Union)) {
+    PlanNode plan = withReads(analyzed, planning, reach, across);
+    if (across && Plans.has(plan, node -> node.inputs().size() > 1)) {
+      plan = rewrite(plan, new EmptyBranches(planning));
+      // The limit would apply to the early groups too.
+      if (LimitKeys.MAX_ROWS_TO_GROUP_BY.in(settings) == 0) {
+        plan = rewrite(plan, new EarlyGroups(planning));
+      }
+    }
+    if (Plans.has(
+        plan, node -> node instanceof PlanNode.Exchange || node instanceof PlanNode.Union)) {
       boolean fromOutside = across && !convertsAnswers(plan);
       plan =
           new TopNPushdown(fromOutside)
@@ -78,6 +107,7 @@ public final class Optimizer {
     }
     plan = new ColumnPruning(across).of(plan);
     if (across) {
+      plan = RepeatedRows.withCommonColumns(plan);
       plan = rewrite(plan, new SortedInputs(new SortedBy(compilers)));
       // The limits of a sort do not apply to a read in order, so they would refuse the new plan.
       if (LimitKeys.MAX_ROWS_TO_SORT.in(settings) == 0
@@ -91,16 +121,14 @@ public final class Optimizer {
 
   /** A plan whose reads have their conditions, and in which planned sources are nodes. */
   private static PlanNode withReads(
-      PlanNode analyzed,
-      Function<Map<String, DataType>, ExpressionCompiler> compilers,
-      FilterMoves.Reach reach,
-      boolean across) {
+      PlanNode analyzed, Planning planning, FilterMoves.Reach reach, boolean across) {
+    Function<Map<String, DataType>, ExpressionCompiler> compilers = planning.compilers();
     PlanNode plan = analyzed;
-    if (has(
+    if (Plans.has(
         plan,
         node ->
             node instanceof PlanNode.Filter filter && TextIndexes.searches(filter.condition()))) {
-      plan = FilterMoves.ofSearches(reach).of(plan);
+      plan = FilterMoves.ofSearches(reach, planning).of(plan);
     }
     plan =
         withoutFailingAliases(
@@ -108,25 +136,27 @@ public final class Optimizer {
     // The conditions of outer queries meet the ALIAS columns only after they have moved.
     plan =
         withoutFailingAliases(
-            new FilterMoves(across ? reach : FilterMoves.Reach.NONE).of(plan), compilers);
+            new FilterMoves(across ? reach : FilterMoves.Reach.NONE, planning).of(plan), compilers);
     ColumnPruning pruning = new ColumnPruning(across);
-    if (across && has(plan, PlanNode.Subquery.class::isInstance)) {
+    if (across && Plans.has(plan, PlanNode.Subquery.class::isInstance)) {
       plan = mergeLayers(pruning.of(rewrite(plan, new NeedlessSorts(compilers))), compilers);
     }
     plan = rewrite(plan, new FilterPushdown());
-    if (!has(plan, Optimizer::isPlanned)) {
+    if (!Plans.has(plan, Optimizer::isPlanned)) {
       return plan;
     }
     plan =
         rewrite(
             pruning.of(plan),
-            node -> isPlanned(node) ? planned((PlanNode.Read) node, compilers, across) : node);
+            node -> isPlanned(node) ? planned((PlanNode.Read) node, planning, across) : node);
     return across ? mergeLayers(plan, compilers) : plan;
   }
 
   private static PlanNode withoutFailingAliases(
       PlanNode plan, Function<Map<String, DataType>, ExpressionCompiler> compilers) {
-    return has(plan, FailingAliases::occurIn) ? rewrite(plan, new FailingAliases(compilers)) : plan;
+    return Plans.has(plan, FailingAliases::occurIn)
+        ? rewrite(plan, new FailingAliases(compilers))
+        : plan;
   }
 
   private static PlanNode mergeLayers(
@@ -139,7 +169,7 @@ public final class Optimizer {
    * the declared types, so their work stays on this server.
    */
   private static boolean convertsAnswers(PlanNode plan) {
-    return has(plan, node -> node instanceof PlanNode.Exchange rows && rows.convertsItems());
+    return Plans.has(plan, node -> node instanceof PlanNode.Exchange rows && rows.convertsItems());
   }
 
   private static boolean isPlanned(PlanNode node) {
@@ -147,18 +177,11 @@ public final class Optimizer {
   }
 
   /** A condition that has reached a read may see all its rows, so it may move on in any form. */
-  private static PlanNode planned(
-      PlanNode.Read read,
-      Function<Map<String, DataType>, ExpressionCompiler> compilers,
-      boolean across) {
+  private static PlanNode planned(PlanNode.Read read, Planning planning, boolean across) {
     read.source().requireReadable(read.names(), read.condition());
     PlanNode plan = read.source().plan(read.names(), read.condition());
     return new PlanNode.Subquery(
-        withReads(plan, compilers, FilterMoves.Reach.ALL, across), List.of());
-  }
-
-  private static boolean has(PlanNode node, Predicate<PlanNode> wanted) {
-    return wanted.test(node) || node.inputs().stream().anyMatch(input -> has(input, wanted));
+        withReads(plan, planning, FilterMoves.Reach.ALL, across), List.of());
   }
 
   private static PlanNode rewrite(PlanNode node, Rule rule) {

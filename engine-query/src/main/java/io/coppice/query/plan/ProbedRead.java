@@ -3,14 +3,19 @@ package io.coppice.query.plan;
 import io.coppice.expression.compile.Effects;
 import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.Join;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.query.cost.ValueSpread;
 import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * A read whose rows reach a join only to be matched by one key. The keys of the other side can then
@@ -50,11 +55,7 @@ public record ProbedRead(PlanNode.Read read, Expression key) {
       return gives(arrays.kept(), key, node) ? of(arrays.input(), key) : List.of();
     }
     if (node instanceof PlanNode.Join join) {
-      boolean inner = join.kind() == Join.Kind.INNER && join.strictness() == Join.Strictness.ALL;
-      if ((inner || join.kind() == Join.Kind.LEFT) && gives(join.left().columns(), key, node)) {
-        return of(join.left(), key);
-      }
-      return inner && gives(join.right().columns(), key, node) ? of(join.right(), key) : List.of();
+      return ofSides(join, key);
     }
     List<Passage> passages = node.inputs().isEmpty() ? List.of() : Passage.through(node);
     List<ProbedRead> reads = new ArrayList<>();
@@ -63,6 +64,48 @@ public record ProbedRead(PlanNode.Read read, Expression key) {
       passages.get(i).below(key, false).ifPresent(inner -> reads.addAll(of(input, inner)));
     }
     return reads;
+  }
+
+  /** Where a join gives only pairs, the column that it equates with the key has the same values. */
+  private static List<ProbedRead> ofSides(PlanNode.Join join, Expression key) {
+    boolean inner = join.kind() == Join.Kind.INNER && join.strictness() == Join.Strictness.ALL;
+    boolean left = gives(join.left().columns(), key, join);
+    PlanNode own = left ? join.left() : join.right();
+    PlanNode other = left ? join.right() : join.left();
+    if (!(inner || join.kind() == (left ? Join.Kind.LEFT : Join.Kind.RIGHT))
+        || !(left || gives(own.columns(), key, join))) {
+      return List.of();
+    }
+    List<ProbedRead> reads = new ArrayList<>(of(own, key));
+    if ((inner || join.strictness() == Join.Strictness.SEMI) && key instanceof Identifier column) {
+      for (Expression condition : join.conditions()) {
+        if (condition instanceof FunctionCall call
+            && call.name().equals("equals")
+            && call.arguments().size() == 2
+            && call.arguments().contains(key)
+            && call.arguments().get(1 - call.arguments().indexOf(key)) instanceof Identifier equal
+            && other.types().containsKey(equal.name())
+            && own.types().containsKey(column.name())
+            && other
+                .types()
+                .get(equal.name())
+                .bare()
+                .equals(own.types().get(column.name()).bare())) {
+          reads.addAll(of(other, equal));
+          break;
+        }
+      }
+    }
+    return reads;
+  }
+
+  /** Whether IN and comparisons take the same values for equal as a join does. */
+  public static boolean isExact(DataType type) {
+    return type.isNativeInteger()
+        || type.isDateOrDate32()
+        || type.isDateTime()
+        || type == PlainType.STRING
+        || type == PlainType.UUID;
   }
 
   private static boolean gives(List<OutputColumn> columns, Expression key, PlanNode above) {
@@ -98,14 +141,31 @@ public record ProbedRead(PlanNode.Read read, Expression key) {
     return new SafeCalls(read.source().types()).cannotFail(key);
   }
 
-  /** About how many rows a side of a join has without its filters; 0 if it has none. */
-  public static double rowsWithoutFilters(PlanNode side) {
-    return isFiltered(side) ? Estimates.unfiltered(side) : 0;
+  /** About how many granules the table has. */
+  public long granuleCount() {
+    return read.source().estimatedRows().orElse(0)
+        / Math.max(1, read.source().storedTable().orElseThrow().settings().indexGranularity());
   }
 
-  private static boolean isFiltered(PlanNode node) {
-    return node instanceof PlanNode.Filter
-        || node instanceof PlanNode.Read read && read.condition().isPresent()
-        || node.inputs().stream().anyMatch(ProbedRead::isFiltered);
+  /** The values of the key in the whole table, if it has statistics. */
+  public Optional<ValueSpread> spread() {
+    return key instanceof Identifier column
+        ? read.source().statistics().flatMap(all -> all.spread(column.name(), Optional.empty()))
+        : Optional.empty();
+  }
+
+  /** About how many rows a side of a join has without its filters. */
+  public static double rowsWithoutFilters(PlanNode side) {
+    return Estimates.unfiltered(side);
+  }
+
+  /** Whether a side of a join has a filter. */
+  public static boolean isFiltered(PlanNode side) {
+    return Plans.has(
+        side,
+        node ->
+            node instanceof PlanNode.Filter
+                || node instanceof PlanNode.Limit
+                || node instanceof PlanNode.Read read && read.condition().isPresent());
   }
 }

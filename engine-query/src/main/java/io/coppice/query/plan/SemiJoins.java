@@ -93,7 +93,7 @@ record SemiJoins(Function<Map<String, DataType>, ExpressionCompiler> compilers) 
         && !hasTotals(input);
   }
 
-  private static boolean hasSpilledSet(Expression expression) {
+  static boolean hasSpilledSet(Expression expression) {
     return Expressions.any(
         expression, part -> ValueSet.of(part).filter(ValueSet::hasSpilled).isPresent());
   }

@@ -7,6 +7,7 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.scan.BatchSink;
 import io.coppice.parts.scan.Runs;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.query.cost.TableStatistics;
 import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -32,6 +33,11 @@ public interface Source extends Relation, AutoCloseable {
   /** About how many rows there are, by which joins are ordered. */
   default OptionalLong estimatedRows() {
     return rowCount();
+  }
+
+  /** Figures from its rows, if they are cheap to get and the user may read all of them. */
+  default Optional<TableStatistics> statistics() {
+    return Optional.empty();
   }
 
   /** Whether another source of the statement is known to give the same rows and values. */

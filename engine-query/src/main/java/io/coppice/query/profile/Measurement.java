@@ -9,6 +9,8 @@ import java.util.List;
  * @param isInput whether its rows go to its parent; false for a subquery in an expression
  * @param isConcealed whether only its rows, bytes and time may be shown
  * @param runCount how often it was planned, as in the steps of a recursive query
+ * @param estimatedRows of its output; NaN if unknown, or if the user may not read all that the
+ *     query reads
  * @param rowCount of its output
  * @param sizeBytes of its output, in Arrow vectors
  * @param nanos during which at least one thread worked for it, without the work of its inputs
@@ -20,6 +22,7 @@ public record Measurement(
     boolean isInput,
     boolean isConcealed,
     int runCount,
+    double estimatedRows,
     long rowCount,
     long sizeBytes,
     long nanos,

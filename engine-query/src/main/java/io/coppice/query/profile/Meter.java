@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -36,7 +37,7 @@ public final class Meter {
   private final Meter parent;
 
   private final String title;
-  private final List<String> details;
+  private List<String> details;
   private final boolean isInput;
   private final Map<Object, Meter> children = new LinkedHashMap<>();
   private final Map<String, ScanMeter> scans = new LinkedHashMap<>();
@@ -46,6 +47,7 @@ public final class Meter {
   private BufferAllocator allocator;
 
   private String setName = "";
+  private double estimatedRows = Double.NaN;
   private int runCount;
   private long rowCount;
   private long sizeBytes;
@@ -113,6 +115,20 @@ public final class Meter {
       child.runCount++;
     }
     return child;
+  }
+
+  /** Adds a line to the details, once. */
+  public synchronized void note(String line) {
+    if (measures() && !details.contains(line)) {
+      details = Stream.concat(details.stream(), Stream.of(line)).toList();
+    }
+  }
+
+  /** Records how many rows the planner expects of one run; NaN if it cannot tell. */
+  public synchronized void expect(double rows) {
+    if (measures()) {
+      estimatedRows = rows;
+    }
   }
 
   /** Records the set that this meter's subquery has given. */
@@ -243,6 +259,7 @@ public final class Meter {
         isInput,
         concealed,
         runCount,
+        profile.conceals() ? Double.NaN : estimatedRows * runCount,
         rowCount,
         sizeBytes,
         busyNanos,

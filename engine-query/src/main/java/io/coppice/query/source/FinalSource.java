@@ -33,6 +33,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Context;
+import io.coppice.query.cost.TableStatistics;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.GroupResources;
 import io.coppice.query.exec.OutputColumn;
@@ -147,6 +148,11 @@ public final class FinalSource implements Source {
   @Override
   public Expression meant(Expression condition) {
     return plain.meant(condition);
+  }
+
+  @Override
+  public Optional<TableStatistics> statistics() {
+    return plain.statistics();
   }
 
   @Override

@@ -28,6 +28,7 @@ import io.coppice.parts.write.Workers;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Context;
 import io.coppice.query.cost.RowCosts;
+import io.coppice.query.cost.TableStatistics;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.FilterRows;
 import io.coppice.query.exec.FixedRows;
@@ -73,6 +74,8 @@ public final class TableSource implements Source {
   private final List<ColumnDefinition> columns;
   private final Map<String, DataType> types = new LinkedHashMap<>();
   private final List<List<String>> qualifiers;
+  private Optional<TableStatistics> statistics = Optional.empty();
+  private boolean askedForStatistics;
 
   public TableSource(Context context, StoredTable table, Optional<String> alias) {
     this.context = context;
@@ -146,6 +149,17 @@ public final class TableSource implements Source {
   @Override
   public OptionalLong estimatedRows() {
     return OptionalLong.of(table.estimatedRows());
+  }
+
+  @Override
+  public Optional<TableStatistics> statistics() {
+    if (!askedForStatistics
+        && QueryKeys.USE_STATISTICS.in(context.settings())
+        && !context.read().checksView()) {
+      statistics = TableSample.of(context, this, table);
+    }
+    askedForStatistics = true;
+    return statistics;
   }
 
   @Override

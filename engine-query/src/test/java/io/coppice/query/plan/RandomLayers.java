@@ -279,6 +279,7 @@ final class RandomLayers {
                 "tag FROM keys WHERE id = " + (number + 1))
             : pick(
                 "id FROM keys",
+                "k FROM t",
                 "id FROM keys WHERE tag = '" + number + "'",
                 "n FROM t WHERE n IS NULL OR n != " + number,
                 "k FROM odd WHERE k IN (SELECT id + " + number + " FROM keys)",
@@ -441,6 +442,12 @@ final class RandomLayers {
             item.column.kind == Kind.INTEGER && random.nextInt(4) == 0
                 ? new Item(pick("toInt32(7)", "toNullable(" + item.sql + ")"), item.column)
                 : item);
+    if (random.nextInt(4) == 0) {
+      return select(
+          all(inner),
+          " FROM (SELECT *, 1 AS branch%s UNION ALL SELECT *, 2%s) AS s WHERE branch = %d"
+              .formatted(from(inner), from(filtered(inner)), 1 + random.nextInt(2)));
+    }
     String operator =
         pick("UNION ALL", "UNION ALL", "UNION DISTINCT", "EXCEPT ALL", "INTERSECT DISTINCT");
     return new Layer(
@@ -471,7 +478,14 @@ final class RandomLayers {
             + right
             + " AS j ON "
             + integer(inner).sql()
-            + " = j.id");
+            + " = j.id"
+            + pick(
+                "",
+                "",
+                "",
+                " WHERE j.tag = '1'",
+                " WHERE j.id < 9",
+                " WHERE " + integer(inner).sql() + " > 0"));
   }
 
   private Layer unnested(Layer inner) {

@@ -93,7 +93,7 @@ class ExplainAnalyzeTest {
               "10003 → 10000"),
           sample(
               PlanNode.SemiJoin.class,
-              "SELECT * FROM (SELECT k FROM d.small WHERE k IN (SELECT k FROM d.big)"
+              "SELECT * FROM (SELECT k FROM d.small WHERE k + 0 IN (SELECT k FROM d.big)"
                   + " SETTINGS max_bytes_before_external_join = 1)",
               "SemiJoin",
               "3 → 3"),
@@ -305,7 +305,7 @@ class ExplainAnalyzeTest {
             "Distinct", "SELECT DISTINCT k FROM d.big",
             "Window", "SELECT sum(k) OVER (PARTITION BY k % 100) FROM d.big",
             "Join", "SELECT sum(a.k) FROM d.big a LEFT JOIN d.big b ON a.k = b.k",
-            "CreatingSet", "SELECT k FROM d.small WHERE k IN (SELECT k FROM d.big)");
+            "CreatingSet", "SELECT k FROM d.small WHERE k + 0 IN (SELECT k FROM d.big)");
     queries.forEach(
         (title, query) -> {
           assertThat(step(analyzed(query), title)).containsPattern("memory [\\d.]+ MiB$");

@@ -1,0 +1,138 @@
+package io.coppice.query.clause;
+
+import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.SafeCalls;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.LimitKeys;
+import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.statement.Query;
+import io.coppice.parts.search.TextIndexes;
+import io.coppice.query.context.Context;
+import io.coppice.query.context.SizeLimit;
+import io.coppice.query.plan.Expressions;
+import io.coppice.query.plan.Guards;
+import io.coppice.query.plan.InJoin;
+import io.coppice.query.plan.JoinRewrite;
+import io.coppice.query.plan.PlanNode;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Chooses between a set and an {@link InJoin} for each {@code column IN (SELECT …)} that a WHERE
+ * requires. It does so before the WHERE is resolved, which builds the sets.
+ */
+public record InSubqueries(Context context, Names names) {
+  /** The names and subqueries of the SELECT. */
+  public interface Names {
+    Expression resolve(Expression written);
+
+    /** The plan of a subquery that has not run, if a join may take it. */
+    Optional<PlanNode> analysedAhead(Expression.Subquery subquery);
+
+    /** Takes such a plan for a join; false if a set has used it meanwhile. */
+    boolean takeAnalysed(PlanNode plan);
+
+    /** Whether a resolved expression uses a correlated subquery. */
+    boolean isCorrelated(Expression resolved);
+  }
+
+  /** Rows, and the part of WHERE that is still to be tested, as it is written. */
+  public record Joined(PlanNode rows, Optional<Expression> where) {}
+
+  /** The rows with the joins that pay. */
+  public Joined of(PlanNode rows, Optional<Expression> where) {
+    Joined same = new Joined(rows, where);
+    List<Expression> written = where.map(InSubqueries::conjuncts).orElse(List.of());
+    if (written.stream().noneMatch(InSubqueries::isCandidate)
+        || !isAllowed()
+        || !InJoin.mayFilter(rows)) {
+      return same;
+    }
+    Map<Expression, InJoin> joins = new LinkedHashMap<>();
+    for (Expression test : written) {
+      if (isCandidate(test)
+          && names.resolve(test.children().get(0)) instanceof Identifier column
+          && rows.types().containsKey(column.name())) {
+        names
+            .analysedAhead((Expression.Subquery) test.children().get(1))
+            .filter(InJoin::mayTake)
+            .ifPresent(query -> joins.put(test, new InJoin(column, query)));
+      }
+    }
+    if (joins.isEmpty() || InJoin.canFail(rows)) {
+      return same;
+    }
+    List<Expression> others =
+        written.stream().filter(one -> !joins.containsKey(one)).map(names::resolve).toList();
+    Guards guards = new Guards(rows.types());
+    if (others.stream()
+        .anyMatch(
+            one ->
+                !Effects.isRepeatable(one)
+                    || guards.isRiskyKey(one)
+                    || TextIndexes.searches(one))) {
+      return same;
+    }
+    // A condition that can fail has to wait for the join.
+    SafeCalls safe = new SafeCalls(rows.types());
+    List<Expression> early =
+        others.stream().filter(one -> !names.isCorrelated(one) && safe.cannotFail(one)).toList();
+    List<InJoin> chosen =
+        InJoin.paying(
+            List.copyOf(joins.values()), JoinRewrite.filtered(rows, early), context::compiler);
+    joins.values().removeIf(one -> !chosen.contains(one) || !names.takeAnalysed(one.query()));
+    PlanNode plan = rows;
+    for (InJoin join : joins.values()) {
+      plan = join.over(plan);
+    }
+    // The 1 keeps a lone number an operand of AND, which takes more types than WHERE does.
+    List<Expression> rest =
+        written.stream()
+            .map(one -> joins.containsKey(one) ? Literal.IntegerLiteral.of(1) : one)
+            .toList();
+    return joins.isEmpty() ? same : new Joined(plan, Expressions.chain("and", rest));
+  }
+
+  private static List<Expression> conjuncts(Expression written) {
+    if (written instanceof Expression.Parenthesized brackets) {
+      return conjuncts(brackets.inner());
+    }
+    List<Expression> operands = Expressions.operands("and", written);
+    return operands.size() == 1
+        ? operands
+        : operands.stream().flatMap(one -> conjuncts(one).stream()).toList();
+  }
+
+  private static boolean isCandidate(Expression written) {
+    return written instanceof FunctionCall call
+        && call.name().equals("in")
+        && call.parameters().isEmpty()
+        && call.arguments().size() == 2
+        && call.arguments().get(0) instanceof Identifier
+        && call.arguments().get(1) instanceof Expression.Subquery query
+        && !query.exists()
+        && query.body() instanceof Query.Body;
+  }
+
+  /**
+   * The limits of sets and joins, and the demands for indexes, apply to the query as it is written.
+   */
+  private boolean isAllowed() {
+    Map<String, Literal> settings = context.settings();
+    return QueryKeys.QUERY_PLAN_ENABLE_OPTIMIZATIONS.in(settings)
+        && QueryKeys.ENABLE_JOIN_RUNTIME_FILTERS.in(settings)
+        && !NullMembers.isOn(settings)
+        && !SizeLimit.SET.isSet(settings)
+        && LimitKeys.MAX_ROWS_IN_JOIN.in(settings) == 0
+        && LimitKeys.MAX_BYTES_IN_JOIN.in(settings) == 0
+        && LimitKeys.MAX_PARTITIONS_TO_READ.in(settings) <= 0
+        && !LimitKeys.FORCE_PRIMARY_KEY.in(settings)
+        && !LimitKeys.FORCE_INDEX_BY_DATE.in(settings)
+        && LimitKeys.FORCE_DATA_SKIPPING_INDICES.in(settings).isBlank();
+  }
+}

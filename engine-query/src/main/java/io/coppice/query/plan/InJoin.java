@@ -1,0 +1,116 @@
+package io.coppice.query.plan;
+
+import io.coppice.base.check.Threshold;
+import io.coppice.expression.compile.SafeCalls;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.statement.Join;
+import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.query.exec.OutputColumn;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/**
+ * {@code column IN (query)} as a semi join. That holds the outer rows, and their keys filter the
+ * tables of the query. A set would need all rows of the query first.
+ *
+ * @param query analysed, with one column
+ */
+public record InJoin(Identifier column, PlanNode query) {
+  private static final int MIN_MEMBERS_OF_ROW = 8;
+
+  /**
+   * Whether a query is large, and nothing shows which of its rows were computed. It reads nothing.
+   */
+  public static boolean mayTake(PlanNode query) {
+    return query.columns().size() == 1
+        && Threshold.PLAN_SET_ROWS.isExceededBy((long) Estimates.largestTable(query))
+        && Plans.leavesNoTrace(query)
+        && Estimates.areSampled(query);
+  }
+
+  /** Whether a join may give some rows in another order, and their number can be estimated. */
+  public static boolean mayFilter(PlanNode rows) {
+    return Estimates.areSampled(rows)
+        && Plans.leavesNoTrace(rows)
+        && rows.types().size() == rows.columns().size()
+        && !Plans.has(
+            rows,
+            node ->
+                node instanceof PlanNode.Sort
+                    || node instanceof PlanNode.Window
+                    || node instanceof PlanNode.ArrayJoin);
+  }
+
+  /**
+   * Whether a step of a plan can fail. A set would move below it, and might spare it the bad rows.
+   */
+  public static boolean canFail(PlanNode rows) {
+    return Plans.has(
+        rows,
+        node -> {
+          Map<String, DataType> types = new HashMap<>();
+          node.inputs().forEach(input -> types.putAll(input.types()));
+          return !node.expressions().stream()
+              .filter(one -> !(one instanceof Identifier))
+              .allMatch(new SafeCalls(types)::cannotFail);
+        });
+  }
+
+  /** Those of some joins that cost less than sets, for outer rows with their other conditions. */
+  public static List<InJoin> paying(
+      List<InJoin> joins,
+      PlanNode outer,
+      Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+    Estimates estimates = new Estimates();
+    FilterMoves moves =
+        new FilterMoves(FilterMoves.Reach.ALL, new Planning(compilers, estimates, () -> {}));
+    PlanNode rows = moves.of(outer);
+    return Threshold.JOIN_FILTER_MEMBERS.isExceededBy((long) estimates.rows(rows))
+        ? List.of()
+        : joins.stream().filter(one -> one.pays(rows, moves.of(one.query), estimates)).toList();
+  }
+
+  private boolean pays(PlanNode outer, PlanNode inner, Estimates estimates) {
+    OutputColumn member = query.columns().get(0);
+    DataType type = outer.types().get(column.name()).bare();
+    // A set would let an index of the outer table choose granules.
+    return type.equals(member.type().bare())
+        && ProbedRead.isExact(type)
+        && ProbedRead.of(outer, column).stream()
+            .noneMatch(
+                one ->
+                    one.isIndexed()
+                        && Estimates.largestTable(one.read()) > Estimates.largestTable(inner))
+        && !ProbedRead.of(inner, Identifier.of(member.name())).isEmpty()
+        && Threshold.PLAN_SET_ROWS.isExceededBy((long) estimates.rows(inner))
+        && estimates.rows(inner) > MIN_MEMBERS_OF_ROW * estimates.rows(outer);
+  }
+
+  /** The rows whose column is among the members. */
+  public PlanNode over(PlanNode rows) {
+    OutputColumn member = query.columns().get(0);
+    String name = Expressions.free("member of subquery", rows.types()::containsKey);
+    PlanNode members =
+        new PlanNode.Compute(
+            new PlanNode.Subquery(query, List.of()),
+            List.of(new OutputColumn(name, member.type())),
+            List.of(Identifier.of(member.name())));
+    PlanNode.Join pairs =
+        PlanNode.Join.inner(
+            PlanNode.Compute.of(rows),
+            members,
+            List.of(FunctionCall.of("equals", column, Identifier.of(name))));
+    return new PlanNode.Join(
+        pairs.left(),
+        members,
+        Join.Kind.LEFT,
+        Join.Strictness.SEMI,
+        pairs.conditions(),
+        Map.of(),
+        pairs.columns());
+  }
+}

@@ -1,0 +1,200 @@
+package io.coppice.query.plan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** The estimates and the rules that follow them, at the usual thresholds. */
+class EstimatedPlansTest {
+  private static final String OF_A_YEAR =
+      "SELECT count() FROM sales JOIN days ON id = day WHERE yr = 2";
+  private static Engine engine;
+  private final Session session = new Session(engine);
+
+  @BeforeAll
+  static void open() throws IOException {
+    engine = Engine.open(EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0));
+    Session owner = new Session(engine);
+    owner.update(
+        "CREATE TABLE days ORDER BY id AS SELECT toInt32(number) AS id, intDiv(id, 365) AS yr FROM numbers(36500)");
+    owner.update(
+        "CREATE TABLE buyers ORDER BY id AS SELECT toInt32(number) AS id, concat('buyer ', id) AS name FROM numbers(12000)");
+    owner.update(
+        "CREATE TABLE sales ORDER BY item AS SELECT toInt32(intHash32(number) % 5000) AS item, toInt32(intDiv(number, 10)) AS bill, toInt32(bill % 1825) AS day, toInt32(intHash32(bill) % 12000) AS buyer, toInt32(number % 997) AS cents FROM numbers(182500)");
+  }
+
+  @AfterAll
+  static void close() {
+    engine.close();
+  }
+
+  private String text(String query) throws IOException {
+    return Texts.tsv(session, engine.allocator(), query).strip();
+  }
+
+  /** The measured plan of a query, which must give the rows that it gives as it is written. */
+  private String plan(String query) throws IOException {
+    assertThat(text(query))
+        .isEqualTo(text(query + " SETTINGS query_plan_enable_optimizations = 0"));
+    return text("EXPLAIN ANALYZE " + query);
+  }
+
+  private static List<Long> numbers(String before, String plan) {
+    return Pattern.compile(before + "(\\d+)")
+        .matcher(plan)
+        .results()
+        .map(one -> Long.valueOf(one.group(1)))
+        .toList();
+  }
+
+  private static List<Long> rows(String plan) {
+    return numbers("I/O: rows (?:\\d+ → )?", plan);
+  }
+
+  @Test
+  void estimatesAreWithinAFactorOfTwo() throws IOException {
+    session.update("SET enable_join_runtime_filters = 0");
+    for (String query :
+        List.of(
+            OF_A_YEAR,
+            "SELECT count() FROM sales JOIN days ON id = day WHERE id % 7 = 0 AND cents < 100",
+            "SELECT count() FROM sales WHERE item BETWEEN 70 AND 79",
+            "SELECT count() FROM sales a JOIN sales b USING (item, bill)",
+            "SELECT item FROM sales GROUP BY item",
+            "SELECT bill FROM sales GROUP BY bill",
+            "SELECT DISTINCT name FROM buyers")) {
+      String plan = text("EXPLAIN ANALYZE " + query);
+      List<Long> estimates = numbers("Estimated rows: ", plan);
+      List<Long> real = rows(plan);
+      assertThat(estimates).as(plan).isNotEmpty().hasSameSizeAs(real);
+      for (int i = 0; i < real.size(); i++) {
+        assertThat(estimates.get(i)).as(plan).isBetween(real.get(i) / 2, real.get(i) * 2);
+      }
+    }
+  }
+
+  @Test
+  void aSampleCountsForNoLimit() throws IOException {
+    String query =
+        "SELECT count() FROM buyers b JOIN days d ON b.id = d.id WHERE yr != 77 SETTINGS enable_join_runtime_filters = 0";
+    assertThat(text(query + ", max_rows_to_read = 48500")).isEqualTo("12000");
+    assertThat(session.read().rows()).isEqualTo(48500);
+  }
+
+  @Test
+  void theOuterKeysFilterBothTablesOfASubquery() throws IOException {
+    String query =
+        "SELECT count() FROM sales WHERE day = 7 AND bill IN (SELECT a.bill FROM sales a JOIN sales b ON a.bill = b.bill AND a.item <> b.item)";
+    assertThat(rows(plan(query))).isNotEmpty().allMatch(count -> count <= 900);
+    assertThatThrownBy(() -> text(query + " SETTINGS max_rows_in_set = 100"))
+        .hasMessageContaining("max_rows_in_set");
+    assertThat(
+            rows(
+                plan(
+                    "SELECT count() FROM sales a WHERE day = 7 AND EXISTS (SELECT 1 FROM sales b WHERE a.bill = b.bill AND a.item <> b.item)")))
+        .allMatch(count -> count <= 100);
+  }
+
+  @Test
+  void aKeyThatCanFailStaysBehindItsIn() throws IOException {
+    assertThat(
+            text(
+                "SELECT count() FROM days d, buyers b WHERE d.id < 3 AND b.id < 9 AND d.id IN (SELECT item FROM sales WHERE item > 0) AND intDiv(6, d.id) = b.id"))
+        .isEqualTo("2");
+  }
+
+  @Test
+  void sortedRowsKeepTheirOrderThroughIn() throws IOException {
+    assertThat(
+            text(
+                "SELECT groupArray(id) FROM (SELECT id FROM days WHERE id < 4 ORDER BY id DESC) WHERE id IN (SELECT item FROM sales)"))
+        .isEqualTo("[3,2,1,0]");
+  }
+
+  @Test
+  void aConstantThatHasChangedAPlanIsNoParameterOfIt() throws IOException {
+    String outer = "SELECT count() FROM days d LEFT JOIN buyers b ON d.id = b.id WHERE b.id = ";
+    assertThat(plan(outer + 5)).contains("Type: inner");
+    assertThat(List.of(text(outer + 6), text(outer + 7), text(outer + 0)))
+        .containsExactly("1", "1", "24501");
+    String union =
+        "SELECT count() FROM (SELECT 'old' AS kind FROM sales JOIN days ON id = day UNION ALL SELECT 'new' FROM buyers) WHERE kind = ";
+    assertThat(plan(union + "'new'")).doesNotContain("sales");
+    assertThat(List.of(text(union + "'a'"), text(union + "'b'"), text(union + "'old'")))
+        .containsExactly("0", "0", "182500");
+  }
+
+  @Test
+  void aWrongConditionOfAnEmptyBranchIsRefused() {
+    assertThatThrownBy(
+            () ->
+                text(
+                    "SELECT count() FROM sales JOIN days ON id = day WHERE 1 = 0 AND lower(yr) = 'a'"))
+        .isInstanceOf(EngineException.class)
+        .hasMessageContaining("lower");
+  }
+
+  @Test
+  void factsAreGroupedBeforeTheyGetTheirNames() throws IOException {
+    assertThat(
+            plan(
+                "SELECT name, sum(cents) s, count() FROM sales JOIN buyers ON id = buyer GROUP BY name ORDER BY s DESC, name LIMIT 3"))
+        .contains("Keys: buyer");
+    assertThat(
+            plan(
+                "SELECT name, sum(cents) s FROM sales JOIN buyers ON id = buyer GROUP BY name, item ORDER BY s DESC, name LIMIT 3"))
+        .doesNotContain("partial");
+  }
+
+  @Test
+  void aJoinThatDropsMostRowsRunsOnceForUsesOfOtherColumns() throws IOException {
+    String with =
+        "WITH w AS (SELECT * FROM sales JOIN days ON id = day WHERE yr = 2 AND cents < 500) SELECT sum(s) FROM (SELECT sum(item) AS s FROM w";
+    text(with + ")");
+    long once = session.read().rows();
+    text(with + " UNION ALL SELECT sum(bill) FROM w)");
+    assertThat(session.read().rows()).isEqualTo(once);
+    assertThat(plan(with + " UNION ALL SELECT sum(bill) FROM w)"))
+        .contains("Rows of an earlier use");
+  }
+
+  @Test
+  void eachSetOfACubeHasTheGroupsOfItsOwnQuery() throws IOException {
+    String digest = "SELECT count(), sum(cityHash64(a, b, c, s)) FROM (%s)";
+    String from = ", sum(cents) AS s FROM sales WHERE cents < 50 GROUP BY ";
+    List<String> sets = new ArrayList<>();
+    for (int set = 0; set < 8; set++) {
+      sets.add(
+          "SELECT toInt32(item * %d) AS a, toInt32(day * %d) AS b, toInt32(cents * %d) AS c%sa, b, c"
+              .formatted(set & 1, set >> 1 & 1, set >> 2, from));
+    }
+    assertThat(
+            text(
+                digest.formatted(
+                    "SELECT item AS a, day AS b, cents AS c" + from + "CUBE (a, b, c)")))
+        .isEqualTo(text(digest.formatted(String.join(" UNION ALL ", sets))));
+  }
+
+  @Test
+  void theStrictestOfSixtyFourJoinsComesFirst() throws IOException {
+    StringBuilder query = new StringBuilder("SELECT count() FROM buyers t0");
+    for (int i = 1; i <= 64; i++) {
+      query.append(" JOIN buyers t%d ON t%<d.id = t%d.id".formatted(i, i - 1));
+    }
+    String plan = text("EXPLAIN ANALYZE " + query + " WHERE t64.name = 'buyer 7'");
+    assertThat(numbers("I/O: rows 12001 → ", plan)).hasSize(64).containsOnly(1L);
+  }
+}
