@@ -98,7 +98,7 @@ public final class Gather {
       return;
     }
     if (to.getField().isNullable()) {
-      if (from.getNullCount() == 0) {
+      if (!Vectors.mayHaveNulls(from, start, start + count)) {
         Vectors.setValid(to, at, at + count);
       } else {
         copyBits(
@@ -165,8 +165,15 @@ public final class Gather {
       }
       return;
     }
-    for (int i = 0; i < count; i++) {
-      copyBit(source, start + i, target, at + i);
+    for (int i = 0; i < count; ) {
+      if (((at + i) & 7) == 0 && count - i >= Long.SIZE) {
+        long word = Memory.getLong(source + ((start + i) >>> 3)) >>> ((start + i) & 7);
+        Memory.putInt(target + ((at + i) >>> 3), (int) word);
+        i += Integer.SIZE;
+      } else {
+        copyBit(source, start + i, target, at + i);
+        i++;
+      }
     }
   }
 
@@ -181,7 +188,7 @@ public final class Gather {
   private static void copyValidity(
       FieldVector from, int[] indexes, int start, int count, FieldVector to, int at) {
     long target = to.getValidityBuffer().memoryAddress();
-    if (from.getNullCount() == 0 && from.getValueCount() > 0) {
+    if (from.getValueCount() > 0 && !Vectors.mayHaveNulls(from, 0, from.getValueCount())) {
       Vectors.setValid(to, at, at + count);
       return;
     }

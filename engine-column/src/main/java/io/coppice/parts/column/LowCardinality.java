@@ -157,7 +157,11 @@ final class LowCardinality extends Encoding {
     BytesTable overflow = null;
     int rows = to - from;
     int[] positions = Heap.ints(rows);
-    boolean nulls = nullable && vector.getNullCount() > 0;
+    boolean nulls =
+        nullable
+            && (firsts == null
+                ? Vectors.mayHaveNulls(vector, from, to)
+                : vector.getNullCount() > 0);
     int most = own ? Integer.MAX_VALUE : MAX_KEYS;
     Values values = new Values(vector);
     RecentKeys recent = new RecentKeys();

@@ -1,5 +1,6 @@
 package io.coppice.parts.column;
 
+import io.coppice.base.bytes.Memory;
 import io.coppice.parts.stream.Sink;
 import io.coppice.parts.stream.Source;
 import java.io.IOException;
@@ -78,16 +79,34 @@ final class Nullables extends Encoding {
   @Override
   public void write(FieldVector vector, int from, int to, Sinks sinks) throws IOException {
     Sink sink = sinks.at(flags);
-    boolean nulls = vector.getNullCount() > 0;
+    boolean nulls = Vectors.mayHaveNulls(vector, from, to);
     for (int row = from; row < to; ) {
       int n = Math.min(CHUNK, to - row);
-      for (int i = 0; i < n; i++) {
-        chunk[i] = (byte) (nulls && vector.isNull(row + i) ? 1 : 0);
+      if (nulls && Vectors.hasValidityOf(vector, to)) {
+        flagClearBits(vector.getValidityBuffer().memoryAddress(), row, n);
+      } else {
+        java.util.Arrays.fill(chunk, 0, n, (byte) (nulls ? 1 : 0));
       }
       sink.write(chunk, 0, n);
       row += n;
     }
     inner.write(vector, from, to, sinks);
+  }
+
+  /** Gives the chunk a byte for each of so many bits, which is 1 where the bit is clear. */
+  private void flagClearBits(long bits, int from, int count) {
+    for (int i = 0; i < count; ) {
+      if (((from + i) & 7) == 0 && count - i >= 8) {
+        // Each byte keeps its own bit of the eight, and the sum carries that to the byte's top.
+        long clear = ~Memory.getByte(bits + ((from + i) >>> 3)) & 0xFF;
+        long spread = (clear * 0x0101010101010101L) & 0x8040201008040201L;
+        Memory.putLong(chunk, i, ((spread + 0x7F7F7F7F7F7F7F7FL) >>> 7) & 0x0101010101010101L);
+        i += 8;
+      } else {
+        chunk[i] = (byte) (Vectors.bit(bits, from + i) ? 0 : 1);
+        i++;
+      }
+    }
   }
 
   @Override

@@ -92,8 +92,9 @@ public final class Vectors {
     int before = vector.getValueCapacity();
     int width = vector.getTypeWidth();
     if (vector.getField().isNullable() || width == 0 || vector.getNullCount() > 0) {
-      if (before == 0 && width > 0 && (long) rows * width <= MOST_BYTES) {
-        allocateZeroed(vector, Math.max(rows, 8));
+      long grown = Math.max(Math.max(rows, 8), 2L * before);
+      if (width > 0 && grown * width <= MOST_BYTES) {
+        growZeroed(vector, (int) grown);
       } else if (before == 0) {
         vector.allocateNew(Math.max(rows, 8));
       }
@@ -123,16 +124,23 @@ public final class Vectors {
     }
   }
 
-  /** As Arrow's allocation, which fills several times more slowly. */
-  private static void allocateZeroed(BaseFixedWidthVector vector, int rows) {
+  /** As Arrow's reallocation, which fills several times more slowly. */
+  private static void growZeroed(BaseFixedWidthVector vector, int rows) {
+    int valueCount = vector.getValueCount();
     BufferAllocator allocator = vector.getAllocator();
     try (ArrowBuf validity = allocator.buffer((rows + 7L) / 8);
         ArrowBuf data = allocator.buffer((long) rows * vector.getTypeWidth())) {
-      Memory.fill(validity.memoryAddress(), validity.capacity(), (byte) 0);
-      Memory.fill(data.memoryAddress(), data.capacity(), (byte) 0);
+      copyAndZero(vector.getValidityBuffer(), validity);
+      copyAndZero(vector.getDataBuffer(), data);
       vector.loadFieldBuffers(new ArrowFieldNode(rows, 1), List.of(validity, data));
-      vector.setValueCount(0);
+      vector.setValueCount(valueCount);
     }
+  }
+
+  private static void copyAndZero(ArrowBuf from, ArrowBuf to) {
+    long copied = Math.min(from.capacity(), to.capacity());
+    Memory.copy(from.memoryAddress(), to.memoryAddress(), copied);
+    Memory.fill(to.memoryAddress() + copied, to.capacity() - copied, (byte) 0);
   }
 
   /** As {@link #reserveFixed}: what is new of the offsets is written before it is read. */
@@ -337,6 +345,27 @@ public final class Vectors {
   /** Sets the validity bits of rows [from, to), without touching others. */
   static void setValid(FieldVector vector, int from, int to) {
     fillBits(vector.getValidityBuffer().memoryAddress(), from, to, true);
+  }
+
+  /** Whether a row in [from, to) may be NULL. Arrow's count would read the flags of all rows. */
+  static boolean mayHaveNulls(FieldVector vector, int from, int to) {
+    if (to > vector.getValueCount() || !hasValidityOf(vector, to)) {
+      return vector.getNullCount() > 0;
+    }
+    long bits = vector.getValidityBuffer().memoryAddress();
+    for (int row = from; row < to; ) {
+      boolean word = (row & 7) == 0 && to - row >= Long.SIZE;
+      if (word ? Memory.getLong(bits + (row >>> 3)) != -1 : !bit(bits, row)) {
+        return true;
+      }
+      row += word ? Long.SIZE : 1;
+    }
+    return false;
+  }
+
+  /** Whether the vector has a validity bit for each of so many rows. */
+  static boolean hasValidityOf(FieldVector vector, int rows) {
+    return !(vector instanceof NullVector) && vector.getValidityBuffer().capacity() * 8 >= rows;
   }
 
   /** Sets or clears the bits [from, to). */

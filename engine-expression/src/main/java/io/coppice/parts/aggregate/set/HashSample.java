@@ -195,10 +195,9 @@ public final class HashSample {
     if (other.hasZero) {
       add(0);
     }
-    for (int hash : other.cells) {
-      if (hash != 0) {
-        add(hash);
-      }
+    int[] hashes = other.filledCells();
+    for (int i = 0; hashes[i] != 0; i++) {
+      add(hashes[i]);
     }
   }
 
@@ -207,11 +206,24 @@ public final class HashSample {
     if (hasZero) {
       to.u32(0);
     }
-    for (int hash : cells) {
-      if (hash != 0) {
-        to.u32(hash);
-      }
+    int[] hashes = filledCells();
+    for (int i = 0; hashes[i] != 0; i++) {
+      to.u32(hashes[i]);
     }
+  }
+
+  /**
+   * The hashes of the table in its order, and then a 0. A branch on each slot would be
+   * mispredicted.
+   */
+  private int[] filledCells() {
+    int[] hashes = Heap.ints(size + 1);
+    int count = 0;
+    for (int hash : cells) {
+      hashes[count] = hash;
+      count += (hash | -hash) >>> 31;
+    }
+    return hashes;
   }
 
   public static HashSample read(ByteReader from) {
