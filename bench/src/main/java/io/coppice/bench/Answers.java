@@ -13,11 +13,11 @@ import java.time.ZoneOffset;
 import org.apache.arrow.memory.BufferAllocator;
 
 /** Times statements in Coppice and chDB, and compares their answers. Stateless. */
-final class Answers {
+public final class Answers {
   private Answers() {}
 
   /** Runs a statement and reads its result. */
-  static double millis(String sql, Session session) throws IOException {
+  public static double millis(String sql, Session session) throws IOException {
     long start = System.nanoTime();
     try (QueryResult result = session.execute(sql)) {
       while (result.next()) {

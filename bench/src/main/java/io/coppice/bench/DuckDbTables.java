@@ -7,8 +7,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.arrow.c.ArrowArrayStream;
 import org.apache.arrow.c.Data;
 import org.apache.arrow.memory.BufferAllocator;
@@ -17,7 +20,7 @@ import org.duckdb.DuckDBConnection;
 import org.duckdb.DuckDBResultSet;
 
 /** The tables in DuckDB, in a file of its own. Confined to one thread. */
-final class DuckDbTables implements AutoCloseable {
+public final class DuckDbTables implements AutoCloseable {
   private static final long BATCH_ROWS = 65_409;
 
   private final Connection connection;
@@ -29,10 +32,16 @@ final class DuckDbTables implements AutoCloseable {
   }
 
   /** Opens an empty database in a directory. */
-  static DuckDbTables open(Path directory, int threads, BufferAllocator allocator)
+  public static DuckDbTables open(Path directory, int threads, BufferAllocator allocator)
       throws IOException, SQLException {
     BenchData.deleteRecursively(directory);
     Files.createDirectories(directory);
+    return reopen(directory, threads, allocator);
+  }
+
+  /** Opens the database that a directory has. */
+  public static DuckDbTables reopen(Path directory, int threads, BufferAllocator allocator)
+      throws SQLException {
     Connection connection =
         DriverManager.getConnection("jdbc:duckdb:" + directory.resolve("bench.duckdb"));
     try (Statement statement = connection.createStatement()) {
@@ -78,8 +87,41 @@ final class DuckDbTables implements AutoCloseable {
     return (System.nanoTime() - start) / 1e6;
   }
 
+  /** Creates a table and fills it from a TSV file without escapes, sorted by the key's columns. */
+  public void loadText(String table, String create, Path file, List<String> key)
+      throws SQLException {
+    try (Statement statement = connection.createStatement()) {
+      statement.execute(create);
+      statement.execute(
+          "COPY %s FROM '%s' (DELIMITER '\t', NULL '\\N', HEADER false, QUOTE '', AUTO_DETECT false)"
+              .formatted(table, file));
+      if (!key.isEmpty()) {
+        statement.execute(
+            "CREATE OR REPLACE TABLE %1$s AS FROM %1$s ORDER BY %2$s"
+                .formatted(table, String.join(", ", key)));
+      }
+      statement.execute("CHECKPOINT");
+    }
+  }
+
+  /** The values of a query's rows. */
+  public List<List<Object>> rows(String sql) throws SQLException {
+    List<List<Object>> rows = new ArrayList<>();
+    try (Statement statement = connection.createStatement();
+        ResultSet result = statement.executeQuery(dialect(sql))) {
+      while (result.next()) {
+        List<Object> row = new ArrayList<>();
+        for (int i = 1; i <= result.getMetaData().getColumnCount(); i++) {
+          row.add(result.getObject(i));
+        }
+        rows.add(row);
+      }
+    }
+    return rows;
+  }
+
   /** Runs a query and reads its answer to Arrow; returns milliseconds. */
-  double ask(String sql) throws IOException {
+  public double ask(String sql) throws IOException {
     long start = System.nanoTime();
     try (Statement statement = connection.createStatement();
         DuckDBResultSet result = (DuckDBResultSet) statement.executeQuery(dialect(sql));

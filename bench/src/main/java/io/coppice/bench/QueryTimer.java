@@ -13,7 +13,7 @@ import java.util.function.ToDoubleFunction;
  * take turns, and the least time of each counts. Every query begins with an empty cache of the
  * default size, and fills it before it is timed. For one thread.
  */
-final class QueryTimer {
+public final class QueryTimer {
   private final Engine engine;
   private final Session uncached;
   private final Session cached;
@@ -27,7 +27,7 @@ final class QueryTimer {
    * @param cacheBytes the heap that the cache took for this query alone
    * @param serialShare of the CPU time without and with the cache; see {@link SerialShare}
    */
-  record Times(
+  public record Times(
       double uncached,
       double cached,
       double cacheBytes,
@@ -60,12 +60,12 @@ final class QueryTimer {
     }
 
     /** The geometric mean of a figure. */
-    static <T> double mean(List<T> all, ToDoubleFunction<T> figure) {
+    public static <T> double mean(List<T> all, ToDoubleFunction<T> figure) {
       return Math.exp(all.stream().mapToDouble(figure).map(Math::log).average().orElse(Double.NaN));
     }
 
     /** The smaller of two times, of which the first may be missing. */
-    static double least(double before, double now) {
+    public static double least(double before, double now) {
       return Double.isNaN(before) ? now : Math.min(before, now);
     }
 
@@ -98,7 +98,7 @@ final class QueryTimer {
   }
 
   /** Does something once. */
-  interface Timed {
+  public interface Timed {
     /** Stands for a peer that takes no part. */
     Timed NONE = () -> Double.NaN;
 
@@ -106,12 +106,12 @@ final class QueryTimer {
   }
 
   /** Runs a query once in a session. */
-  interface Run {
+  public interface Run {
     double millis(Session session) throws IOException;
   }
 
   /** Repeats a query until the JIT has compiled its code. */
-  interface WarmUp {
+  public interface WarmUp {
     void repeat(Timed query) throws IOException;
 
     static WarmUp forMillis(double millis) {
@@ -123,16 +123,21 @@ final class QueryTimer {
     }
   }
 
-  QueryTimer(Engine engine, WarmUp warmUp) throws IOException {
+  public QueryTimer(Engine engine, WarmUp warmUp) throws IOException {
+    this(engine, new Session(engine), warmUp);
+  }
+
+  /** Times queries under the settings of a session. */
+  public QueryTimer(Engine engine, Session session, WarmUp warmUp) throws IOException {
     this.engine = engine;
     this.warmUp = warmUp;
-    uncached = new Session(engine);
+    uncached = session.copy();
     uncached.execute("SET use_columns_cache = 0").close();
-    cached = new Session(engine);
+    cached = session;
   }
 
   /** A session that does not use the cache. */
-  Session uncached() {
+  public Session uncached() {
     return uncached;
   }
 
@@ -142,7 +147,7 @@ final class QueryTimer {
   }
 
   /** Measures for so many rounds, and until the uncached runs have taken {@code minMillis}. */
-  Times measure(Run query, int rounds, double minMillis, Timed chdb, Timed duckdb)
+  public Times measure(Run query, int rounds, double minMillis, Timed chdb, Timed duckdb)
       throws IOException {
     engine.columnCache().clear();
     for (int read = 0; rounds > 0 && read < 2; read++) { // a column enters on its second read
@@ -173,7 +178,7 @@ final class QueryTimer {
   }
 
   /** A query in DuckDB, which may be null. */
-  static Timed in(DuckDbTables duckdb, String sql) {
+  public static Timed in(DuckDbTables duckdb, String sql) {
     return duckdb == null ? Timed.NONE : () -> duckdb.ask(sql);
   }
 }

@@ -30,6 +30,7 @@ class BenchmarksRunTest {
 
   @Test
   void eachRunsOnce() throws Exception {
+    System.setProperty("jmh.ignoreLock", "true"); // another test class may run JMH at the same time
     System.setProperty("coppice.bench.dir", data.toString());
     Options options =
         new OptionsBuilder()
