@@ -30,7 +30,7 @@ public final class Answers {
   }
 
   /** The time of chDB's own call. */
-  static double millis(String sql, ChdbPeer peer) {
+  public static double millis(String sql, ChdbPeer peer) {
     ChdbPeer.Answer answer = peer.ask(sql, "Null");
     if (!answer.ok()) {
       throw new IllegalStateException(answer.error());

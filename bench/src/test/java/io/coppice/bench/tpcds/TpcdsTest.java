@@ -53,6 +53,15 @@ class TpcdsTest {
 
   @Test
   @Tag("peer")
+  void bothFormsOfAParquetLoadGiveTheRowsOfChdb() throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ParquetLoads.run(
+        new PrintStream(out, true, StandardCharsets.UTF_8), "--scale", "0.001", "--rounds", "1");
+    assertThat(out.toString(StandardCharsets.UTF_8)).contains("FROM file(", "FORMAT Parquet");
+  }
+
+  @Test
+  @Tag("peer")
   void aQueryThatChdbRefusesIsLeftOutOfItsMeansOnly() throws Exception {
     write("queries/b.sql", "SELECT sum(low) AS low, max(low) FROM income_band");
     assertThat(run("1"))

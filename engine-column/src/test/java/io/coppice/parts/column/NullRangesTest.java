@@ -3,7 +3,8 @@ package io.coppice.parts.column;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.seed.Seeds;
-import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.NullableType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.stream.ChannelSink;
 import io.coppice.parts.stream.Sink;
 import java.io.ByteArrayOutputStream;
@@ -32,7 +33,7 @@ class NullRangesTest {
         Encoding encoding =
             Encodings.of(
                 "n",
-                DataType.parse("Nullable(Int32)"),
+                new NullableType(PlainType.INT32),
                 Encodings.Options.of(Encoding.Mode.WIDE, false),
                 allocator)) {
       for (int row = 0; row < ROWS; row++) {
