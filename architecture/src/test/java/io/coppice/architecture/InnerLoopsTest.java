@@ -28,7 +28,7 @@ class InnerLoopsTest {
   private static final Set<String> CLASSES =
       Set.of(
           """
-          NumberWidths NumberMemory NumberPicks NumberTests NumberFolds NumberLoops StringLoops
+          BitmapTests NumberWidths NumberMemory NumberPicks NumberTests NumberFolds NumberLoops StringLoops
           SizeStreams
           Widths PackedKeys DoubleDeltaBody DirectGroups GroupOrder LongTable RadixSort PairSet
           Counts LongSums DoubleSums LongExtremes DoubleExtremes RankSelection\

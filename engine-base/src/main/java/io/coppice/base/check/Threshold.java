@@ -84,6 +84,9 @@ public enum Threshold {
   /** Outside the cache, rows are selected in pieces of this size, to bound their heap. */
   SCAN_PIECE_ROWS(1 << 17, 8, 128),
 
+  /** Passing over rows of a granule costs as much as decoding so many. */
+  SCAN_SKIPPED_ROWS(256, 1, 8),
+
   /** The rows of more parts are sorted, because a merge opens them all at once. */
   SCAN_MERGED_PARTS(128, 1, 3),
 
@@ -266,7 +269,7 @@ public enum Threshold {
   /** The first rows of partitions drop their losers when so many rows are held. */
   TOPS_HELD_ROWS(65_536, 2, 64),
 
-  /** A run judges by so many rows whether keeping the first of each partition pays. */
+  /** Runs drop rows of partitions at least until so many rows are wanted. */
   TOPS_TRIAL_ROWS(16_384, 2, 64),
 
   /** A slice of sorted rows ends with the partition that brings it to this size. */

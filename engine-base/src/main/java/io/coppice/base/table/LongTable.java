@@ -92,10 +92,7 @@ public final class LongTable {
    * @return how many are new
    */
   public int number(long[] keys, int size, int first, int[] numbers, int[] fresh) {
-    long all = 0;
-    for (int i = 0; i < size; i++) {
-      all |= keys[i];
-    }
+    long all = unitedBits(keys, size);
     int bits = Math.max(keyBits, all >>> NARROW_BITS != 0 ? 64 : all >>> DIRECT_BITS != 0 ? 32 : 0);
     int before = count;
     if (bits == DIRECT_BITS) {
@@ -126,6 +123,14 @@ public final class LongTable {
       rebuild(bits, slots.length);
     }
     return count - before;
+  }
+
+  private static long unitedBits(long[] keys, int size) {
+    long all = 0;
+    for (int i = 0; i < size; i++) {
+      all |= keys[i];
+    }
+    return all;
   }
 
   private void direct(long[] keys, int size, int first, int[] numbers, int[] fresh) {

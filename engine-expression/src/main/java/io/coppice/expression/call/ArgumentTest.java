@@ -4,6 +4,7 @@ import io.coppice.base.table.LongSet;
 import io.coppice.expression.keys.KeyLookup;
 import io.coppice.expression.regex.ByteMatcher;
 import io.coppice.expression.scalar.Sign;
+import io.coppice.expression.vector.BitmapTests;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberPicks;
 import io.coppice.expression.vector.NumberTests;
@@ -34,8 +35,8 @@ public sealed interface ArgumentTest {
   boolean takes(Values values);
 
   /**
-   * Keeps the numbers of rows that pass, in their order, at the start of {@code rows}; no row is
-   * NULL.
+   * Keeps the numbers of rows that pass, in their order, at the start of {@code rows}. A NULL is
+   * tested by the value under it.
    *
    * @return how many pass
    */
@@ -126,22 +127,33 @@ public sealed interface ArgumentTest {
     @Override
     public int select(Values values, int[] rows, int count) {
       NumberBuffer all = ((Values.Longs) values).buffer();
-      NumberBuffer selected = count == all.size ? all : NumberPicks.of(all, rows, count);
       LongSet.Bitmap bitmap = members.dense();
+      int passed = bitmap == null ? -1 : BitmapTests.select(all, bitmap, others, rows, count);
+      if (passed >= 0) {
+        return passed;
+      }
+      NumberBuffer selected = count == all.size ? all : NumberPicks.of(all, rows, count);
       long[] block = new long[Math.min(count, BLOCK_ROWS)];
-      int flip = others ? 1 : 0;
       int kept = 0;
       for (int first = 0; first < count; first += BLOCK_ROWS) {
         int size = Math.min(BLOCK_ROWS, count - first);
         selected.read(first, block, size);
-        for (int i = 0; i < size; i++) {
-          rows[kept] = rows[first + i];
-          kept +=
-              flip
-                  ^ (bitmap != null
-                      ? (int) bitmap.bit(block[i])
-                      : members.contains(block[i]) ? 1 : 0);
-        }
+        kept = keep(block, size, bitmap, rows, first, kept);
+      }
+      return kept;
+    }
+
+    private int keep(
+        long[] block, int size, LongSet.Bitmap bitmap, int[] rows, int first, int keptBefore) {
+      int flip = others ? 1 : 0;
+      int kept = keptBefore;
+      for (int i = 0; i < size; i++) {
+        rows[kept] = rows[first + i];
+        kept +=
+            flip
+                ^ (bitmap != null
+                    ? (int) bitmap.bit(block[i])
+                    : members.contains(block[i]) ? 1 : 0);
       }
       return kept;
     }

@@ -157,6 +157,14 @@ public final class ComparisonLoops {
   }
 
   private static Values wide(Sign sign, Values.Bigs left, Values.Bigs right) {
+    if (left.narrow() != null && right.narrow() != null) {
+      return signed(sign, left.narrow(), right.narrow());
+    }
+    if (left.narrow() != null && right.constant() && right.word(0, 1) != right.word(0, 0) >> 63) {
+      boolean[] all = new boolean[left.size()]; // the constant lies beyond all numbers of 64 bits
+      Arrays.fill(all, sign.holds(right.word(0, 1) < 0 ? 1 : -1));
+      return NullFlags.column(all, left.constant());
+    }
     long[] x = left.words();
     long[] y = right.words();
     int xMask = left.mask();

@@ -1,5 +1,6 @@
 package io.coppice.expression.compare;
 
+import io.coppice.base.bytes.Memory;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
@@ -104,6 +105,10 @@ public final class Comparisons {
     if (!x.hasWords() && !y.hasWords()) {
       return x.values()[x.at(i)].compareTo(y.values()[y.at(j)]);
     }
+    if (x.hasWords() && y.hasWords() && (x.unsignedBits() | y.unsignedBits()) == 0) {
+      int high = Long.compare(x.word(i, 1), y.word(j, 1));
+      return high != 0 ? high : Long.compareUnsigned(x.word(i, 0), y.word(j, 0));
+    }
     int order = is(type, PlainType.UINT256) ? 0 : Long.compare(x.word(i, 3), y.word(j, 3));
     for (int index = 3; order == 0 && index >= 0; index--) {
       order = Long.compareUnsigned(x.word(i, index), y.word(j, index));
@@ -118,8 +123,10 @@ public final class Comparisons {
 
   /** As numbers of 128 bits, little-endian: the second half of the text first. */
   private static int compareUuids(Values.Strings a, int i, Values.Strings b, int j) {
-    for (int k = 15; k >= 0; k--) {
-      int order = Integer.compare(a.bytes[a.from(i) + k] & 0xff, b.bytes[b.from(j) + k] & 0xff);
+    for (int k = Long.BYTES; k >= 0; k -= Long.BYTES) {
+      int order =
+          Long.compareUnsigned(
+              Memory.getLong(a.bytes, a.from(i) + k), Memory.getLong(b.bytes, b.from(j) + k));
       if (order != 0) {
         return order;
       }

@@ -13,6 +13,7 @@ import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NumberColumns;
 import io.coppice.expression.vector.ValueSizes;
+import io.coppice.expression.vector.WideIntegers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
@@ -89,12 +90,15 @@ public final class AccurateConversions {
     }
   }
 
-  /** Whether some signed integers surely fit a signed type of up to 64 bits. */
+  /** Whether some signed integers surely fit a signed type. */
   private static boolean allFit(Values values, DataType from, DataType to) {
-    if (!from.isSignedInteger() || !to.isSignedInteger() || Types.big(to)) {
+    if (!from.isSignedInteger() || !to.isSignedInteger()) {
       return false;
     }
-    if (values instanceof Values.Longs numbers) {
+    if (WideIntegers.narrowest(values) instanceof Values.Longs numbers) {
+      if (to.widthBytes() >= Long.BYTES) {
+        return true;
+      }
       Bounds bounds = numbers.buffer().bounds();
       return bounds.min() >= NumberLimits.min(to).longValue()
           && bounds.max() <= NumberLimits.max(to).longValue();

@@ -10,6 +10,7 @@ import io.coppice.expression.scalar.ByteScans;
 import io.coppice.expression.scalar.NumberLimits;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.DefaultValues;
+import io.coppice.expression.vector.NotInlined;
 import io.coppice.expression.vector.NumberColumns;
 import io.coppice.expression.vector.RawBytes;
 import io.coppice.language.text.FloatText;
@@ -79,7 +80,8 @@ public final class Conversions {
     if (lenient) {
       return orNull((Values.Strings) values, plain, inner, call);
     }
-    Values converted = ConversionPolicy.of(call).convert(values, plain, inner, call);
+    Values converted =
+        NotInlined.get(() -> ConversionPolicy.of(call).convert(values, plain, inner, call));
     if (!target.nullable()) {
       return converted;
     }

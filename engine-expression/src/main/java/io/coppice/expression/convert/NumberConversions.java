@@ -6,6 +6,7 @@ import io.coppice.expression.call.Call;
 import io.coppice.expression.scalar.Divisor;
 import io.coppice.expression.scalar.NumberLimits;
 import io.coppice.expression.scalar.Types;
+import io.coppice.expression.vector.Bounds;
 import io.coppice.expression.vector.Choices;
 import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NumberColumns;
@@ -74,6 +75,9 @@ public final class NumberConversions {
       return Loops.longs(WideIntegers.narrow(cut, from), to, x -> Overflow.within(x, least, most));
     }
     Values.Longs numbers = WideIntegers.narrow(values, from);
+    if (digits == 0 && new Bounds(least, most).contains(numbers.buffer().bounds())) {
+      return numbers;
+    }
     Divisor power = Divisor.ofScale(Math.abs(digits));
     long factor = power.value;
     return digits >= 0

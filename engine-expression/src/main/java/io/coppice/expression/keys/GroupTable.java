@@ -8,6 +8,7 @@ import io.coppice.base.table.LongTable;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.GrowingColumn;
 import io.coppice.expression.vector.IndexedValues;
+import io.coppice.expression.vector.NotInlined;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
@@ -139,16 +140,13 @@ public final class GroupTable {
 
   /** Numbers a block of rows and keeps its new keys; false if the way fails. */
   private boolean add(List<IndexedValues> given, int first, int size) {
-    int found = number(given, first, size, groups);
+    int found = NotInlined.get(() -> number(given, first, size, groups));
     if (found < 0) {
       return false;
     }
     for (int key = 0; found > 0 && key < keys.size(); key++) {
       IndexedValues column = given.get(key);
-      for (int i = 0; column.places() != null && i < found; i++) {
-        places[i] = column.places()[fresh[i]];
-      }
-      keys.get(key).add(column.values(), column.places() == null ? fresh : places, found);
+      keys.get(key).add(column.values(), freshPlaces(column.places(), found), found);
     }
     for (int key = 0; way == Way.HASHED && found < size && key < keys.size(); key++) {
       if (cold) {
@@ -161,6 +159,14 @@ public final class GroupTable {
     }
     count += found;
     return true;
+  }
+
+  /** Where the values of the rows with new groups lie. */
+  private int[] freshPlaces(int[] ofRows, int found) {
+    for (int i = 0; ofRows != null && i < found; i++) {
+      places[i] = ofRows[fresh[i]];
+    }
+    return ofRows == null ? fresh : places;
   }
 
   /** How many keys are new, whose rows are in {@link #fresh}; -1 if the way fails. */

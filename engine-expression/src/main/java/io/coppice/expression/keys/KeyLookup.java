@@ -2,6 +2,7 @@ package io.coppice.expression.keys;
 
 import io.coppice.base.bytes.ByteWriter;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.table.BytesTable;
 import io.coppice.base.table.LongSet;
 import io.coppice.base.table.TableHashes;
@@ -9,6 +10,7 @@ import io.coppice.expression.vector.Choices;
 import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NullFlags;
+import io.coppice.expression.vector.WideIntegers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
@@ -31,6 +33,9 @@ public final class KeyLookup {
   private static final int KEY_BYTES = 80;
 
   private static final int AHEAD = 32;
+
+  /** The first byte of the key of a wide integer that fits into 64 bits. */
+  private static final byte NARROW_TAG = 2;
 
   private final LongSet numbers = new LongSet();
   private final BytesTable texts = new BytesTable();
@@ -194,6 +199,17 @@ public final class KeyLookup {
             return contains(strings.bytes, strings.from(i), strings.to(i)) ? 1 : 0;
           });
     }
+    if (WideIntegers.narrowest(values) instanceof Values.Longs narrow) {
+      byte[] key = new byte[2 * Long.BYTES];
+      key[0] = NARROW_TAG;
+      return Loops.longs(
+          narrow,
+          PlainType.BOOL,
+          x -> {
+            Memory.putLong(key, 1, x);
+            return contains(key, 0, 1 + Long.BYTES) ? 1 : 0;
+          });
+    }
     ByteWriter scratch = new ByteWriter();
     return Loops.rows(
         rows,
@@ -280,6 +296,8 @@ public final class KeyLookup {
       to.u8(1).u64(number);
     } else if (key instanceof Double number) {
       to.u8(1).u64(Double.doubleToLongBits(number));
+    } else if (key instanceof BigInteger number && number.bitLength() < Long.SIZE) {
+      to.u8(NARROW_TAG).u64(number.longValue());
     } else if (key instanceof BigInteger number) {
       byte[] digits = number.toByteArray();
       to.u8(1).varUInt(digits.length).bytes(digits);

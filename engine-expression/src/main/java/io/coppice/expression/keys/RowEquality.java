@@ -4,6 +4,7 @@ import io.coppice.expression.vector.IndexedValues;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberPicks;
 import io.coppice.expression.vector.NumberRuns;
+import io.coppice.expression.vector.WideIntegers;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.Objects;
@@ -48,9 +49,10 @@ public final class RowEquality {
     if (values instanceof Values.Strings strings) {
       return allEqualStrings(strings, column, first, first + size, (Values.Strings) kept, named);
     }
-    if (values instanceof Values.Longs longs && values.nulls() == null && kept.nulls() == null) {
-      return allEqualNumbers(
-          longs.buffer(), column.places(), first, size, ((Values.Longs) kept).buffer(), named);
+    if ((!values.constant() || values.nulls() == null)
+        && WideIntegers.narrowest(values) instanceof Values.Longs longs
+        && readKept(kept, named, first, size)) {
+      return allEqualNumbers(longs, column, first, size, kept.nulls(), named);
     }
     for (int row = first; row < first + size; row++) {
       if (!equal(values, column.place(row), kept, named[row])) {
@@ -76,15 +78,54 @@ public final class RowEquality {
     }
   }
 
-  private boolean allEqualNumbers(
-      NumberBuffer numbers, int[] places, int first, int size, NumberBuffer kept, int[] named) {
-    if (places == null) {
-      numbers.read(first, own, size);
-    } else {
-      read(numbers, places, first, size, own);
+  /** Puts some kept integers into {@link #others}; false if one needs more than 64 bits. */
+  private boolean readKept(Values kept, int[] named, int first, int size) {
+    if (WideIntegers.narrowest(kept) instanceof Values.Longs longs) {
+      read(longs.buffer(), named, first, size, others);
+      return true;
     }
-    read(kept, named, first, size, others);
-    return Arrays.equals(own, 0, size, others, 0, size);
+    long[] words = kept instanceof Values.Bigs bigs && bigs.hasWords() ? bigs.words() : null;
+    long excess = 0;
+    for (int i = 0; words != null && i < size; i++) {
+      others[i] = words[2 * named[first + i]];
+      excess |= words[2 * named[first + i] + 1] ^ (others[i] >> 63);
+    }
+    return words != null && excess == 0;
+  }
+
+  private boolean allEqualNumbers(
+      Values.Longs numbers,
+      IndexedValues column,
+      int first,
+      int size,
+      boolean[] keptNulls,
+      int[] named) {
+    if (column.places() == null) {
+      numbers.buffer().read(first, own, size);
+    } else {
+      read(numbers.buffer(), column.places(), first, size, own);
+    }
+    boolean[] nulls = numbers.nulls();
+    if (nulls == null && keptNulls == null) {
+      return Arrays.equals(own, 0, size, others, 0, size);
+    }
+    return allEqualOrNull(nulls, column, first, size, keptNulls, named);
+  }
+
+  private boolean allEqualOrNull(
+      boolean[] nulls,
+      IndexedValues column,
+      int first,
+      int size,
+      boolean[] keptNulls,
+      int[] named) {
+    long differ = 0;
+    for (int i = 0; i < size; i++) {
+      long isNull = nulls != null && nulls[column.place(first + i)] ? 1 : 0;
+      long wasNull = keptNulls != null && keptNulls[named[first + i]] ? 1 : 0;
+      differ |= (isNull ^ wasNull) | ((own[i] ^ others[i]) & (isNull - 1));
+    }
+    return differ == 0;
   }
 
   private void read(NumberBuffer numbers, int[] places, int first, int size, long[] to) {

@@ -4,6 +4,8 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.expression.scalar.ByteScans;
 import io.coppice.expression.vector.IndexedValues;
+import io.coppice.expression.vector.NotInlined;
+import io.coppice.expression.vector.WideIntegers;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -59,9 +61,14 @@ public final class RowHashes {
       long[] before = last > 0 ? of(keys.subList(0, last), first, size) : ZEROS;
       long[] one = column;
       digest(last, keys.get(last), first, size);
-      for (int i = 0; i < size; i++) {
-        to[first + i] = (int) (combine(before[i], one[i]) * B >>> 64 - bits);
-      }
+      putPartitions(before, one, size, bits, to, first);
+    }
+  }
+
+  private static void putPartitions(
+      long[] before, long[] one, int size, int bits, int[] to, int first) {
+    for (int i = 0; i < size; i++) {
+      to[first + i] = (int) (combine(before[i], one[i]) * B >>> 64 - bits);
     }
   }
 
@@ -72,11 +79,15 @@ public final class RowHashes {
     Arrays.fill(all, 0, size, 0);
     for (int key = 0; key < keys.size(); key++) {
       digest(key, keys.get(key), first, size);
-      for (int i = 0; i < size; i++) {
-        all[i] = combine(all[i], one[i]);
-      }
+      combine(all, one, size);
     }
     return all;
+  }
+
+  private static void combine(long[] all, long[] one, int size) {
+    for (int i = 0; i < size; i++) {
+      all[i] = combine(all[i], one[i]);
+    }
   }
 
   private static long combine(long hash, long digest) {
@@ -85,6 +96,10 @@ public final class RowHashes {
   }
 
   private void digest(int key, IndexedValues of, int first, int size) {
+    NotInlined.run(() -> digestColumn(key, of, first, size));
+  }
+
+  private void digestColumn(int key, IndexedValues of, int first, int size) {
     Values values = of.values();
     int[] places = of.places();
     long[] to = column;
@@ -94,13 +109,21 @@ public final class RowHashes {
       digestRange(values, first, size, to);
     } else if (of.repeatIn(places.length)) {
       long[] known = digests(key, values);
-      for (int i = 0; i < size; i++) {
-        to[i] = known[places[first + i]];
-      }
+      lookUp(known, places, first, size, to);
     } else {
-      for (int i = 0; i < size; i++) {
-        to[i] = digest(values, places[first + i]);
-      }
+      digestEach(values, places, first, size, to);
+    }
+  }
+
+  private static void digestEach(Values values, int[] places, int first, int size, long[] to) {
+    for (int i = 0; i < size; i++) {
+      to[i] = digest(values, places[first + i]);
+    }
+  }
+
+  private static void lookUp(long[] known, int[] places, int first, int size, long[] to) {
+    for (int i = 0; i < size; i++) {
+      to[i] = known[places[first + i]];
     }
   }
 
@@ -115,7 +138,7 @@ public final class RowHashes {
   }
 
   private static void digestRange(Values values, int first, int size, long[] to) {
-    if (values instanceof Values.Longs longs) {
+    if (WideIntegers.narrowest(values) instanceof Values.Longs longs) {
       longs.buffer().read(first, to, size);
     } else if (values instanceof Values.Strings strings) {
       digestStrings(strings.bytes, strings.offsets, first, size, to);
@@ -126,6 +149,10 @@ public final class RowHashes {
       return;
     }
     boolean[] nulls = values.nulls();
+    digestNulls(nulls, first, size, to);
+  }
+
+  private static void digestNulls(boolean[] nulls, int first, int size, long[] to) {
     for (int i = 0; nulls != null && i < size; i++) {
       to[i] = nulls[first + i] ? OF_NULL : to[i];
     }
@@ -154,7 +181,7 @@ public final class RowHashes {
     return Memory.getLong(bytes, from + Long.BYTES) & MASKS[size];
   }
 
-  /** A word for one value. An integer is its own. */
+  /** A word for one value. An integer of up to 64 bits is its own. */
   private static long digest(Values values, int row) {
     if (values.isNull(row)) {
       return OF_NULL;
@@ -169,6 +196,10 @@ public final class RowHashes {
       return Long.reverseBytes(Double.doubleToRawLongBits(doubles.buffer().getDouble(row)));
     }
     if (values instanceof Values.Bigs bigs) {
+      long sign = bigs.word(row, 0) >> 63;
+      if (bigs.word(row, 1) == sign && bigs.word(row, 2) == sign && bigs.word(row, 3) == sign) {
+        return bigs.word(row, 0);
+      }
       long low = fold(bigs.word(row, 0) ^ A, bigs.word(row, 1) ^ B);
       return combine(combine(low, bigs.word(row, 2)), bigs.word(row, 3));
     }

@@ -79,6 +79,11 @@ public final class BacktrackingCursor {
     return head.anchor == Anchor.TEXT_START;
   }
 
+  /** Whether every match begins with just these bytes. */
+  public boolean hasPrefix(byte[] literal) {
+    return prefix != null && Arrays.equals(head.literal, literal);
+  }
+
   /** Goes to another text. */
   public void set(byte[] text, int begin, int end) {
     if (bytes != text) { // storing a reference costs more than comparing it
@@ -125,7 +130,7 @@ public final class BacktrackingCursor {
       return position == from ? position : -1;
     }
     if (prefix != null) {
-      return prefix.find(bytes, position, to);
+      return prefix.isAt(bytes, position, to) ? position : prefix.find(bytes, position, to);
     }
     if (starts != null) {
       int at = starts.find(bytes, position, to, true);

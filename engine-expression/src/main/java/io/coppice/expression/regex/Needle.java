@@ -1,6 +1,5 @@
 package io.coppice.expression.regex;
 
-import static io.coppice.expression.scalar.ByteScans.HIGH_BITS;
 import static io.coppice.expression.scalar.ByteScans.ONES;
 
 import io.coppice.base.bytes.Memory;
@@ -147,11 +146,7 @@ public final class Needle {
         return Integer.MAX_VALUE;
       }
       block += Long.SIZE;
-      for (int i = 0; i < Long.SIZE; i += Long.BYTES) {
-        long differences = ByteScans.word(column, block + i) ^ firsts;
-        long equal = ~((differences & ~HIGH_BITS) + ~HIGH_BITS | differences) & HIGH_BITS;
-        rest = rest >>> 8 | (long) ByteScans.packed(equal) << 56;
-      }
+      rest = ByteScans.equalBits(column, block, firsts);
       places = rest;
     }
     return block + Long.numberOfTrailingZeros(rest);

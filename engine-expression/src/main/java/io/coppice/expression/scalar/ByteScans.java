@@ -154,4 +154,15 @@ public final class ByteScans {
   public static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
+
+  /** A bit for each of 64 bytes that equals a byte, which is given eight times. */
+  public static long equalBits(byte[] bytes, int from, long wanted) {
+    long bits = 0;
+    for (int i = 0; i < Long.SIZE; i += Long.BYTES) {
+      long differences = word(bytes, from + i) ^ wanted;
+      long equal = ~(((differences & ~HIGH_BITS) + ~HIGH_BITS) | differences) & HIGH_BITS;
+      bits = (bits >>> 8) | ((long) packed(equal) << 56);
+    }
+    return bits;
+  }
 }

@@ -8,6 +8,9 @@ import java.util.List;
 
 /** Columns whose rows come from one of several columns of one kind. Stateless. */
 public final class Choices {
+  /** A constant takes few rows if it has one in so many at most. */
+  private static final int MIN_ROWS_OF_FILLED = 4;
+
   private Choices() {}
 
   /** For each of so many rows, whether a number is neither 0 nor NULL. Not to be changed. */
@@ -40,12 +43,54 @@ public final class Choices {
       return (yes instanceof Values.Nothings ? no : yes).full(rows).withNulls(nulls);
     }
     if (yes instanceof Values.Longs || yes instanceof Values.Doubles) {
-      return Loops.select(first, yes, no, type).withNulls(nulls);
+      return NotInlined.get(() -> select(first, yes, no, type)).withNulls(nulls);
+    }
+    Values x = WideIntegers.narrowest(yes);
+    Values y = WideIntegers.narrowest(no);
+    if (x instanceof Values.Longs && y instanceof Values.Longs) {
+      return Values.Bigs.ofNarrow(() -> select(first, x, y, PlainType.INT64)).withNulls(nulls);
     }
     Values[] columns = {no.withNulls(null), yes.withNulls(null)};
     int[] which =
         Loops.copy(NumberBuffer.of(first), NumberBuffer.allocate(NumberBuffer.INT32, rows)).ints;
     return choose(columns, which, rows).withNulls(nulls);
+  }
+
+  /** Numbers without NULLs. Where a constant takes few rows, it is written over a copy. */
+  private static Values select(boolean[] first, Values yes, Values no, DataType type) {
+    int rows = first.length;
+    Values column = yes.constant() ? no : yes;
+    if (yes.constant() != no.constant()
+        && column.size() == rows
+        && column instanceof Values.Longs numbers
+        && !type.isFloat()) {
+      int set = NullFlags.count(first, rows);
+      if ((yes.constant() ? set : rows - set) <= rows / MIN_ROWS_OF_FILLED) {
+        int[] taken = ScratchArrays.ints(rows);
+        int count = NumberTests.listFlagged(first, yes.constant(), taken, rows);
+        Values.Longs filler = (Values.Longs) (yes.constant() ? yes : no);
+        return filled(numbers.withNulls(null), taken, count, filler.withNulls(null));
+      }
+      int layout = NumberBuffer.layoutOf(type);
+      if (numbers.buffer().ints != null
+          && (layout == NumberBuffer.INT32 || layout == NumberBuffer.UINT32)) {
+        NumberBuffer out = NumberBuffer.forResults(layout, rows);
+        int constant = (int) ((Values.Longs) (yes.constant() ? yes : no)).get(0);
+        selectInts(first, yes.constant() ? -1 : 0, numbers.buffer(), constant, out.ints);
+        return new Values.Longs(out, null);
+      }
+    }
+    return Loops.select(first, yes, no, type);
+  }
+
+  /** A number where its flag is set, and else the constant. A flip of all ones swaps the two. */
+  private static void selectInts(
+      boolean[] flags, int flip, NumberBuffer numbers, int constant, int[] to) {
+    int[] from = numbers.ints;
+    int shift = (int) numbers.base - constant;
+    for (int i = 0; i < flags.length; i++) {
+      to[i] = constant + ((from[i] + shift) & (-(flags[i] ? 1 : 0) ^ flip));
+    }
   }
 
   /** Chooses between values of any type, with numbers in 64 bits. */
@@ -122,9 +167,7 @@ public final class Choices {
     NumberBuffer out = NumberBuffer.forAll(size, numbers.buffer(), filler.buffer());
     NumberWidths.copy(numbers.buffer(), 0, out, 0, size);
     long value = filler.get(0);
-    for (int k = 0; k < count; k++) {
-      out.set(rows[k], value);
-    }
+    fill(out, rows, count, value);
     if (numbers.nulls() == null && !filler.isNull(0)) {
       return new Values.Longs(out, null);
     }
@@ -133,6 +176,12 @@ public final class Choices {
       nulls[rows[k]] = filler.isNull(0);
     }
     return new Values.Longs(out, nulls);
+  }
+
+  private static void fill(NumberBuffer out, int[] rows, int count, long value) {
+    for (int k = 0; k < count; k++) {
+      out.set(rows[k], value);
+    }
   }
 
   /** Replaces each NULL by a constant. */

@@ -26,6 +26,12 @@ public record CodedValues(Values dictionary, RowCodes codes) {
     int[] places = Heap.ints(dictionary.size());
     int[] used = Heap.ints(Math.min(dictionary.size(), codes.size()));
     int[] renumbered = ScratchArrays.ints(codes.size());
+    int count = renumber(all, places, used, renumbered);
+    return new CodedValues(dictionary.pick(used, count), RowCodes.of(renumbered, codes.size()));
+  }
+
+  /** Numbers the codes in the order of their first use, and returns how many are used. */
+  private int renumber(int[] all, int[] places, int[] used, int[] renumbered) {
     int count = 0;
     for (int row = 0; row < codes.size(); row++) {
       if (places[all[row]] == 0) {
@@ -34,6 +40,6 @@ public record CodedValues(Values dictionary, RowCodes codes) {
       }
       renumbered[row] = places[all[row]] - 1;
     }
-    return new CodedValues(dictionary.pick(used, count), RowCodes.of(renumbered, codes.size()));
+    return count;
   }
 }

@@ -140,10 +140,14 @@ public final class ColumnRanges {
     for (int done = 0; done < range.rows(); done += chunk.length) {
       int count = Math.min(chunk.length, range.rows() - done);
       old.read(range.from + done, chunk, count);
-      for (int i = 0; i < count; i++) {
-        chunk[i] = table[(int) chunk[i]];
-      }
+      lookUp(table, chunk, count);
       NumberWidths.write(chunk, to, at + done, count);
+    }
+  }
+
+  private static void lookUp(int[] table, long[] chunk, int count) {
+    for (int i = 0; i < count; i++) {
+      chunk[i] = table[(int) chunk[i]];
     }
   }
 }

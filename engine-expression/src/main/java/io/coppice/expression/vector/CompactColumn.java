@@ -199,7 +199,7 @@ public final class CompactColumn {
 
   private static long sizeBytes(Values values, int overheadBytes) {
     long bytes = overheadBytes + (values.nulls() == null ? 0L : values.nulls().length);
-    if (values instanceof Values.Longs longs) {
+    if (WideIntegers.narrowest(values) instanceof Values.Longs longs) {
       return bytes + (long) longs.size() * longs.buffer().widthBytes();
     }
     if (values instanceof Values.Doubles doubles) {

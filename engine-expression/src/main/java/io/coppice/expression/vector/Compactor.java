@@ -1,6 +1,7 @@
 package io.coppice.expression.vector;
 
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.List;
@@ -97,6 +98,15 @@ public final class Compactor {
     boolean[] nulls = values.nulls() == null ? null : Arrays.copyOf(values.nulls(), values.size());
     if (values instanceof Values.Longs longs) {
       return new Values.Longs(longs.buffer().narrowed(), nulls);
+    }
+    if (values instanceof Values.Bigs bigs && bigs.hasWords() && bigs.unsignedBits() == 0) {
+      Values.Bigs small =
+          bigs.narrow() != null
+              ? bigs
+              : WideIntegers.ifNarrow(bigs.words(), bigs.size(), PlainType.INT128);
+      if (small != null) {
+        return Values.Bigs.ofNarrow(() -> copy(small.narrow())).withNulls(nulls);
+      }
     }
     if (values instanceof Values.Lists lists) {
       return new Values.Lists(lists.offsets.clone(), copy(lists.elements), false, nulls);

@@ -71,7 +71,7 @@ public final class Concatenation {
       return new Values.Doubles(numbers(ranges, total, true, false), nulls);
     }
     if (sample instanceof Values.Bigs) {
-      return bigs(ranges, total).withNulls(nulls);
+      return bigs(ranges, total, narrows).withNulls(nulls);
     }
     if (sample instanceof Values.Strings) {
       return strings(ranges, total, nulls);
@@ -170,12 +170,32 @@ public final class Concatenation {
     return elements;
   }
 
-  private static Values bigs(List<Range> ranges, int total) {
+  private static Values bigs(List<Range> ranges, int total, boolean narrows) {
+    List<Range> narrow = new ArrayList<>(ranges.size());
+    for (Range range : ranges) {
+      Values numbers = WideIntegers.narrowest(range.of);
+      if (numbers instanceof Values.Bigs) {
+        return bigWords(ranges, total);
+      }
+      narrow.add(new Range(numbers, range.from, range.to));
+    }
+    return Values.Bigs.ofNarrow(
+        () -> new Values.Longs(numbers(narrow, total, false, narrows), null));
+  }
+
+  /** The same rows. Narrow numbers are copied, so that their holder does not keep wider ones. */
+  private static Range widenable(Range range) {
+    return range.of instanceof Values.Bigs bigs && bigs.narrow() != null
+        ? new Range(bigs(List.of(range), range.rows(), false), 0, range.rows())
+        : range.expanded();
+  }
+
+  private static Values bigWords(List<Range> ranges, int total) {
     long[] words = WideIntegers.allocate(total);
     int unsignedBits = 0;
     int at = 0;
     for (Range given : ranges) {
-      Range range = given.expanded();
+      Range range = widenable(given);
       if (range.of instanceof Values.Bigs bigs) {
         long[] some = bigs.hasWords() ? bigs.storedWords() : WideIntegers.words(objects(range));
         if (some == null) {
@@ -196,7 +216,7 @@ public final class Concatenation {
     int at = 0;
     for (Range range : ranges) {
       if (range.of instanceof Values.Bigs) {
-        System.arraycopy(objects(range.expanded()), 0, all, at, range.rows());
+        System.arraycopy(objects(widenable(range)), 0, all, at, range.rows());
       }
       at += range.rows();
     }

@@ -69,11 +69,15 @@ public abstract class GrowingColumn {
       copy(from, rows, count);
       if (nulls != null && from.nulls() != null) {
         anyNull = true;
-        for (int i = 0; i < count; i++) {
-          nulls[size + i] = from.isNull(rows[i]);
-        }
+        copyNulls(from, rows, count);
       }
       size += count;
+    }
+  }
+
+  private void copyNulls(Values from, int[] rows, int count) {
+    for (int i = 0; i < count; i++) {
+      nulls[size + i] = from.isNull(rows[i]);
     }
   }
 

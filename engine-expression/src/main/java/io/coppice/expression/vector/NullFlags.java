@@ -35,6 +35,15 @@ public final class NullFlags {
     return words;
   }
 
+  /** The 64 flags from one on as bits. */
+  static long word(boolean[] flags, int from) {
+    long word = 0;
+    for (int i = 0; i < Long.SIZE; i += 8) {
+      word |= (Memory.getLong(flags, from + i) * 0x0102040810204080L >>> 56) << i;
+    }
+    return word;
+  }
+
   /** Eight flags from one on as bits; those from {@code rows} on are 0. */
   private static int eight(boolean[] flags, int from, int rows) {
     if (from <= Math.min(rows, flags.length) - 8) {

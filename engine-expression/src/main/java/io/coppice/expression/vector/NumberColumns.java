@@ -90,7 +90,8 @@ public final class NumberColumns {
     DataType to = PlainType.FLOAT64;
     double divisor = NumberLimits.power10(type.scale()).doubleValue();
     Values.Doubles out;
-    if (values instanceof Values.Bigs bigs) {
+    Values numbers = WideIntegers.narrowest(values);
+    if (numbers instanceof Values.Bigs bigs) {
       long[] words = bigs.words();
       out =
           words == null
@@ -109,8 +110,8 @@ public final class NumberColumns {
     } else {
       out =
           divisor == 1
-              ? Loops.doubles(values, to, x -> x)
-              : Loops.doubles(values, to, x -> x / divisor);
+              ? Loops.doubles(numbers, to, x -> x)
+              : Loops.doubles(numbers, to, x -> x / divisor);
     }
     return out.withNulls(values.nulls());
   }

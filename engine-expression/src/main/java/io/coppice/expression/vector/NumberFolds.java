@@ -24,6 +24,10 @@ public final class NumberFolds {
 
   /** The least and the greatest integer of rows [from, to), which are one at least. */
   public static Bounds bounds(NumberBuffer numbers, int from, int to) {
+    return NotInlined.get(() -> boundsOfAny(numbers, from, to));
+  }
+
+  private static Bounds boundsOfAny(NumberBuffer numbers, int from, int to) {
     return switch (numbers.layout) {
       case INT8, UINT8 -> bounds(numbers.bytes, from, to, numbers.mask(), numbers.base);
       case INT16, UINT16 -> bounds(numbers.shorts, from, to, numbers.mask(), numbers.base);

@@ -18,6 +18,10 @@ public final class NumberPicks {
   private NumberPicks() {}
 
   public static NumberBuffer of(NumberBuffer from, int[] rows, int count) {
+    return NotInlined.get(() -> picked(from, rows, count));
+  }
+
+  private static NumberBuffer picked(NumberBuffer from, int[] rows, int count) {
     Heap.taking(8L * count);
     NumberBuffer out = from.forSome(count);
     switch (from.layout) {
@@ -35,6 +39,10 @@ public final class NumberPicks {
 
   /** Puts the integer of row {@code rows[i]} into {@code words[i]}, for i in [from, to). */
   public static void widen(NumberBuffer of, int[] rows, int from, int to, long[] words) {
+    NotInlined.run(() -> widenAny(of, rows, from, to, words));
+  }
+
+  private static void widenAny(NumberBuffer of, int[] rows, int from, int to, long[] words) {
     switch (of.layout) {
       case INT8, UINT8 -> widen(of.bytes, of.mask(), of.base, rows, from, to, words);
       case INT16, UINT16 -> widen(of.shorts, of.mask(), of.base, rows, from, to, words);

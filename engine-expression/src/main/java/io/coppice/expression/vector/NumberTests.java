@@ -10,7 +10,6 @@ import static io.coppice.expression.vector.NumberBuffer.UINT16;
 import static io.coppice.expression.vector.NumberBuffer.UINT32;
 import static io.coppice.expression.vector.NumberBuffer.UINT8;
 
-import io.coppice.base.bytes.Memory;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 
@@ -118,21 +117,27 @@ public final class NumberTests {
 
   /** As {@link #flagged} for all of the first rows, which need not be listed before. */
   public static int listFlagged(boolean[] flags, boolean wanted, int[] rows, int count) {
-    long flip = wanted ? 0 : 0x0101010101010101L;
+    long flip = wanted ? 0 : -1;
     int kept = 0;
     int row = 0;
-    for (; row <= count - Long.BYTES; row += Long.BYTES) {
-      long eight = Memory.getLong(flags, row) ^ flip;
-      for (int i = 0; eight != 0 && i < Long.BYTES; i++) {
-        rows[kept] = row + i;
-        kept += (int) (eight >>> 8 * i) & 1;
-      }
+    for (; row <= count - Long.SIZE; row += Long.SIZE) {
+      kept = listBits(NullFlags.word(flags, row) ^ flip, row, rows, kept);
     }
     for (; row < count; row++) {
       rows[kept] = row;
       kept += flags[row] == wanted ? 1 : 0;
     }
     return kept;
+  }
+
+  private static int listBits(long word, int firstRow, int[] rows, int kept) {
+    int end = kept + Long.bitCount(word);
+    long bits = word;
+    for (int at = kept; at < end; at++) {
+      rows[at] = firstRow + Long.numberOfTrailingZeros(bits);
+      bits &= bits - 1;
+    }
+    return end;
   }
 
   /** Keeps the rows in which a column is not NULL. */

@@ -57,6 +57,10 @@ final class NumberWidths {
 
   static void read(NumberBuffer from, int at, long[] to, int count) {
     check(from, at, count);
+    NotInlined.run(() -> readIntegers(from, at, to, count));
+  }
+
+  private static void readIntegers(NumberBuffer from, int at, long[] to, int count) {
     switch (from.layout) {
       case INT8, UINT8 -> read(from.bytes, at, from.mask(), from.base, to, count);
       case INT16, UINT16 -> read(from.shorts, at, from.mask(), from.base, to, count);
@@ -85,6 +89,10 @@ final class NumberWidths {
   /** Writes numbers to a buffer. A number that does not fit wraps round. */
   static void write(long[] from, NumberBuffer to, int at, int count) {
     check(to, at, count);
+    NotInlined.run(() -> writeIntegers(from, to, at, count));
+  }
+
+  private static void writeIntegers(long[] from, NumberBuffer to, int at, int count) {
     switch (to.layout) {
       case INT8, UINT8 -> write(from, to.base, to.bytes, at, count);
       case INT16, UINT16 -> write(from, to.base, to.shorts, at, count);

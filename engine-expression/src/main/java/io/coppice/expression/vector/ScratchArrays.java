@@ -95,7 +95,7 @@ public final class ScratchArrays {
     ScratchArrays outer = thread.active;
     thread.active = scratch;
     try {
-      return work.get();
+      return NotInlined.get(work);
     } finally {
       thread.active = outer;
     }
@@ -151,6 +151,10 @@ public final class ScratchArrays {
   }
 
   private static <T> T array(Kind<T> kind, int length) {
+    return NotInlined.get(() -> lentOrNew(kind, length));
+  }
+
+  private static <T> T lentOrNew(Kind<T> kind, int length) {
     OfThread thread = Threshold.VECTOR_LENT_LENGTH.isReachedBy(length) ? THREAD.get() : null;
     ScratchArrays scratch = thread == null ? null : thread.active;
     if (scratch == null || !scratch.mayLend((long) length * kind.widthBytes)) {

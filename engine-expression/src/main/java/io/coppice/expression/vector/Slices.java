@@ -106,7 +106,7 @@ public final class Slices {
   }
 
   /** Copies bytes. Those after them in the target may change. */
-  static void copy(byte[] from, int start, byte[] to, int at, int length) {
+  public static void copy(byte[] from, int start, byte[] to, int at, int length) {
     if ((start | at | length | SHORT_BYTES - length) >= 0
         && start <= from.length - SHORT_BYTES
         && at <= to.length - SHORT_BYTES) {

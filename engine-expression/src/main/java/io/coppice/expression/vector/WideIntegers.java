@@ -3,6 +3,7 @@ package io.coppice.expression.vector;
 import io.coppice.base.bytes.Heap;
 import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.scalar.NumberLimits;
+import io.coppice.expression.scalar.Types;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
@@ -59,23 +60,72 @@ public final class WideIntegers {
     void apply(long xLow, long xHigh, long yLow, long yHigh, long[] out, int at);
   }
 
-  /** The integers, or the unscaled decimals, of a column. */
+  /** The integers, or the unscaled decimals, of a column, without its NULLs. */
   public static Values.Bigs of(Values values, DataType type) {
     if (values instanceof Values.Bigs bigs) {
+      if (bigs.narrow() != null) {
+        return bigs.withNulls(null);
+      }
       long[] words = bigs.words();
       if (words == null) {
         throw Overflow.error();
       }
       return Values.Bigs.ofWords(words, values.constant());
     }
-    long[] lows = ((Values.Longs) values).values();
-    long signs = type == PlainType.UINT64 ? 0 : -1;
-    long[] words = allocate(lows.length);
-    for (int i = 0; i < lows.length; i++) {
-      words[2 * i] = lows[i];
-      words[2 * i + 1] = lows[i] >> 63 & signs;
+    NumberBuffer numbers = ((Values.Longs) values).buffer();
+    boolean signed = type != PlainType.UINT64;
+    if (values.constant() || (!signed && numbers.bounds().min() < 0)) {
+      return Values.Bigs.ofWords(words(numbers, signed), values.constant());
     }
-    return Values.Bigs.ofWords(words, values.constant());
+    return Values.Bigs.ofNarrow(
+        () -> {
+          NumberBuffer copy = numbers.forSome(numbers.size);
+          NumberWidths.copy(numbers, 0, copy, 0, numbers.size);
+          return new Values.Longs(copy, null);
+        });
+  }
+
+  /** The words of integers of up to 64 bits. */
+  public static long[] words(NumberBuffer numbers, boolean signed) {
+    long signs = signed ? -1 : 0;
+    long[] words = allocate(numbers.size);
+    numbers.read(0, words, numbers.size);
+    for (int i = numbers.size - 1; i >= 0; i--) {
+      words[2 * i + 1] = words[i] >> 63 & signs;
+      words[2 * i] = words[i];
+    }
+    return words;
+  }
+
+  /**
+   * The first numbers of an array in the narrow form; null if one needs more than 64 bits.
+   *
+   * @param type says how many words a number has, and whether it has a sign
+   */
+  public static Values.Bigs ifNarrow(long[] words, int count, DataType type) {
+    int width = type.widthBytes() / Long.BYTES;
+    long unsigned = Types.signed(type) ? 0 : -1;
+    for (int word = 1; word < width; word++) {
+      for (int at = 0; at < count * width; at += width) {
+        long sign = words[at] >> 63;
+        if (((words[at + word] ^ sign) | (sign & unsigned)) != 0) {
+          return null;
+        }
+      }
+    }
+    long[] lows = Heap.longs(count);
+    for (int i = 0; i < count; i++) {
+      lows[i] = words[i * width];
+    }
+    return Values.Bigs.ofNarrow(() -> new Values.Longs(lows));
+  }
+
+  /**
+   * Wide numbers as {@link Values.Longs} if they are held narrowly; any other values as they are.
+   */
+  public static Values narrowest(Values values) {
+    Values narrow = values instanceof Values.Bigs bigs ? bigs.narrow() : null;
+    return narrow != null ? narrow : values;
   }
 
   /** A column whose numbers must fit into 64 bits with a sign. */
@@ -84,6 +134,9 @@ public final class WideIntegers {
       return type == PlainType.UINT64
           ? Loops.longs(longs, PlainType.INT64, x -> Overflow.within(x, 0, Long.MAX_VALUE))
           : longs;
+    }
+    if (narrowest(values) instanceof Values.Longs held) {
+      return held.withNulls(null);
     }
     long[] words = of(values, type).words();
     return Loops.rows(
@@ -95,6 +148,10 @@ public final class WideIntegers {
 
   /** A column as an integer or a decimal of 128 or 256 bits. */
   public static Values.Bigs wrapped(Values.Bigs values, DataType type) {
+    Values.Longs narrow = values.narrow();
+    if (narrow != null && (Types.signed(type) || narrow.buffer().bounds().min() >= 0)) {
+      return values;
+    }
     return Values.Bigs.wrapped(values.words(), type, values.constant());
   }
 
@@ -106,6 +163,50 @@ public final class WideIntegers {
     return Values.Bigs.ofWords(out, left.constant() && right.constant());
   }
 
+  /** The basic operations. Each works in 64 bits while its operands and its results fit there. */
+  public enum Arithmetic {
+    ADD,
+    SUBTRACT,
+    MULTIPLY,
+    DIVIDE;
+
+    /** The operation on two columns that {@link #of} gave. */
+    public Values.Bigs apply(Values.Bigs left, Values.Bigs right) {
+      if (left.narrow() == null || right.narrow() == null) {
+        return inWords(left, right);
+      }
+      try {
+        return Values.Bigs.ofNarrow(() -> inLongs(left.narrow(), right.narrow()));
+      } catch (ArithmeticException e) {
+        return inWords(left, right);
+      }
+    }
+
+    private Values.Bigs inWords(Values.Bigs left, Values.Bigs right) {
+      return switch (this) {
+        case ADD -> WideIntegers.apply(left, right, WideIntegers::add);
+        case SUBTRACT -> WideIntegers.apply(left, right, WideIntegers::subtract);
+        case MULTIPLY -> WideIntegers.apply(left, right, WideIntegers::multiply);
+        case DIVIDE -> WideIntegers.apply(left, right, WideIntegers::divide);
+      };
+    }
+
+    private Values inLongs(Values left, Values right) {
+      DataType type = PlainType.INT64;
+      return switch (this) {
+        case ADD -> Loops.longs(left, right, type, Math::addExact);
+        case SUBTRACT -> Loops.longs(left, right, type, Math::subtractExact);
+        case MULTIPLY -> Loops.longs(left, right, type, Math::multiplyExact);
+        case DIVIDE ->
+            Loops.longs(
+                left,
+                right,
+                type,
+                (x, y) -> Overflow.within(x, -Long.MAX_VALUE, Long.MAX_VALUE) / y);
+      };
+    }
+  }
+
   /** A column times a power of ten. A negative power cuts digits off. */
   public static Values.Bigs scaled(Values.Bigs values, int digits) {
     if (digits == 0) {
@@ -113,9 +214,7 @@ public final class WideIntegers {
     }
     BigInteger[] power = {NumberLimits.power10(Math.abs(digits))};
     Values.Bigs factor = of(new Values.Bigs(power, true, null), PlainType.INT128);
-    return digits > 0
-        ? apply(values, factor, WideIntegers::multiply)
-        : apply(values, factor, WideIntegers::divide);
+    return (digits > 0 ? Arithmetic.MULTIPLY : Arithmetic.DIVIDE).apply(values, factor);
   }
 
   public static void add(long xLow, long xHigh, long yLow, long yHigh, long[] out, int at) {

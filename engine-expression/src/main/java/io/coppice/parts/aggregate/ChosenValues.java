@@ -136,6 +136,11 @@ final class ChosenValues extends Aggregator {
       findByNumbers(decisive, groups, rows);
     } else if (byStrings) {
       findByStrings(decisive.indexedValues(decidingType), groups, rows);
+    } else if (!decidingType.nullable()
+        && decisive.values(decidingType) instanceof Values.Bigs bigs
+        && bigs.narrow() != null
+        && !bigs.constant()) {
+      findByNarrow(bigs, groups, rows);
     } else {
       findByValues(decisive.values(decidingType), groups, rows);
     }
@@ -231,6 +236,30 @@ final class ChosenValues extends Aggregator {
       }
       least[group] = key;
       win(group, row);
+    }
+  }
+
+  /** Finds each group's best row in the batch first, and compares only that with its value. */
+  private void findByNarrow(Values.Bigs decisive, int[] groups, int rows) {
+    boolean greatest = choice == Choice.GREATEST;
+    long flip = greatest ? -1 : 0;
+    long[] keys = decisive.narrow().buffer().asLongs();
+    for (int row = 0; row < rows; row++) {
+      int group = groups[row];
+      if (group >= 0
+          && (winners[group] < 0 || (keys[row] ^ flip) < (keys[winners[group]] ^ flip))) {
+        win(group, row);
+      }
+    }
+    int count = changedCount;
+    changedCount = 0;
+    for (int i = 0; i < count; i++) {
+      int group = changed[i];
+      int row = winners[group];
+      winners[group] = -1;
+      if (isEmpty(group) || deciding.beats(decisive, row, -1, group, greatest)) {
+        win(group, row);
+      }
     }
   }
 

@@ -10,6 +10,7 @@ import io.coppice.expression.vector.GrowingColumn;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberFolds;
 import io.coppice.expression.vector.RawBytes;
+import io.coppice.expression.vector.WideIntegers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.DecimalType;
 import io.coppice.language.type.PlainType;
@@ -34,7 +35,7 @@ final class WideSums extends BlockAggregator {
 
   /**
    * For an average of wide values, the rounded sums of their highest words. They tell how often a
-   * sum has wrapped.
+   * sum has wrapped. Narrow values are too small to count there.
    */
   private double[] roughSums = new double[0];
 
@@ -86,10 +87,13 @@ final class WideSums extends BlockAggregator {
   @Override
   void read(List<BatchColumn> arguments, int first, int size) {
     start = first;
+    BatchColumn column = arguments.get(0);
     if (!Types.big(argument)) {
-      narrow = arguments.get(0).numbers(argument);
+      narrow = column.numbers(argument);
     } else if (first == 0) {
-      wide = wordsOf(arguments.get(0));
+      Values.Longs small = ((Values.Bigs) column.values(argument)).narrow();
+      narrow = small == null ? null : small.buffer();
+      wide = small == null ? wordsOf(column) : null;
     }
   }
 
@@ -108,7 +112,7 @@ final class WideSums extends BlockAggregator {
   @Override
   void addRun(int group, int from, int to) {
     counts[group] += average ? to - from : 0;
-    if (countsWraps) {
+    if (countsWraps && narrow == null) {
       roughSums[group] += roughSum(from, to);
     }
     if (narrow != null) {
@@ -161,7 +165,7 @@ final class WideSums extends BlockAggregator {
   private void addNarrowRun(int group, int from, int to) {
     if (narrow.knownBounds().sumFits(to - from)) {
       long sum = NumberFolds.sum(narrow, start + from, start + to);
-      add(group * 2 + 1, sum >> 63, add(group * 2, sum, 0));
+      addAbove(group * words, (sum >> 63) + add(group * words, sum, 0));
       return;
     }
     narrow.read(start + from, values, to - from);
@@ -171,7 +175,16 @@ final class WideSums extends BlockAggregator {
       low += values[i] & 0xFFFFFFFFL;
       high += values[i] >> 32;
     }
-    add(group * 2 + 1, high >> 32, add(group * 2, high << 32, 0) + add(group * 2, low, 0));
+    int place = group * words;
+    addAbove(place, (high >> 32) + add(place, high << 32, 0) + add(place, low, 0));
+  }
+
+  /** Adds a number with a sign to the words of a sum above its lowest. */
+  private void addAbove(int lowest, long value) {
+    long carry = 0;
+    for (int word = 1; word < words; word++) {
+      carry = add(lowest + word, word == 1 ? value : value >> 63, carry);
+    }
   }
 
   private void addNarrow(int[] groups, int first, int from, int to) {
@@ -179,13 +192,13 @@ final class WideSums extends BlockAggregator {
     long[] all = sums;
     for (int i = 0; i < to - from; i++) {
       int taken = ~groups[first + from + i] >> 31;
-      int place = (groups[first + from + i] & taken) * 2;
+      int place = (groups[first + from + i] & taken) * words;
       long value = values[i] & taken;
       long before = all[place];
       long after = before + value;
       all[place] = after;
       if ((before ^ after) < 0) { // the high word changes only when the low one's top bit does
-        all[place + 1] += (value >> 63) + carry(before, value);
+        addAbove(place, (value >> 63) + carry(before, value));
       }
     }
   }
@@ -203,7 +216,7 @@ final class WideSums extends BlockAggregator {
         }
       }
     }
-    for (int i = from; countsWraps && i < to; i++) {
+    for (int i = from; countsWraps && narrow == null && i < to; i++) {
       if (groups[first + i] >= 0) {
         roughSums[groups[first + i]] += highestWord(wide, start + i);
       }
@@ -215,7 +228,7 @@ final class WideSums extends BlockAggregator {
 
   @Override
   boolean masksRows() {
-    return words == 2;
+    return true;
   }
 
   /** Rows that are left out add 0 to group 0. The high word of a sum seldom changes. */
@@ -350,6 +363,10 @@ final class WideSums extends BlockAggregator {
       }
       return Results.ofAverages(averages, groups, type());
     }
+    Values small = WideIntegers.ifNarrow(sums, groups, type());
+    if (small != null) {
+      return small;
+    }
     if (words == 2) {
       return Values.Bigs.wrapped(Heap.copyOf(sums, 2 * groups), type(), false);
     }
@@ -366,7 +383,10 @@ final class WideSums extends BlockAggregator {
 
   private double sum(int group) {
     long low = sums[group * words];
-    boolean small = words == 2 && sums[group * 2 + 1] == low >> 63 && argument != PlainType.UINT128;
+    boolean small = !unsigned || low >= 0;
+    for (int word = 1; word < words; word++) {
+      small &= sums[group * words + word] == low >> 63;
+    }
     double whole =
         (small ? (double) low : large(group)) + Math.scalb(wraps(group), Long.SIZE * words);
     return argument instanceof DecimalType decimal ? whole / Math.pow(10, decimal.scale()) : whole;

@@ -22,6 +22,7 @@ import io.coppice.expression.function.cast.ConversionFunctions;
 import io.coppice.expression.function.json.SubcolumnFunctions;
 import io.coppice.expression.function.lookup.LookupFunctions;
 import io.coppice.expression.scalar.Types;
+import io.coppice.expression.vector.NotInlined;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Aliased;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -408,19 +409,20 @@ public final class ExpressionCompiler {
             ? set.get().resolve(typed)
             : name.equals("toTypeName") && arguments.size() == 1
                 ? ConversionFunctions.nameOf(arguments.get(0).declaredType())
-                : ValueChecks.resolved(call, typed.resolve(call.name(), types));
+                : NotInlined.get(
+                    () -> ValueChecks.resolved(call, typed.resolve(call.name(), types)));
     if (name.endsWith("CAST")
         && resolved.type().isVariantOrDynamic()
         && arguments.get(0).declaredType().isLowCardinality()) {
       resolved = keepingDictionary(typed, arguments.get(0), resolved);
     }
-    String text = canonical(name, arguments);
+    String text = NotInlined.get(() -> canonical(name, arguments));
     TypedExpression.FunctionResult result =
         new TypedExpression.FunctionResult(
             name, arguments, LazyBranches.of(name, arguments, resolved), text, null, bindings(set));
     boolean constant = arguments.stream().allMatch(a -> a.constantValue().isPresent());
     if (constant && (deterministic || resolved.sameForAll())) {
-      return folded(result);
+      return NotInlined.get(() -> folded(result));
     }
     return result;
   }

@@ -128,6 +128,10 @@ public final class Regex {
     private final Needle needed = new Needle(required);
     private final BacktrackingCursor cursor =
         simple == null ? null : new BacktrackingCursor(simple);
+    private final boolean requiredIsPrefix = cursor != null && cursor.hasPrefix(required);
+
+    /** No match in the present text begins before this byte. */
+    private int earliest;
 
     /** RE2/J's matcher of the text, or null while it is not used. */
     private Matcher linear;
@@ -161,9 +165,11 @@ public final class Regex {
     /** Goes to another text; false if it cannot have a match. */
     public boolean begin(byte[] text, int start, int end) {
       boolean anchored = cursor != null && cursor.anchored();
-      if (!anchored && required.length > 0 && needed.find(text, start, end) < 0) {
+      int found = anchored || required.length == 0 ? start : needed.find(text, start, end);
+      if (found < 0) {
         return false;
       }
+      earliest = requiredIsPrefix ? found : start;
       bytes = text;
       from = start;
       to = end;
@@ -206,7 +212,7 @@ public final class Regex {
     public boolean find(int at) {
       if (linear == null) {
         try {
-          return cursor.find(at);
+          return cursor.find(Math.max(at, earliest));
         } catch (BacktrackingCursor.TooSlow e) {
           decode();
         }

@@ -164,6 +164,21 @@ public final class Selector {
     return test instanceof ArgumentTest.Members ? 2 : 1;
   }
 
+  /**
+   * The relative cost of reading and testing a row, if this is a test of a column that cannot fail;
+   * and else 0.
+   */
+  @Internal
+  public int testCost() {
+    if (test == null || !test.exact() || !repeatable) {
+      return 0;
+    }
+    if (test instanceof ArgumentTest.Strings && sizeTest == null && !type.isLowCardinality()) {
+      return 16;
+    }
+    return test instanceof ArgumentTest.Members ? 3 : 2;
+  }
+
   private static ArgumentTest sizeTest(TypedExpression condition, ArgumentTest test) {
     if (test instanceof ArgumentTest.Strings strings && strings.matcher().onlyEmpty()) {
       return new ArgumentTest.Longs(0, 0, 0, strings.others());
@@ -288,7 +303,7 @@ public final class Selector {
               .get(1)
               .select(batch, rows, joined.get(0).select(batch, rows, count, allocator), allocator);
     }
-    int kept = test.select(values, rows, NumberTests.withoutNulls(values, rows, count));
+    int kept = NumberTests.withoutNulls(values, rows, test.select(values, rows, count));
     return test.exact() || kept == 0 ? kept : evaluate(batch, rows, kept, allocator);
   }
 
@@ -370,6 +385,10 @@ public final class Selector {
     try (BatchMemory memory = new BatchMemory(allocator)) {
       holds = condition.truths(batch.pick(Selection.ascending(rows, count), memory), allocator);
     }
+    return keep(holds, rows, count);
+  }
+
+  private static int keep(boolean[] holds, int[] rows, int count) {
     int kept = 0;
     for (int i = 0; i < count; i++) {
       rows[kept] = rows[i];

@@ -225,15 +225,8 @@ public final class ValueSet implements QueryBody {
     }
     Values values = ScratchArrays.unlent(() -> Concatenation.of(new Values[] {joined(full, rows)}));
     long before = own.heapBytes();
-    ByteWriter scratch = new ByteWriter();
     int[] fresh = Heap.ints(rows);
-    int count = 0;
-    for (int row = 0; row < rows; row++) {
-      own.readAhead(values, row, rows);
-      if (!SetMembers.holdsNull(values, row) && add(values, row, scratch)) {
-        fresh[count++] = row;
-      }
-    }
+    int count = addRows(values, rows, fresh);
     if (count > 0) {
       Values chunk = count == values.size() ? values : values.pick(fresh, count);
       chunks.add(chunk);
@@ -241,6 +234,19 @@ public final class ValueSet implements QueryBody {
       grown(own.heapBytes() - before + ValueSizes.of(chunk));
     }
     return count == rows ? fresh : Arrays.copyOf(fresh, count);
+  }
+
+  /** Lists the rows that are new members, and returns how many. */
+  private int addRows(Values values, int rows, int[] fresh) {
+    ByteWriter scratch = new ByteWriter();
+    int count = 0;
+    for (int row = 0; row < rows; row++) {
+      own.readAhead(values, row, rows);
+      if (!SetMembers.holdsNull(values, row) && add(values, row, scratch)) {
+        fresh[count++] = row;
+      }
+    }
+    return count;
   }
 
   private static List<Values> valuesOf(List<FieldVector> vectors, List<DataType> types, int rows) {

@@ -21,6 +21,7 @@ import java.lang.invoke.VarHandle;
 import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Supplier;
 import org.apache.arrow.vector.FieldVector;
 
 /**
@@ -105,8 +106,9 @@ public abstract sealed class Values {
       return null;
     }
     boolean[] picked = new boolean[count];
+    int mask = mask();
     for (int i = 0; i < count; i++) {
-      picked[i] = nulls[at(rows[i])];
+      picked[i] = nulls[rows[i] & mask];
     }
     return picked;
   }
@@ -244,11 +246,15 @@ public abstract sealed class Values {
 
   /**
    * Integers and decimals of 128 and 256 bits. Where all fit into 128 bits with a sign, they may be
-   * held as words, and objects are made only on request.
+   * held as words. Where all fit into 64, they may be held as narrowly as {@link Longs} are. The
+   * wider forms are made only on request. No array is ever lent.
    */
   @Internal
   public static final class Bigs extends Values {
-    private final long[] words;
+    /** Null unless the numbers are held in up to 64 bits. */
+    private final NumberBuffer narrow;
+
+    private long[] words;
 
     /**
      * If not 0, negative words stand for what they wrap round to in so many bits without a sign.
@@ -263,6 +269,32 @@ public abstract sealed class Values {
       this.words = words;
       this.unsignedBits = unsignedBits;
       this.objects = objects;
+      boolean small = constant && words != null && unsignedBits == 0 && words.length == 2;
+      this.narrow =
+          small && words[1] == words[0] >> 63 ? NumberBuffer.of(new long[] {words[0]}, true) : null;
+    }
+
+    private Bigs(NumberBuffer narrow, boolean[] nulls) {
+      super(narrow.size, narrow.constant(), nulls);
+      this.narrow = narrow;
+      this.unsignedBits = 0;
+    }
+
+    /**
+     * Numbers of up to 64 bits with a sign.
+     *
+     * @param numbers computes them in new arrays, or gives those of other {@code Bigs}
+     */
+    @Internal
+    public static Bigs ofNarrow(Supplier<Values> numbers) {
+      Longs own = (Longs) ScratchArrays.unlent(numbers);
+      return new Bigs(own.buffer(), own.nulls());
+    }
+
+    /** The same numbers and NULLs in 64 bits with a sign; null unless they are held so. */
+    @Internal
+    public Longs narrow() {
+      return narrow == null ? null : new Longs(narrow, nulls());
     }
 
     @Internal
@@ -289,7 +321,13 @@ public abstract sealed class Values {
     /** Words whose sign extension gives the bytes of each number, or null if there are none. */
     @Internal
     public long[] storedWords() {
-      return words != null ? words : WideIntegers.words(objects);
+      long[] known = words;
+      if (known == null && narrow != null) {
+        known = WideIntegers.words(narrow, true);
+        VarHandle.releaseFence(); // another thread sees the array filled, or makes its own
+        words = known;
+      }
+      return known != null ? known : WideIntegers.words(objects);
     }
 
     /** The low and the high word of each number, or null if one needs more. */
@@ -298,10 +336,10 @@ public abstract sealed class Values {
       return unsignedBits == 0 ? storedWords() : null;
     }
 
-    /** Whether the numbers are held as words, so that {@link #storedWords} costs nothing. */
+    /** Whether the numbers are held as words or narrower, so that {@link #storedWords} is quick. */
     @Internal
     public boolean hasWords() {
-      return words != null;
+      return narrow != null || words != null;
     }
 
     /** If not 0, negative words stand for numbers of so many bits without a sign. */
@@ -319,6 +357,9 @@ public abstract sealed class Values {
     /** One of the first four words of a row in two's complement, from the lowest. */
     @Internal
     public long word(int row, int index) {
+      if (narrow != null) {
+        return narrow.get(row) >> (index == 0 ? 0 : 63);
+      }
       if (words == null) {
         BigInteger value = objects[at(row)];
         return value == null ? 0 : value.shiftRight(Long.SIZE * index).longValue();
@@ -330,7 +371,7 @@ public abstract sealed class Values {
     public BigInteger[] values() {
       BigInteger[] known = objects;
       if (known == null) {
-        known = WideIntegers.objects(words, unsignedBits);
+        known = WideIntegers.objects(storedWords(), unsignedBits);
         VarHandle.releaseFence(); // another thread sees the array filled, or makes its own
         objects = known;
       }
@@ -340,12 +381,17 @@ public abstract sealed class Values {
     @Internal
     @Override
     public Bigs withNulls(boolean[] nulls) {
-      return new Bigs(words, unsignedBits, objects, constant(), nulls);
+      return narrow != null
+          ? new Bigs(narrow, nulls)
+          : new Bigs(words, unsignedBits, objects, constant(), nulls);
     }
 
     @Internal
     @Override
     public Bigs pick(int[] rows, int count) {
+      if (narrow != null) {
+        return ofNarrow(() -> narrow().pick(rows, count));
+      }
       if (words != null) {
         long[] picked = Heap.longs(ValueSizes.elementCount(2L * count));
         for (int i = 0; i < count; i++) {
@@ -364,7 +410,7 @@ public abstract sealed class Values {
     @Internal
     @Override
     public Bigs asConstant() {
-      return new Bigs(words, unsignedBits, objects, true, nulls());
+      return new Bigs(hasWords() ? storedWords() : null, unsignedBits, objects, true, nulls());
     }
   }
 

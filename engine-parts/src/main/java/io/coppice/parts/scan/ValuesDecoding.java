@@ -100,9 +100,10 @@ final class ValuesDecoding implements Decoding<Values> {
       return numbers(numbers, of);
     }
     if (width == 2 * Long.BYTES) {
-      long[] words = WideIntegers.allocate(rows);
+      long[] words = ScratchArrays.longs(2 * rows);
       source.readArray(words, (long) rows * width);
-      return Values.Bigs.wrapped(words, of, false);
+      Values narrow = WideIntegers.ifNarrow(words, rows, of);
+      return narrow != null ? narrow : Values.Bigs.wrapped(Heap.copyOf(words, 2 * rows), of, false);
     }
     long stored = Memory.allocate((rows + 1L) * width);
     try {

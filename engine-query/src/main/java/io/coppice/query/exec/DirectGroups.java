@@ -195,11 +195,15 @@ final class DirectGroups {
     NumberFolds.addDistances(numbers.buffer(), domain.bounds.min(), stride, to, count);
     boolean[] nulls = domain.nullable ? NullFlags.of(numbers, count) : null;
     int ofNull = stride * (int) domain.bounds.count();
-    for (int i = 0; nulls != null && i < count; i++) {
-      to[i] += nulls[i] ? ofNull : 0;
-    }
+    addNulls(nulls, ofNull, to, count);
     if (byCodes(column)) {
       column.coded().codes().addLookedUp(to, places);
+    }
+  }
+
+  private static void addNulls(boolean[] nulls, int ofNull, int[] to, int count) {
+    for (int i = 0; nulls != null && i < count; i++) {
+      to[i] += nulls[i] ? ofNull : 0;
     }
   }
 
@@ -219,6 +223,20 @@ final class DirectGroups {
 
   private void learn(List<BatchColumn> keys, int rows, Lookup lookup) {
     int[] fresh = groups;
+    int count = listUnknown(rows, fresh);
+    Selection firsts = Selection.ascending(fresh, count);
+    int[] found = lookup.of(keys.stream().map(key -> key.pick(firsts)).toList(), count);
+    enter(fresh, found, count);
+  }
+
+  private void enter(int[] fresh, int[] found, int count) {
+    for (int i = 0; i < count; i++) {
+      table[places[fresh[i]]] = found[i];
+    }
+  }
+
+  /** Lists the first row of each index that has no group yet. */
+  private int listUnknown(int rows, int[] fresh) {
     int count = 0;
     for (int row = 0; row < rows; row++) {
       if (table[places[row]] == UNKNOWN) {
@@ -226,11 +244,7 @@ final class DirectGroups {
         fresh[count++] = row;
       }
     }
-    Selection firsts = Selection.ascending(fresh, count);
-    int[] found = lookup.of(keys.stream().map(key -> key.pick(firsts)).toList(), count);
-    for (int i = 0; i < count; i++) {
-      table[places[fresh[i]]] = found[i];
-    }
+    return count;
   }
 
   long heapBytes() {

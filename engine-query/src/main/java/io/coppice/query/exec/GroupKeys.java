@@ -5,6 +5,7 @@ import io.coppice.expression.keys.GroupTable;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CompactColumn;
+import io.coppice.expression.vector.NotInlined;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
@@ -54,12 +55,12 @@ final class GroupKeys {
 
   /** The groups of the rows of a batch, in an array that the next call uses again. */
   int[] of(List<BatchColumn> keys, int rows, BatchMemory memory) {
-    return of(keys, rows, true, memory);
+    return NotInlined.get(() -> of(keys, rows, true, memory));
   }
 
   /** As {@link #of}, for keys that seldom repeat: those of a partition, or of other groups. */
   int[] ofScattered(List<BatchColumn> keys, int rows, BatchMemory memory) {
-    return of(keys, rows, false, memory);
+    return NotInlined.get(() -> of(keys, rows, false, memory));
   }
 
   private int[] of(List<BatchColumn> keys, int rows, boolean repeating, BatchMemory memory) {

@@ -8,8 +8,10 @@ import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.CodedValues;
 import io.coppice.expression.vector.CompactColumn;
+import io.coppice.expression.vector.NotInlined;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberPicks;
+import io.coppice.expression.vector.WideIntegers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.column.TypeOperators;
@@ -108,7 +110,7 @@ final class KeyColumn implements MultiKeySort.Key {
     this.nullWord = nullWord(key);
     this.nulls = nullable ? values.nulls() : null;
     this.numbers =
-        values instanceof Values.Longs longs
+        WideIntegers.narrowest(values) instanceof Values.Longs longs
             ? longs.buffer()
             : values instanceof Values.Doubles doubles ? doubles.buffer() : null;
     this.strings = values instanceof Values.Strings texts ? texts : null;
@@ -261,6 +263,11 @@ final class KeyColumn implements MultiKeySort.Key {
     return wordAt(level, place(row));
   }
 
+  /** Whether the values are held as integers of up to 64 bits, as those of a wide type may be. */
+  private boolean hasIntegers() {
+    return numbers != null && kind != Kind.FLOAT;
+  }
+
   private long wordAt(int level, int place) {
     if (nulls != null && nulls[place]) {
       return nullWord;
@@ -271,7 +278,7 @@ final class KeyColumn implements MultiKeySort.Key {
     if (level > 0) {
       return level == 1 ? 0 : widePart(level - 2, place) ^ direction;
     }
-    return kind == Kind.INTEGER
+    return hasIntegers()
         ? numbers.get(place) ^ flip
         : kind == Kind.WIDE ? saturated(place) ^ direction : floatWord(place);
   }
@@ -348,6 +355,10 @@ final class KeyColumn implements MultiKeySort.Key {
 
   @Override
   public void words(int level, int[] rows, int from, int to, long[] words) {
+    NotInlined.run(() -> fillWords(level, rows, from, to, words));
+  }
+
+  private void fillWords(int level, int[] rows, int from, int to, long[] words) {
     if (codes != null) {
       NumberPicks.widen(codes, rows, from, to, words);
       for (int i = from; i < to; i++) {
@@ -359,17 +370,21 @@ final class KeyColumn implements MultiKeySort.Key {
       stringWords(level, rows, from, to, words);
       return;
     }
-    if (level > 0 || kind.compareTo(Kind.FLOAT) > 0) {
+    if (level > 0 || numbers == null) {
       for (int i = from; i < to; i++) {
         words[i] = wordAt(level, rows[i]);
       }
       return;
     }
-    if (kind == Kind.INTEGER) {
+    if (hasIntegers()) {
       integerWords(rows, from, to, words);
     } else {
       floatWords(rows, from, to, words);
     }
+    nullWords(rows, from, to, words);
+  }
+
+  private void nullWords(int[] rows, int from, int to, long[] words) {
     for (int i = from; nulls != null && i < to; i++) {
       words[i] = nulls[rows[i]] ? nullWord : words[i];
     }
@@ -396,7 +411,7 @@ final class KeyColumn implements MultiKeySort.Key {
 
   /** Sets the flag of each row from 1 on that differs from the row before it. */
   void markChanges(boolean[] changes) {
-    boolean exact = codes == null && kind == Kind.INTEGER && nulls == null;
+    boolean exact = codes == null && hasIntegers() && nulls == null;
     if (!exact && codes == null) {
       for (int row = 1; row < changes.length; row++) {
         changes[row] = changes[row] || compareAt(row - 1, this, row) != 0;
@@ -450,6 +465,9 @@ final class KeyColumn implements MultiKeySort.Key {
   }
 
   private int compareWide(int a, KeyColumn other, int b) {
+    if (numbers != null && other.numbers != null) {
+      return Long.compare(numbers.get(a), other.numbers.get(b));
+    }
     int order = 0;
     for (int fromTop = 0; order == 0 && fromTop < widthBytes / 8; fromTop++) {
       order = Long.compare(widePart(fromTop, a), other.widePart(fromTop, b));

@@ -1,22 +1,25 @@
 package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
-import io.coppice.expression.scalar.Types;
+import io.coppice.expression.vector.Choices;
+import io.coppice.expression.vector.ColumnBuffer;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.NumberBuffer;
+import io.coppice.expression.vector.NumberColumns;
 import io.coppice.expression.vector.Selection;
 import io.coppice.expression.vector.WideIntegers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.aggregate.values.TypePredicates;
+import io.coppice.parts.aggregate.Aggregator;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
+import org.apache.arrow.memory.BufferAllocator;
 
 /**
  * {@code count}, {@code sum}, {@code avg}, {@code min} and {@code max} over the frame of each row,
- * in constant time for a row. It takes numbers. For a partition on disk, it takes only counts of
- * rows, and sums of a type without NULL from the first row up to the current one.
+ * in constant time for a row. Extremes take any scalar. For a partition on disk, it takes only
+ * counts of rows, and sums of a type without NULL from the first row up to the current one.
  */
 final class SlidingAggregation {
   /**
@@ -27,13 +30,15 @@ final class SlidingAggregation {
   private final WindowCall call;
   private final WindowInput input;
   private final String function;
+  private final BufferAllocator allocator;
 
   /** The sum of the earlier pieces of a partition on disk. */
   private long integerCarry;
 
   private double floatCarry;
 
-  SlidingAggregation(WindowCall call, WindowInput input) {
+  SlidingAggregation(WindowCall call, WindowInput input, BufferAllocator allocator) {
+    this.allocator = allocator;
     this.call = call;
     this.input = input;
     this.function = call.aggregate().orElseThrow().name();
@@ -56,7 +61,7 @@ final class SlidingAggregation {
     DataType type = input.type(call.arguments().get(0)).withoutLowCardinality();
     CompactColumn column = piece.block().column(call.arguments().get(0));
     if (type.nullable() || function.equals("count")) {
-      return input.spilled() || column.codes() != null || type.isVariantOrDynamic()
+      return input.spilled() || type.isVariantOrDynamic()
           ? null
           : skippingNulls(column, type, starts, ends);
     } else if (call.type().nullable()) {
@@ -87,19 +92,14 @@ final class SlidingAggregation {
         || !(counts || function.equals("sum") || function.equals("avg"))) {
       return null;
     }
-    Values values = column.values();
-    int[] sizes = valueCounts(type.nullable() ? values.nulls() : null, starts, ends);
+    int[] sizes = valueCounts(type.nullable() ? nulls(column) : null, starts, ends);
     if (counts) {
       return CompactColumn.ofOwn(new Values.Longs(NumberBuffer.of(sizes), null));
     }
-    Values numbers =
-        values instanceof Values.Bigs wide && type.bare() == PlainType.INT128
-            ? narrowed(wide)
-            : withZeros(values);
     Values results =
-        numbers instanceof Values.Nothings
+        column.codes() != null || column.values() instanceof Values.Nothings
             ? null
-            : sums(numbers, type.bare(), 0, starts, ends, sizes);
+            : sums(Choices.zerosUnderNull(column.values()), type.bare(), 0, starts, ends, sizes);
     return results == null ? null : CompactColumn.ofOwn(results.withNulls(emptyFrames(sizes)));
   }
 
@@ -124,43 +124,22 @@ final class SlidingAggregation {
     return NullFlags.count(empty, empty.length) == 0 ? null : empty;
   }
 
-  /** Integers as longs, with 0 for NULL. They stay wide if a sum may need more than 64 bits. */
-  private static Values narrowed(Values.Bigs wide) {
-    long[] words = wide.words();
-    long[] all = Heap.longs(wide.size());
-    long most = Long.MAX_VALUE / Math.max(1, all.length);
-    for (int row = 0; row < all.length; row++) {
-      if (wide.isNull(row)) {
-        continue;
-      }
-      if (words == null
-          || words[2 * row + 1] != words[2 * row] >> 63
-          || words[2 * row] > most
-          || words[2 * row] < -most) {
-        return wide;
-      }
-      all[row] = words[2 * row];
+  /** Which rows are NULL; null if none is. */
+  private static boolean[] nulls(CompactColumn column) {
+    boolean[] ofValues = column.values().nulls();
+    NumberBuffer codes = column.codes();
+    if (ofValues == null || codes == null) {
+      return ofValues;
     }
-    return new Values.Longs(all);
-  }
-
-  /** Numbers with 0 in the place of NULL. */
-  private static Values withZeros(Values values) {
-    boolean[] nulls = values.nulls();
-    if (nulls != null && values instanceof Values.Longs numbers) {
-      long[] all = Heap.longs(values.size());
-      Arrays.setAll(all, row -> nulls[row] ? 0 : numbers.get(row));
-      return new Values.Longs(all);
-    } else if (nulls != null && values instanceof Values.Doubles numbers) {
-      double[] all = Heap.doubles(values.size());
-      Arrays.setAll(all, row -> nulls[row] ? 0 : numbers.buffer().getDouble(row));
-      return new Values.Doubles(all, false, null);
+    boolean[] nulls = Heap.booleans(column.rows());
+    for (int row = 0; row < nulls.length; row++) {
+      nulls[row] = ofValues[(int) codes.get(row)];
     }
-    return values;
+    return nulls;
   }
 
   /**
-   * The sums or the averages; null for other types, and where a sum may need more than 64 bits.
+   * The sums or the averages; null for other types, and where a sum needs more than 128 bits.
    *
    * @param sizes the number of values in each frame; null if each row has one
    */
@@ -173,31 +152,60 @@ final class SlidingAggregation {
       double[] values = ((Values.Doubles) column).buffer().asDoubles();
       means = input.spilled() ? runningSums(values, rows) : floatSums(values, starts, ends);
     } else {
-      boolean decimal =
-          type.isDecimal() && type.widthBytes() <= Long.BYTES && !mean && !input.spilled();
-      boolean narrowed = type == PlainType.INT128 && column instanceof Values.Longs;
-      if (!decimal
-          && !narrowed
-          && !(type.isNativeInteger() && (!mean || type.widthBytes() < Long.BYTES))) {
-        return null;
+      Values sums = exactSums(column, type, first, starts, ends);
+      if (sums == null || !mean) {
+        return sums;
       }
-      NumberBuffer numbers = ((Values.Longs) column).buffer();
-      if (decimal
-          && Math.max(-numbers.bounds().min(), numbers.bounds().max()) > Long.MAX_VALUE / rows) {
-        return null;
-      }
-      long[] sums = integerSums(numbers.asLongs(), first, starts, ends);
-      if (!mean) {
-        Values.Longs all = new Values.Longs(sums);
-        return Types.big(call.type().bare()) ? WideIntegers.of(all, PlainType.INT64) : all;
-      }
+      double[] whole = NumberColumns.doubles(sums, PlainType.INT128).buffer().asDoubles();
+      double divisor = Math.pow(10, type.scale());
       means = Heap.doubles(rows);
-      Arrays.setAll(means, row -> (double) sums[row]);
+      for (int row = 0; row < rows; row++) {
+        means[row] = whole[row] / divisor;
+      }
     }
     for (int row = 0; mean && row < rows; row++) {
       means[row] /= sizes != null ? sizes[row] : Math.max(0, ends[row] - starts[row]);
     }
     return new Values.Doubles(means, false, null);
+  }
+
+  /** The sums of integers or decimals; null as for {@link #sums}. */
+  private Values exactSums(Values column, DataType type, int first, int[] starts, int[] ends) {
+    if (type.isNativeInteger() && (function.equals("sum") || type.widthBytes() < Long.BYTES)) {
+      long[] values = ((Values.Longs) column).buffer().asLongs();
+      return new Values.Longs(integerSums(values, first, starts, ends));
+    }
+    if (input.spilled() || !(type.isInteger() || type.isDecimal())) {
+      return null;
+    }
+    try {
+      Values.Bigs numbers = WideIntegers.of(column, type);
+      Values.Longs narrow = numbers.narrow();
+      if (narrow != null && narrow.buffer().bounds().sumFits(starts.length)) {
+        return Values.Bigs.ofNarrow(
+            () -> new Values.Longs(integerSums(narrow.buffer().asLongs(), first, starts, ends)));
+      }
+      // Whether a mean of 64 bits wraps round is for the function to say.
+      return type.isNativeInteger() ? null : wideSums(numbers.words(), starts, ends);
+    } catch (ArithmeticException e) {
+      return null;
+    }
+  }
+
+  private static Values wideSums(long[] words, int[] starts, int[] ends) {
+    long[] sums = WideIntegers.allocate(starts.length);
+    long[] sum = new long[2];
+    for (int row = 0, start = 0, end = 0; row < starts.length; row++) {
+      for (int stop = Math.max(starts[row], ends[row]); end < stop; end++) {
+        WideIntegers.add(sum[0], sum[1], words[2 * end], words[2 * end + 1], sum, 0);
+      }
+      for (; start < starts[row]; start++) {
+        WideIntegers.subtract(sum[0], sum[1], words[2 * start], words[2 * start + 1], sum, 0);
+      }
+      sums[2 * row] = sum[0];
+      sums[2 * row + 1] = sum[1];
+    }
+    return Values.Bigs.ofWords(sums, false);
   }
 
   /** Sums wrap round, so the difference of two is exact. */
@@ -262,62 +270,87 @@ final class SlidingAggregation {
     return sums;
   }
 
-  /** Null for NaN and for an empty frame. */
+  /** Null for containers and for NaN. */
   private CompactColumn extremes(CompactColumn column, DataType type, int[] starts, int[] ends) {
-    DataType bare = type.withoutNullable();
-    if (!(TypePredicates.heldAsLongs(bare)
-        || bare == PlainType.FLOAT64
-        || bare == PlainType.FLOAT32)) {
+    if (!KeyColumn.hasWords(type) || type.bare() == PlainType.BFLOAT16) {
       return null;
     }
     int rows = starts.length;
+    // NULL comes last, so it is the best only of a frame without a value.
     KeyColumn key = KeyColumn.of(column, type, new SortKey(0, function.equals("max"), false));
     int[] best = Selection.fillWithAll(Heap.ints(rows), rows);
     long[] words = Heap.longs(rows);
     key.words(0, best, 0, rows, words);
-    // NULL has the last word, so it is the best only of a frame without a value.
-    for (int row = 0; row < rows; row++) {
-      long word = words[row];
-      if ((word >= Long.MAX_VALUE - 1 || word == Long.MIN_VALUE)
-          && !(type.nullable() && column.values().isNull(row))) { // NaN, or a saturated word
+    for (int row = type.bare().isFloat() ? 0 : rows; row < rows; row++) {
+      if (words[row] == Long.MAX_VALUE - 1) {
         return null;
       }
     }
-    boolean found =
+    boolean anyEmpty =
         call.frame().start() == WindowCall.Frame.FIRST
-            ? findLeastSoFar(words, starts, ends, best)
-            : findLeast(words, starts, ends, best);
-    return found ? column.take(best, rows) : null;
+            ? findLeastSoFar(key, words, starts, ends, best)
+            : findLeast(key, words, starts, ends, best);
+    return anyEmpty ? withEmptyFrames(column, type, best) : column.take(best, rows);
+  }
+
+  /** The rows of a column, or the result for no row in place of a negative one. */
+  private CompactColumn withEmptyFrames(CompactColumn column, DataType type, int[] rows) {
+    ColumnBuffer all = new ColumnBuffer(type);
+    all.add(column, 0, rows.length);
+    try (Aggregator empty = call.aggregate().orElseThrow().create(allocator)) {
+      all.add(empty.finish(1), 0, 1);
+    }
+    for (int i = 0; i < rows.length; i++) {
+      rows[i] = rows[i] < 0 ? rows.length : rows[i];
+    }
+    return all.take().take(rows, rows.length);
+  }
+
+  /** Whether a row comes before another. Mostly their first words decide. */
+  private static boolean precedes(KeyColumn key, long[] words, int row, int other) {
+    return words[row] == words[other]
+        ? !key.isLast(0, words[row]) && key.compare(row, other) < 0
+        : words[row] < words[other];
   }
 
   /** As {@link #findLeast}, for frames that begin with their partition. */
-  private static boolean findLeastSoFar(long[] words, int[] starts, int[] ends, int[] best) {
+  private static boolean findLeastSoFar(
+      KeyColumn key, long[] words, int[] starts, int[] ends, int[] best) {
+    boolean anyEmpty = false;
     for (int row = 0, least = -1, end = 0; row < best.length; row++) {
       if (starts[row] >= ends[row]) {
-        return false;
+        best[row] = -1;
+        anyEmpty = true;
+        continue;
       }
       least = Math.max(least, starts[row]);
       for (end = Math.max(end, least); end < ends[row]; end++) {
-        least = words[end] < words[least] ? end : least;
+        least = precedes(key, words, end, least) ? end : least;
       }
       best[row] = least;
     }
-    return true;
+    return anyEmpty;
   }
 
   /**
-   * Finds the first row with the least word of each frame. It keeps the rows that no later one
+   * Finds the first of the least rows of each frame, or -1. It keeps the rows that no later one
    * beats.
+   *
+   * @return whether a frame is empty
    */
-  private static boolean findLeast(long[] words, int[] starts, int[] ends, int[] best) {
+  private static boolean findLeast(
+      KeyColumn key, long[] words, int[] starts, int[] ends, int[] best) {
+    boolean anyEmpty = false;
     int rows = best.length;
     int[] kept = Heap.ints(rows);
     for (int row = 0, first = 0, last = 0, end = 0; row < rows; row++) {
       if (starts[row] >= ends[row]) {
-        return false;
+        best[row] = -1;
+        anyEmpty = true;
+        continue;
       }
       for (; end < ends[row]; end++) {
-        while (last > first && words[kept[last - 1]] > words[end]) {
+        while (last > first && precedes(key, words, end, kept[last - 1])) {
           last--;
         }
         kept[last++] = end;
@@ -327,6 +360,6 @@ final class SlidingAggregation {
       }
       best[row] = kept[first];
     }
-    return true;
+    return anyEmpty;
   }
 }

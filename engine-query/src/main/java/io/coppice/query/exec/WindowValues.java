@@ -72,7 +72,7 @@ final class WindowValues implements AutoCloseable {
     int[] ends = frames.ends(call.frame());
     CompactColumn slid =
         sliding
-            .computeIfAbsent(call, any -> new SlidingAggregation(call, input))
+            .computeIfAbsent(call, any -> new SlidingAggregation(call, input, allocator))
             .compute(piece, starts, ends);
     return slid != null
         ? slid

@@ -10,6 +10,7 @@ import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -47,15 +48,36 @@ class SlidingAggregationTest {
           "toDecimal32(toInt16(h), 2)",
           "toDecimal64(intDiv(h, 100), 0)",
           "toDecimal128(h, 3)",
+          "toDecimal128(toInt32(h), 3)",
+          "toDecimal256(toInt64(h), 30)",
+          "toInt64(toInt32(h))",
+          "toUInt128(toInt8(h))",
+          "toUInt256(toUInt8(h))",
+          "bitShiftLeft(toInt128(toInt8(h)), 119)",
+          "toInt128([-0x8000000000000000, toInt64(0x7FFFFFFFFFFFFFFF)][h % 3])",
+          "h % 3 = 0 ? NULL : toDecimal256(toInt64(h), 2)",
+          "h % 3 = 0 ? NULL : toInt16(h) / 4",
           "h % 3 = 0 ? NULL : toInt8(h)",
           "h % 9 = 0 ? 0xFFFFFFFFFFFFFFFF : h % 5");
+
+  /** These have extremes, but no sums. */
+  private static final List<String> ORDERED_VALUES =
+      List.of(
+          "concat('a common prefix ', toString(h % 500))",
+          "h % 3 = 0 ? NULL : ['', 'a', 'b'][h % 4]",
+          "toLowCardinality(h % 3 = 0 ? NULL : toString(h % 5))",
+          "toFixedString(toString(h % 500), 9)",
+          "reinterpretAsUUID(MD5(toString(h)))",
+          "toIPv6(concat(hex(toUInt8(h)), '::', hex(h % 999)))",
+          "toDate32(toInt16(h))",
+          "toDateTime64(toInt32(h), 3)");
 
   @Test
   void everyFrameAndTypeGivesTheValuesOfTheGeneralWay(@TempDir Path directory) throws IOException {
     System.out.println("SlidingAggregationTest: seed " + Seeds.seed());
     try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Session session = new Session(engine);
-      for (String value : VALUES) {
+      for (String value : Stream.concat(VALUES.stream(), ORDERED_VALUES.stream()).toList()) {
         for (String frame : FRAMES) {
           compare(session, engine, value, frame, 600, "intDiv(number * number, 60000)");
         }
@@ -71,10 +93,9 @@ class SlidingAggregationTest {
       Session session, Engine engine, String value, String frame, int rows, String partition)
       throws IOException {
     String query =
-        "SELECT count() OVER w, sum(v) OVER w, avg(v) OVER w, min(v) OVER w, max(v) OVER w";
-    String general =
-        "SELECT countIf(1) OVER w, sumIf(v, 1) OVER w, avgIf(v, 1) OVER w, minIf(v, 1) OVER w,"
-            + " maxIf(v, 1) OVER w";
+        "SELECT count() OVER w, count(v) OVER w, min(v) OVER w, max(v) OVER w"
+            + (VALUES.contains(value) ? ", sum(v) OVER w, avg(v) OVER w" : "");
+    String general = query.replace("()", "If(1)").replace("(v)", "If(v, 1)");
     String from =
         (" FROM (SELECT cityHash64(number, %d) AS h, %s AS v, %s AS p, h %% 200 AS k FROM"
                 + " numbers(%d)) WINDOW w AS (PARTITION BY p ORDER BY k %s)")

@@ -25,6 +25,7 @@ import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NumberColumns;
 import io.coppice.expression.vector.ValueSizes;
+import io.coppice.expression.vector.WideIntegers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Monotonicity;
@@ -471,6 +472,11 @@ public final class ArithmeticFunctions {
     return (args, rows) -> {
       if (args[0] instanceof Values.Longs && !Types.big(result)) {
         return Loops.longs(args[0], result, ofLong);
+      }
+      Values.Longs narrow = args[0] instanceof Values.Bigs bigs ? bigs.narrow() : null;
+      if (narrow != null && narrow.buffer().bounds().min() > Long.MIN_VALUE) {
+        return WideIntegers.wrapped(
+            Values.Bigs.ofNarrow(() -> Loops.longs(narrow, PlainType.INT64, ofLong)), result);
       }
       BigInteger[] out = ValueSizes.bigs(args[0].size());
       for (int i = 0; i < out.length; i++) {

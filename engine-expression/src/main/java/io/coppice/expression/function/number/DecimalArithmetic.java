@@ -148,21 +148,20 @@ final class DecimalArithmetic {
                 : 0;
     int rightDigits = sum ? scale - operands.scaleRight() : 0;
     if (operands.integer.widthBytes() > Long.BYTES) {
-      WideIntegers.Operator operator =
+      WideIntegers.Arithmetic operator =
           switch (operation) {
-            case PLUS -> WideIntegers::add;
-            case MINUS -> WideIntegers::subtract;
-            case MULTIPLY -> WideIntegers::multiply;
-            case DIVIDE -> WideIntegers::divide;
+            case PLUS -> WideIntegers.Arithmetic.ADD;
+            case MINUS -> WideIntegers.Arithmetic.SUBTRACT;
+            case MULTIPLY -> WideIntegers.Arithmetic.MULTIPLY;
+            case DIVIDE -> WideIntegers.Arithmetic.DIVIDE;
             default -> null;
           };
       return operator == null
           ? any
           : (args, rows) ->
-              WideIntegers.apply(
+              operator.apply(
                   WideIntegers.scaled(WideIntegers.of(args[0], operands.a), leftDigits),
-                  WideIntegers.scaled(WideIntegers.of(args[1], operands.b), rightDigits),
-                  operator);
+                  WideIntegers.scaled(WideIntegers.of(args[1], operands.b), rightDigits));
     }
     if (Types.big(operands.a) || Types.big(operands.b) || leftDigits > 18) {
       return any;

@@ -184,11 +184,11 @@ final class IntegerArithmetic {
 
   private static Kernel wide(Operation operation, DataType a, DataType b, DataType result) {
     Kernel exact = bigKernel(operation, a, b, result);
-    WideIntegers.Operator operator =
+    WideIntegers.Arithmetic operator =
         switch (operation) {
-          case PLUS -> WideIntegers::add;
-          case MINUS -> WideIntegers::subtract;
-          case MULTIPLY -> WideIntegers::multiply;
+          case PLUS -> WideIntegers.Arithmetic.ADD;
+          case MINUS -> WideIntegers.Arithmetic.SUBTRACT;
+          case MULTIPLY -> WideIntegers.Arithmetic.MULTIPLY;
           default -> null;
         };
     return operator == null
@@ -196,8 +196,7 @@ final class IntegerArithmetic {
         : Overflow.either(
             (args, rows) ->
                 WideIntegers.wrapped(
-                    WideIntegers.apply(
-                        WideIntegers.of(args[0], a), WideIntegers.of(args[1], b), operator),
+                    operator.apply(WideIntegers.of(args[0], a), WideIntegers.of(args[1], b)),
                     result),
             exact);
   }

@@ -13,9 +13,11 @@ import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.scalar.Sign;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.Choices;
+import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.Loops;
 import io.coppice.expression.vector.NullFlags;
+import io.coppice.expression.vector.WideIntegers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
@@ -39,6 +41,10 @@ final class LeastGreatest {
         two && call.type(0).isIntegerOrBool() && call.type(1).isIntegerOrBool()
             ? ComparisonFunctions.compare(call, least ? Sign.GREATER : Sign.LESS).kernel()
             : null;
+    boolean inLongs =
+        DefaultValues.of(type) instanceof Values.Longs
+            && type != PlainType.UINT64
+            && call.arguments().stream().noneMatch(one -> one.type().bare() == PlainType.UINT64);
     Kernel kernel =
         (args, rows) -> {
           int count = Kernel.rows(args, rows);
@@ -53,6 +59,14 @@ final class LeastGreatest {
               best = next;
               continue;
             }
+            if (inLongs && best.nulls() == null && next.nulls() == null) {
+              best = Loops.longs(best, next, type, least ? Bits::min : Bits::max);
+              continue;
+            }
+            if (type == PlainType.FLOAT64 && best.nulls() == null && next.nulls() == null) {
+              best = floats(best, next, least);
+              continue;
+            }
             Values better =
                 integers != null
                     ? integers.run(args, rows)
@@ -65,17 +79,35 @@ final class LeastGreatest {
     return new Resolved(result, kernel);
   }
 
+  private static Values floats(Values best, Values next, boolean least) {
+    return Loops.doubles(
+        best,
+        next,
+        PlainType.FLOAT64,
+        least ? (x, y) -> select(less(y, x), y, x) : (x, y) -> select(less(x, y), y, x));
+  }
+
+  /** NaN is the greatest. */
+  private static long less(double x, double y) {
+    return Bits.lessFloat(x, y) | (Bits.nan(y) & ~Bits.nan(x));
+  }
+
+  private static double select(long truth, double yes, double no) {
+    return Double.longBitsToDouble(
+        Bits.select(truth, Double.doubleToRawLongBits(yes), Double.doubleToRawLongBits(no)));
+  }
+
   /** Where {@code next} lies beyond {@code best}. */
   private static Values better(Values best, Values next, DataType type, boolean least, int count) {
     Values x = least ? next : best;
     Values y = least ? best : next;
-    if (x instanceof Values.Longs && y instanceof Values.Longs) {
+    if (WideIntegers.narrowest(x) instanceof Values.Longs a
+        && WideIntegers.narrowest(y) instanceof Values.Longs b) {
       return Loops.longs(
-          x, y, PlainType.BOOL, type == PlainType.UINT64 ? Bits::lessUnsigned : Bits::less);
+          a, b, PlainType.BOOL, type == PlainType.UINT64 ? Bits::lessUnsigned : Bits::less);
     }
     if (x instanceof Values.Doubles && y instanceof Values.Doubles) {
-      return Loops.ofDoubles(
-          x, y, PlainType.BOOL, (a, b) -> Bits.lessFloat(a, b) | (Bits.nan(b) & ~Bits.nan(a)));
+      return Loops.ofDoubles(x, y, PlainType.BOOL, LeastGreatest::less);
     }
     int missing = least || !type.isContainer() ? 1 : -1;
     return Loops.rows(

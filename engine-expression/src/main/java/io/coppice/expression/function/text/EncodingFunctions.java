@@ -3,6 +3,7 @@ package io.coppice.expression.function.text;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 
 import io.coppice.base.bytes.Digits;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.bytes.Memory;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -78,9 +79,7 @@ public final class EncodingFunctions {
         PlainType.STRING,
         (args, rows) -> {
           if (whole && RawBytes.fitWord(args[0])) {
-            long[] bits = RawBytes.bits(args[0], type).values();
-            return TextLoops.rows(
-                args, rows, (row, out) -> hex(bits[row], significantBytes(bits[row]), out));
+            return hexOfWords(RawBytes.bits(args[0], type));
           }
           Values.Strings raw = RawBytes.of(args[0], type);
           if (whole) {
@@ -102,6 +101,26 @@ public final class EncodingFunctions {
     int first = Math.min(Long.BYTES, 2 * count);
     out.putWord(Digits.hex((int) bytes, 'A'), first);
     out.putWord(Digits.hex((int) (bytes >>> 32), 'A'), 2 * count - first);
+  }
+
+  private static Values hexOfWords(Values.Longs numbers) {
+    byte[] digits = RawBytes.scratch(2L * Long.BYTES * numbers.size());
+    int[] offsets = Heap.ints(numbers.size() + 1);
+    hexOfWords(numbers.buffer().asLongs(), digits, offsets);
+    return new Values.Strings(digits, offsets, numbers.constant(), null);
+  }
+
+  private static void hexOfWords(long[] words, byte[] digits, int[] offsets) {
+    for (int row = 0, at = 0; row < offsets.length - 1; row++) {
+      int count = significantBytes(words[row]);
+      long bytes = Long.reverseBytes(words[row] << (64 - 8 * count));
+      Memory.putLong(digits, at, Digits.hex((int) bytes, 'A'));
+      if (count > Integer.BYTES) {
+        Memory.putLong(digits, at + Long.BYTES, Digits.hex((int) (bytes >>> 32), 'A'));
+      }
+      at += 2 * count;
+      offsets[row + 1] = at;
+    }
   }
 
   private static void hexOfWide(byte[] bytes, int from, int to, StringsBuilder out) {

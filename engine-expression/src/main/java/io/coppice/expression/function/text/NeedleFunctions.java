@@ -284,7 +284,10 @@ public final class NeedleFunctions {
         (args, rows) ->
             separator.length == 0
                 ? eachByte(args[1], most)
-                : pieces(args[1], new Needle(separator).within((Values.Strings) args[1]), most));
+                : separator.length == 1 && limit <= 0
+                    ? ByteSplit.of((Values.Strings) args[1], separator[0])
+                    : pieces(
+                        args[1], new Needle(separator).within((Values.Strings) args[1]), most));
   }
 
   private static Values eachByte(Values strings, long most) {

@@ -420,13 +420,12 @@ public final class TimeFunctions {
     Calendar calendar = calendar(call, 2);
     long shift = (mode & 2) == 0 ? 3 : 4; // the week begins on Monday or on Sunday
     long first = (mode & 3) == 0 || (mode & 3) == 3 ? 1 : 0;
+    WallClock clock = new WallClock(call.type(0), calendar);
     return new Resolved(
         PlainType.UINT8,
-        daily(
-            call,
-            PlainType.UINT8,
-            calendar,
-            c -> t -> Math.floorMod(c.day(t) + shift, 7L) + first));
+        (args, rows) ->
+            Loops.longs(
+                args[0], PlainType.UINT8, t -> Math.floorMod(clock.day(t) + shift, 7L) + first));
   }
 
   private static Resolved unixTimestamp(Call call) {
