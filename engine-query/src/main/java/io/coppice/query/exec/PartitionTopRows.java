@@ -18,6 +18,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 import org.apache.arrow.vector.types.pojo.Schema;
 
@@ -25,8 +27,8 @@ import org.apache.arrow.vector.types.pojo.Schema;
  * Drops rows that cannot be among the first of their partition, before they are sorted. Further
  * rows may remain. The rows of a partition stay in their order.
  *
- * <p>If the input has runs, each run drops what it can. The rest is divided by the hashes of the
- * partitions, and each such share is a run of the result.
+ * <p>If the input has runs, each drops what it can, with the bounds that earlier runs have left.
+ * The rest is divided by the hashes of the partitions, and each such share is a run of the result.
  */
 public final class PartitionTopRows extends ColumnRows {
 
@@ -44,6 +46,9 @@ public final class PartitionTopRows extends ColumnRows {
 
   /** Null unless the rows come in runs. */
   private Partitions shares;
+
+  /** The bounds of finished runs, for later ones. */
+  private final Queue<PartitionTops> idle = new ConcurrentLinkedQueue<>();
 
   private boolean ended;
 
@@ -115,8 +120,8 @@ public final class PartitionTopRows extends ColumnRows {
     try (RunReader<Thinned> reader =
         new RunReader<>(
                 input.get(),
-                Thinned::new,
-                Thinned::scatter,
+                () -> new Thinned(rowCount),
+                Thinned::finish,
                 RunStages.affordable(resources.workers(), limit),
                 resources.read().cancellation())
             .within(() -> Reserved.headroom(resources.allocator()), Thinned::sizeBytes)) {
@@ -131,6 +136,7 @@ public final class PartitionTopRows extends ColumnRows {
         }
       }
     }
+    closeIdle();
     shares.finish();
     return Optional.of(
         new RunSource() {
@@ -151,28 +157,39 @@ public final class PartitionTopRows extends ColumnRows {
 
   /** The rows that one run keeps. */
   private final class Thinned extends RunSink {
-    private final PartitionTops kept = newTops();
     private final Deque<Chunk> chunks = new ArrayDeque<>();
-    private long rowCount;
+    private final long allRows;
+
+    /** Null unless it is taking rows. */
+    private PartitionTops kept;
+
+    Thinned(long allRows) {
+      this.allRows = allRows;
+    }
 
     @Override
     public void addColumns(ColumnBatch piece) {
+      kept = kept != null ? kept : Objects.requireNonNullElseGet(idle.poll(), () -> newTops());
       kept.add(piece);
       if (kept.isLarge()) {
         scatter();
       }
-      if (!Threshold.TOPS_TRIAL_ROWS.isReachedBy(rowCount)
-          && Threshold.TOPS_TRIAL_ROWS.isReachedBy(rowCount + piece.rows())) {
-        kept.giveUpUnlessThinning(rowCount + piece.rows());
+      kept.giveUpUnlessThinning(allRows);
+    }
+
+    void finish() {
+      if (kept != null) {
+        scatter();
+        idle.add(kept);
+        kept = null;
       }
-      rowCount += piece.rows();
     }
 
     long sizeBytes() {
       return chunks.stream().mapToLong(Chunk::sizeBytes).sum();
     }
 
-    void scatter() {
+    private void scatter() {
       try (Block rows = kept.take()) {
         if (rows.rows() > 0) {
           int[] keys = partition.stream().mapToInt(SortKey::column).toArray();
@@ -184,9 +201,18 @@ public final class PartitionTopRows extends ColumnRows {
 
     @Override
     public void close() {
-      kept.close();
+      if (kept != null) {
+        kept.close();
+        kept = null;
+      }
       chunks.forEach(Chunk::close);
       chunks.clear();
+    }
+  }
+
+  private void closeIdle() {
+    while (!idle.isEmpty()) {
+      idle.remove().close();
     }
   }
 
@@ -214,6 +240,8 @@ public final class PartitionTopRows extends ColumnRows {
   @Override
   public void close() throws IOException {
     Closing.all(
-        Stream.<AutoCloseable>of(memory, tops, shares, from).filter(Objects::nonNull).toList());
+        Stream.<AutoCloseable>of(memory, tops, this::closeIdle, shares, from)
+            .filter(Objects::nonNull)
+            .toList());
   }
 }

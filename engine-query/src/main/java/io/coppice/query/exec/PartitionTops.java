@@ -2,6 +2,7 @@ package io.coppice.query.exec;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
+import io.coppice.expression.scalar.Bits;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
@@ -20,6 +21,8 @@ import org.apache.arrow.memory.BufferAllocator;
 final class PartitionTops implements AutoCloseable {
   private static final long MAX_HELD_BYTES = 64 << 20;
   private static final long MAX_HEAP_BYTES = 256 << 20;
+  private static final long MAX_THINNING_WORDS = 1 << 19;
+  private static final long MIN_ROWS_OF_WANTED = 16;
 
   private final List<SortKey> partition;
   private final KeyWords keys;
@@ -90,9 +93,12 @@ final class PartitionTops implements AutoCloseable {
     return passesAll;
   }
 
-  /** Drops no more rows if more than half of those so far are wanted. */
-  void giveUpUnlessThinning(long rowCount) {
-    passesAll |= (long) partitionCount() * top.count() > rowCount / 2;
+  /** Drops no more rows if many of so many are wanted, or if the bounds outgrow the caches. */
+  void giveUpUnlessThinning(long allRows) {
+    long wanted = (long) partitionCount() * top.count();
+    passesAll |=
+        Threshold.TOPS_TRIAL_ROWS.isReachedBy(wanted)
+            && wanted > Math.min(MAX_THINNING_WORDS, allRows / MIN_ROWS_OF_WANTED);
   }
 
   /** Hands over the held rows. The bounds of the partitions stay. */
@@ -118,10 +124,15 @@ final class PartitionTops implements AutoCloseable {
       Arrays.fill(least, known, least.length, Long.MAX_VALUE);
     }
     reserved.growTo((long) Long.BYTES * least.length + (groups == null ? 0 : groups.heapBytes()));
-    for (int row = 0; row < input.rows(); row++) {
-      offer(of[row] * top.count(), words[row]);
+    int candidates = keepWithinBounds(of, input.rows());
+    offer(of, candidates);
+    keep(input.columns(), candidates, of);
+  }
+
+  private void offer(int[] of, int count) {
+    for (int i = 0; i < count; i++) {
+      offer(of[chosen[i]] * top.count(), words[chosen[i]]);
     }
-    keep(input.columns(), input.rows(), of);
   }
 
   private int partitionCount() {
@@ -159,21 +170,31 @@ final class PartitionTops implements AutoCloseable {
       place--;
     }
     if (!top.distinct() || place == first || least[place - 1] != word) {
-      System.arraycopy(least, place, least, place + 1, last - place);
+      for (int at = last; at > place; at--) {
+        least[at] = least[at - 1];
+      }
       least[place] = word;
     }
   }
 
+  /** Holds those of the first {@link #chosen} rows that may be wanted. */
   private void keep(List<BatchColumn> all, int rows, int[] of) {
-    int count = 0;
-    for (int row = 0; row < rows; row++) {
-      if (words[row] <= least[(of[row] + 1) * top.count() - 1]) {
-        chosen[count++] = row;
-      }
-    }
+    int count = keepWithinBounds(of, rows);
     if (count > 0) {
       held.append(all, chosen, count);
     }
+  }
+
+  /** Narrows {@link #chosen}. It takes no branch, so that its cache misses overlap. */
+  private int keepWithinBounds(int[] of, int rows) {
+    int width = top.count();
+    int count = 0;
+    for (int i = 0; i < rows; i++) {
+      int row = chosen[i];
+      chosen[count] = row;
+      count += (int) Bits.less(least[(of[row] + 1) * width - 1], words[row]) ^ 1;
+    }
+    return count;
   }
 
   /** Drops the held rows that later rows have overtaken. */
