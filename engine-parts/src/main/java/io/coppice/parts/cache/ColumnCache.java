@@ -27,9 +27,9 @@ import java.util.function.LongSupplier;
  * itself instead of thrashing. A library's cache would decide only after the segment had been
  * compacted.
  *
- * <p>Keeping a segment doubles the cost of reading it. So a large statement keeps only a tenth of
- * what it reads, and one segment for each hit. A few runs fill the cache, and none is much slower
- * than a run without it.
+ * <p>Keeping a segment doubles the cost of reading it, with the garbage collector's share. So a
+ * large statement keeps only a sixteenth of what it reads, and what its hits pay for. Several runs
+ * fill the cache, and each takes about as long as a run without it.
  *
  * <p>The cache uses only memory that nothing else needs. It never counts against a statement, and
  * it {@linkplain #shrink shrinks} when statements take more. The garbage collector may drop chunks
@@ -46,11 +46,16 @@ public final class ColumnCache implements Heap.Cache {
   /** The chunks that only remember reads may take one in so many bytes of the limit. */
   private static final int HISTORY_SHARE = 32;
 
-  /** Any statement may add so many segments, which are about 32 million values. */
+  /**
+   * A statement may add so many segments, which are about 32 million values, unless it is large.
+   */
   static final int FREE_ADMISSIONS = 4096;
 
-  /** A larger statement adds one in so many of the segments that it reads from files. */
-  private static final int MISSES_OF_ADMISSION = 10;
+  /** A statement with a scan of more rows is large. */
+  private static final long MAX_FREE_ROWS = 1 << 25;
+
+  /** Any statement adds one in so many of the segments that it reads from files. */
+  private static final int MISSES_OF_ADMISSION = 16;
 
   /** Marks a segment that is not to be admitted again. */
   private static final long REFUSED = -1;
@@ -88,10 +93,20 @@ public final class ColumnCache implements Heap.Cache {
     private long missCount;
     private long admittedCount;
 
-    /** Keeping a segment costs about as much as a hit saves. The caller holds the cache's lock. */
+    private volatile int freeCount = FREE_ADMISSIONS;
+
+    /** Notes the size of one of its scans. */
+    public Statement reading(long rows) {
+      if (rows > MAX_FREE_ROWS) {
+        freeCount = 0;
+      }
+      return this;
+    }
+
+    /** Three hits save what keeping two segments costs. The caller holds the cache's lock. */
     private boolean mayAdmit() {
       return admittedCount
-          < Math.max(FREE_ADMISSIONS, missCount / MISSES_OF_ADMISSION + hitCount.sum());
+          < Math.max(freeCount, missCount / MISSES_OF_ADMISSION + hitCount.sum() * 2 / 3);
     }
   }
 

@@ -86,14 +86,15 @@ final class ColumnDecoder implements AutoCloseable {
         : BatchColumn.of(values, type, task.rows(), memory);
   }
 
-  /** As {@link PartCursor#readRows}. */
-  BatchColumn readRows(int granule, int first, int count, BatchMemory memory) throws IOException {
+  /** Some rows of a column that {@link PartCursor#skipsRows}. */
+  BatchColumn read(RowSpans spans, BatchMemory memory) throws IOException {
     return lending(
         memory,
         memory.allocator(),
-        () ->
-            BatchColumn.of(
-                part.decodeRows(name, type, granule, first, count, decoding), type, count, memory));
+        () -> {
+          Values values = decoding.joined(part.decode(name, type, spans, decoding));
+          return BatchColumn.of(values, type, values.size(), memory);
+        });
   }
 
   /** The sizes of a column that {@link PartCursor#hasSizes}, as UInt64. */

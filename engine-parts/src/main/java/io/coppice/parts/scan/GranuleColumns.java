@@ -22,6 +22,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -106,6 +107,14 @@ final class GranuleColumns {
   private final BufferAllocator allocator;
   private final Map<String, BatchColumn> read = new HashMap<>();
 
+  /** The columns of which only some rows have been decoded. */
+  private final Map<String, Partial> partial = new HashMap<>();
+
+  /** The columns that the cache has been asked for in vain. */
+  private final Set<String> missed = new HashSet<>();
+
+  private record Partial(RowSpans spans, BatchColumn rows) {}
+
   /** The vectors of the reader that it uses. */
   private final List<FieldVector> borrowed = new ArrayList<>();
 
@@ -136,6 +145,11 @@ final class GranuleColumns {
     return read.containsKey(column);
   }
 
+  /** Whether all or some rows of a column have been read. */
+  boolean hasAny(String column) {
+    return has(column) || partial.containsKey(column);
+  }
+
   /** Whether the column's values are those of the part's files. */
   boolean isAsStored(ColumnPlan plan) {
     return plan.isStoredIn(part.part());
@@ -163,15 +177,44 @@ final class GranuleColumns {
 
   /** Some rows of a column, which ascend. It is computed for no other row if that may fail. */
   BatchColumn pick(ColumnPlan plan, Selection wanted) throws IOException {
-    if (!has(plan.name()) && isAsStored(plan) && skipsTo(plan, wanted)) {
-      BatchColumn column = cached(plan);
-      if (column == null) {
-        return decoder(plan)
-            .readRows(task.ranges().get(0).from(), wanted.rows()[0], wanted.count(), memory);
+    if (readsSome(plan, wanted.rows(), wanted.count())) {
+      Partial some = partial.get(plan.name());
+      Selection found = some.spans.find(wanted);
+      if (found != null) {
+        return some.rows.pick(found);
       }
-      read.put(plan.name(), column);
     }
     return hasAllRows(plan) ? column(plan).pick(wanted) : take(plan, wanted);
+  }
+
+  /**
+   * Decodes a stored column only around some ascending rows, if that spares most of the others.
+   *
+   * @return whether the column is held in part, so that {@link #pick} is the way to read it
+   */
+  boolean readsSome(ColumnPlan plan, int[] wanted, int count) throws IOException {
+    String name = plan.name();
+    if (hasAny(name)) {
+      return !has(name);
+    }
+    if (count == 0 || count > rows / 2 || !isAsStored(plan)) {
+      return false;
+    }
+    BatchColumn whole = cached(plan);
+    if (whole != null) {
+      read.put(name, whole);
+      return false;
+    }
+    boolean skips = part.skipsRows(name, plan.type()) && decoder(plan).decodes();
+    RowSpans spans = RowSpans.around(task, Selection.ascending(wanted, count), skips);
+    if (spans != null) {
+      BatchColumn some =
+          skips
+              ? decoder(plan).read(spans, memory)
+              : fromFiles(plan, new GranuleReader.Task(task.place(), spans.granules()));
+      partial.put(name, new Partial(spans, some));
+    }
+    return spans != null;
   }
 
   /**
@@ -182,7 +225,7 @@ final class GranuleColumns {
    */
   void appendTo(ColumnPlan plan, Selection wanted, CollectedColumn to, int at) throws IOException {
     String name = plan.name();
-    if (!has(name) && isAsStored(plan)) {
+    if (!hasAny(name) && isAsStored(plan)) {
       BatchColumn column = cached(plan);
       if (column == null && wanted == null) {
         if (!to.keepsCodes() || !part.hasCodes(name, plan.type())) {
@@ -193,6 +236,10 @@ final class GranuleColumns {
         int granule = task.ranges().get(0).from();
         part.readRows(
             name, plan.type(), granule, wanted.rows()[0], wanted.count(), to.vector(), at);
+        return;
+      }
+      if (column == null && wanted != null && readsSome(plan, wanted.rows(), wanted.count())) {
+        to.append(pick(plan, wanted), at);
         return;
       }
       if (column == null && !decoder(plan).isNarrow()) {
@@ -213,7 +260,7 @@ final class GranuleColumns {
 
   /** A column from the cache, which may take it in now; null if it is to be read as usual. */
   private BatchColumn cached(ColumnPlan plan) throws IOException {
-    CachedColumn segments = cacheOf(plan, false);
+    CachedColumn segments = missed.contains(plan.name()) ? null : cacheOf(plan, false);
     BatchColumn found = segments == null ? null : segments.find(task, memory);
     if (segments == null || found != null) {
       return found;
@@ -235,7 +282,11 @@ final class GranuleColumns {
             return part.hasCodes(plan.name(), plan.type());
           }
         };
-    return segments.admit(task, files, memory);
+    BatchColumn admitted = segments.admit(task, files, memory);
+    if (admitted == null) {
+      missed.add(plan.name());
+    }
+    return admitted;
   }
 
   private CachedColumn cacheOf(ColumnPlan plan, boolean sizes) {
@@ -261,7 +312,7 @@ final class GranuleColumns {
   }
 
   /** Whether the part's files have the column with the type that is wanted. */
-  private boolean isUnconverted(ColumnPlan plan) {
+  boolean isUnconverted(ColumnPlan plan) {
     if (plan.subcolumn().isPresent()) {
       return isAsStored(plan);
     }
@@ -475,5 +526,6 @@ final class GranuleColumns {
     borrowed.forEach(kept.inUse::remove);
     borrowed.clear();
     read.clear();
+    partial.clear();
   }
 }

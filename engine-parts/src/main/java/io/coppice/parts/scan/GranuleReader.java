@@ -40,8 +40,8 @@ import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
 
 /**
- * Fills batches from granules: reads the columns of the filter, then of the other columns only the
- * granules that still have rows, and keeps the rows that pass.
+ * Fills batches from granules: reads the columns of each condition, and then the others, only where
+ * rows are left.
  *
  * <p>Confined to one thread; the owner closes it.
  */
@@ -63,6 +63,14 @@ final class GranuleReader implements AutoCloseable {
         rows += part().granuleStart(range.to()) - part().granuleStart(range.from());
       }
       return Math.toIntExact(rows);
+    }
+
+    static long rowsOf(List<Task> tasks) {
+      long rows = 0;
+      for (Task task : tasks) {
+        rows += task.rows();
+      }
+      return rows;
     }
 
     /** The segment of the cache of columns in which the first granule lies. */
@@ -165,6 +173,9 @@ final class GranuleReader implements AutoCloseable {
 
   /** Empty once it has been told what was read. */
   private Optional<Scan.Observer> observer;
+
+  /** The best order of the filter's conditions; null before the first row. */
+  private SelectorOrder learned;
 
   private int[] selected = new int[0];
   private long rowsRead;
@@ -402,7 +413,7 @@ final class GranuleReader implements AutoCloseable {
     void appendTo(Schema schema, CollectedBatch to, int at) throws IOException {
       for (int i = 0; i < to.columns().size(); i++) {
         ColumnPlan plan = plans.get(schema.getFields().get(i).getName());
-        boolean have = asked.has(plan.name());
+        boolean have = asked.hasAny(plan.name());
         (have ? asked : rest).appendTo(plan, have ? ofAsked : ofRest, to.columns().get(i), at);
       }
     }
@@ -411,8 +422,8 @@ final class GranuleReader implements AutoCloseable {
       List<BatchColumn> columns = new ArrayList<>(schema.getFields().size());
       for (Field field : schema.getFields()) {
         ColumnPlan plan = plans.get(field.getName());
-        GranuleColumns from = asked.has(plan.name()) ? asked : rest;
-        Selection wanted = asked.has(plan.name()) ? ofAsked : ofRest;
+        GranuleColumns from = asked.hasAny(plan.name()) ? asked : rest;
+        Selection wanted = asked.hasAny(plan.name()) ? ofAsked : ofRest;
         columns.add(wanted == null ? from.column(plan) : from.pick(plan, wanted));
       }
       return new ColumnBatch(
@@ -514,9 +525,12 @@ final class GranuleReader implements AutoCloseable {
     }
     FoundRows.Columns columns =
         (rows, places, size) -> {
+          SelectorOrder order = orderOf(rows, batch);
           int left = size;
-          for (Selector selector : rows.selectors()) {
-            left = left == 0 ? 0 : select(selector, batch, places, left, wanted);
+          for (int i = 0; i < order.size() && left > 0; i++) {
+            int tested = left;
+            left = select(order.get(i), batch, places, tested, wanted);
+            order.note(i, tested, left);
           }
           return left;
         };
@@ -524,6 +538,21 @@ final class GranuleReader implements AutoCloseable {
       return found.get().keep(task, selected, count, columns);
     }
     return filter.isPresent() ? columns.keep(filter.get(), selected, count) : count;
+  }
+
+  /** A column that is computed or converted may fail, so its part keeps the written order. */
+  private SelectorOrder orderOf(RowFilter rows, GranuleColumns batch) {
+    if (!rows.equals(filter.orElseThrow())) {
+      return new SelectorOrder(rows.selectors());
+    }
+    learned = learned != null ? learned : new SelectorOrder(rows.selectors());
+    for (int i = 0; learned.movableCount() > 1 && i < learned.movableCount(); i++) {
+      ColumnPlan plan = plans.get(learned.get(i).columns().iterator().next());
+      if (!batch.isAsStored(plan) || !batch.isUnconverted(plan)) {
+        return new SelectorOrder(rows.selectors());
+      }
+    }
+    return learned;
   }
 
   private int select(Selector selector, GranuleColumns batch, int[] rows, int count, Schema wanted)
@@ -539,7 +568,7 @@ final class GranuleReader implements AutoCloseable {
     Schema schema = asked.computeIfAbsent(selector, this::schemaOf);
     List<BatchColumn> columns = new ArrayList<>(selector.columns().size());
     for (String column : selector.columns()) {
-      if (!batch.hasAllRows(plans.get(column))) {
+      if (batch.readsSome(plans.get(column), rows, count) || !batch.hasAllRows(plans.get(column))) {
         return selectAlone(selector, schema, batch, rows, count);
       }
       columns.add(batch.column(plans.get(column)));
@@ -555,7 +584,7 @@ final class GranuleReader implements AutoCloseable {
             .toList());
   }
 
-  /** Asks a condition whose columns are computed for the selected rows alone. */
+  /** Asks a condition whose columns are read or computed for the selected rows alone. */
   private int selectAlone(
       Selector selector, Schema schema, GranuleColumns batch, int[] rows, int count)
       throws IOException {

@@ -212,13 +212,24 @@ final class PartCursor implements AutoCloseable {
     }
   }
 
-  /** As {@link #readRows}, onto the heap. */
-  <T> T decodeRows(
-      String column, DataType wanted, int granule, int first, int count, Decoding<T> as)
+  /** Decodes spans of a column that {@link #skipsRows} onto the heap. */
+  <T> List<T> decode(String column, DataType wanted, RowSpans spans, Decoding<T> as)
       throws IOException {
+    Column opened = opened(column, wanted);
+    ColumnReader reader = opened.reader.orElseThrow();
+    List<T> pieces = new ArrayList<>();
+    RowSpans.Span last = null;
     try {
-      ColumnReader reader = skipTo(opened(column, wanted), granule, first);
-      return reader.encoding.decode(reader, count, as);
+      for (RowSpans.Span span : spans.spans()) {
+        if (last != null && last.granule() == span.granule()) {
+          reader.encoding.skip(reader, span.first() - last.first() - last.count());
+        } else {
+          skipTo(opened, span.granule(), span.first());
+        }
+        pieces.add(reader.encoding.decode(reader, span.count(), as));
+        last = span;
+      }
+      return pieces;
     } catch (EngineException e) {
       throw part.unreadable(column, e);
     }

@@ -965,7 +965,9 @@ public final class Scan {
       ColumnCache.Statement statement =
           columns == null
               ? null
-              : columns.beginScan(wishes.statement.orElseGet(ColumnCache.Statement::new));
+              : columns
+                  .beginScan(wishes.statement.orElseGet(ColumnCache.Statement::new))
+                  .reading(GranuleReader.Task.rowsOf(work.tasks()));
       Optional<ScanPrefetch> prefetch = ScanPrefetch.of(work.tasks(), plans, wishes.marks);
       T result =
           then.apply(

@@ -65,11 +65,12 @@ class ColumnCacheTest {
     cache.setLimitBytes(Long.MAX_VALUE);
     ColumnCache.Segment tiny =
         new ColumnCache.Segment(new Compactor().of(new Values.Longs(new long[1])), 8);
-    int all = 20 * ColumnCache.FREE_ADMISSIONS;
+    int all = 3 * ColumnCache.FREE_ADMISSIONS;
     List<Long> percentFound = new ArrayList<>();
-    for (int run = 0; run < 7; run++) {
+    for (int run = 0; run < 9; run++) {
       ColumnCache.Column segments =
-          cache.column(part, "c", cache.beginScan(new ColumnCache.Statement()));
+          cache.column(
+              part, "c", cache.beginScan(new ColumnCache.Statement().reading(8192L * all)));
       long before = cache.hitCount();
       for (int segment = 0; segment < all; segment++) {
         if (segments.get(segment) == null && segments.admits(segment, 8)) {
@@ -78,7 +79,7 @@ class ColumnCacheTest {
       }
       percentFound.add(Math.round(100.0 * (cache.hitCount() - before) / all));
     }
-    assertThat(percentFound).containsExactly(0L, 0L, 10L, 29L, 65L, 100L, 100L);
+    assertThat(percentFound).containsExactly(0L, 0L, 6L, 16L, 32L, 58L, 99L, 100L, 100L);
   }
 
   @Test
