@@ -44,7 +44,7 @@ class InnerLoopsTest {
           """
           (Counts|Long.*|Double.*)\\.(absorb|results)|NumberWidths\\.copy|NumberMemory\\.(read|store|loadLowWords)\
           |SizeStreams\\.read|DirectGroups\\.(<init>|cover|of|size)|GroupOrder\\.pays|RankSelection\\.among\
-          |LongTable\\.(rebuild|finish)|PairSet\\.(merge|beginWithFiles|addSpilled|releaseFiles)|RadixSort\\.sortPacked|PackedKeys\\.(of|pack|widen|share|bounds)\
+          |NumberTests\\.listFlagged|LongTable\\.(number|rebuild|finish)|PairSet\\.(merge|beginWithFiles|addSpilled|releaseFiles)|RadixSort\\.sortPacked|PackedKeys\\.(of|pack|widen|share|bounds)\
           """);
 
   /** Runs the warm-up. It is loaded beside the classes that count. */

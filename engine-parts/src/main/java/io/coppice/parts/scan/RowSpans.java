@@ -30,7 +30,7 @@ final class RowSpans {
   static RowSpans around(GranuleReader.Task task, Selection wanted, boolean skipsRows) {
     int[] rows = wanted.rows();
     int minGap = Threshold.SCAN_SKIPPED_ROWS.size();
-    long budget = task.rows() / 2 + minGap;
+    long budget = task.rows() / 2L + minGap;
     List<Span> spans = new ArrayList<>();
     int next = 0;
     int start = 0;
