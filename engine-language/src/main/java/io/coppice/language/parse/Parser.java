@@ -14,6 +14,7 @@ import io.coppice.language.type.DataType;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.antlr.v4.runtime.CharStream;
 import org.antlr.v4.runtime.CharStreams;
 import org.antlr.v4.runtime.CommonTokenStream;
 import org.antlr.v4.runtime.DefaultErrorStrategy;
@@ -32,6 +33,9 @@ import org.antlr.v4.runtime.misc.ParseCancellationException;
 public final class Parser {
   /** The longest text that is read; a CREATE TABLE of 10,000 columns has well under a million. */
   public static final int MAX_TEXT_CHARS = 16 << 20;
+
+  /** A longer text repays ANTLR's DFA, which is over twice as fast as guessing once it is built. */
+  private static final int MAX_GUESSED_CHARS = 16 << 10;
 
   private Parser() {}
 
@@ -115,7 +119,34 @@ public final class Parser {
     ClickHouseLexer lexer = new ClickHouseLexer(CharStreams.fromString(text));
     lexer.removeErrorListeners();
     return build.build(
-        tree(new CommonTokenStream(new QueryWords(lexer)), rule), new TreeBuilder(text));
+        wholeTree(new CommonTokenStream(new QueryWords(lexer)), rule), new TreeBuilder(text));
+  }
+
+  /**
+   * As {@link #tree}, with a quicker start, for a rule that ends with a semicolon or the text's
+   * end.
+   */
+  static <C> C wholeTree(CommonTokenStream tokens, Function<ClickHouseParser, C> rule) {
+    CharStream text = tokens.getTokenSource().getInputStream();
+    boolean brief = text != null && text.size() <= MAX_GUESSED_CHARS;
+    C guessed = brief ? guessedTree(tokens, rule) : null;
+    return guessed != null ? guessed : tree(tokens, rule);
+  }
+
+  /** Null if the text or a guess of {@link Lookahead} is wrong. No token is then consumed. */
+  static <C> C guessedTree(CommonTokenStream tokens, Function<ClickHouseParser, C> rule) {
+    tokens.LA(1);
+    int first = tokens.index();
+    ClickHouseParser parser = new ClickHouseParser(tokens);
+    parser.setInterpreter(new Lookahead(parser));
+    parser.removeErrorListeners();
+    parser.setErrorHandler(new GiveUp());
+    try {
+      return rule.apply(parser);
+    } catch (ParseCancellationException e) {
+      tokens.seek(first);
+      return null;
+    }
   }
 
   /** The tree of {@code rule}, beginning at the stream's current token. */

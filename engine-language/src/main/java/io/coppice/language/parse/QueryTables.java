@@ -38,7 +38,8 @@ public final class QueryTables {
     ClickHouseLexer lexer = new ClickHouseLexer(CharStreams.fromString(text));
     lexer.removeErrorListeners();
     this.root =
-        Parser.tree(new CommonTokenStream(new QueryWords(lexer)), ClickHouseParser::oneStatement)
+        Parser.wholeTree(
+                new CommonTokenStream(new QueryWords(lexer)), ClickHouseParser::oneStatement)
             .statement()
             .query()
             .selectUnion();

@@ -108,7 +108,7 @@ public final class Script {
     }
     if (first.getType() != ClickHouseParser.INSERT) {
       ClickHouseParser.OneStatementContext tree =
-          Parser.tree(tokens, ClickHouseParser::oneStatement);
+          Parser.wholeTree(tokens, ClickHouseParser::oneStatement);
       TreeBuilder builder =
           new TreeBuilder(
               text,

@@ -126,7 +126,9 @@ public final class Template {
     if (stream.LA(1) != ClickHouseParser.INSERT) {
       parsed =
           new Tree(
-              Parser.tree(stream, ClickHouseParser::oneStatement).statement(), null, List.of());
+              Parser.wholeTree(stream, ClickHouseParser::oneStatement).statement(),
+              null,
+              List.of());
     } else {
       ClickHouseParser.InsertContext insert =
           Parser.tree(stream, ClickHouseParser::oneInsert).insert();
