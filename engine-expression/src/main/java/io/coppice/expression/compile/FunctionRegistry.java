@@ -54,23 +54,9 @@ public final class FunctionRegistry implements Call.Resolver {
 
   public record Entry(FunctionDeclaration declaration, Function function) {}
 
-  /** Names are looked for under these headings first. */
-  private static final List<Heading> COMMON =
-      List.of(
-          Heading.COMPARISON,
-          Heading.CONDITIONS,
-          Heading.ARITHMETIC,
-          Heading.CONVERSION,
-          Heading.SESSIONS,
-          Heading.CONTEXT,
-          Heading.ROUNDING,
-          Heading.TIMES,
-          Heading.COLLECTIONS,
-          Heading.STRINGS,
-          Heading.PATTERNS);
-
   private final Map<String, Entry> functions = new ConcurrentHashMap<>();
-  private final Map<Heading, List<FunctionDeclaration>> loaded = new EnumMap<>(Heading.class);
+  private final Map<BuiltInFamily, List<FunctionDeclaration>> loaded =
+      new EnumMap<>(BuiltInFamily.class);
   private volatile boolean complete;
 
   /** By their names in lower case; null until one is asked for. */
@@ -82,28 +68,28 @@ public final class FunctionRegistry implements Call.Resolver {
     return INSTANCE;
   }
 
-  /** The functions under a heading, which are loaded at the first call. */
-  private synchronized List<FunctionDeclaration> load(Heading heading) {
-    if (!loaded.containsKey(heading)) {
+  /** The functions of a family, which are loaded at the first call. */
+  private synchronized List<FunctionDeclaration> load(BuiltInFamily family) {
+    if (!loaded.containsKey(family)) {
       List<Entry> entries = new ArrayList<>();
-      heading.declare((declaration, function) -> entries.add(new Entry(declaration, function)));
+      family.declare((declaration, function) -> entries.add(new Entry(declaration, function)));
       for (Entry entry : entries) {
         Check.invariant(
-            heading == Heading.WINDOWS || FunctionCatalog.ordinary(entry.declaration().name()),
+            family == BuiltInFamily.WINDOWS || FunctionCatalog.ordinary(entry.declaration().name()),
             "%s is not in the catalog",
             entry.declaration());
         if (functions.putIfAbsent(entry.declaration().name(), entry) != null) {
           throw new IllegalStateException(entry.declaration() + " is declared twice");
         }
       }
-      loaded.put(heading, entries.stream().map(Entry::declaration).toList());
-      complete = loaded.size() == Heading.values().length;
+      loaded.put(family, entries.stream().map(Entry::declaration).toList());
+      complete = loaded.size() == BuiltInFamily.values().length;
     }
-    return loaded.get(heading);
+    return loaded.get(family);
   }
 
   public Stream<FunctionDeclaration> declarations() {
-    return Stream.of(Heading.values()).flatMap(heading -> load(heading).stream());
+    return Stream.of(BuiltInFamily.values()).flatMap(family -> load(family).stream());
   }
 
   /** The function of a name or alias; null if there is none. */
@@ -121,26 +107,21 @@ public final class FunctionRegistry implements Call.Resolver {
             .orElse(null);
   }
 
-  /** Loads headings until one has the name. */
+  /** Loads the family of a name. */
   private Entry search(String name) {
     if (!FunctionCatalog.ordinary(name)) {
       return window(name).isPresent() ? functions.get(name) : null;
     }
-    for (List<Heading> headings : List.of(COMMON, List.of(Heading.values()))) {
-      for (Heading heading : headings) {
-        load(heading);
-        if (functions.containsKey(name)) {
-          return functions.get(name);
-        }
-      }
+    for (BuiltInFamily family : BuiltInFamily.declaring(name)) {
+      load(family);
     }
-    return null;
+    return functions.get(name);
   }
 
   public Optional<FunctionDeclaration> window(String name) {
     if (windows == null) {
       windows =
-          load(Heading.WINDOWS).stream()
+          load(BuiltInFamily.WINDOWS).stream()
               .collect(
                   Collectors.toUnmodifiableMap(
                       one -> one.name().toLowerCase(Locale.ROOT), one -> one));
