@@ -45,6 +45,7 @@ SELECT count(), max(u16) FROM facts WHERE few_low != '3' AND wide_low != 'number
 SELECT count(), sum(i32) FROM facts WHERE u32 IN (SELECT u32 FROM facts WHERE low = 'east' AND sorted < 900);
 SELECT count() FROM facts WHERE i8 NOT IN (1, 3) AND i16 NOT IN (1, 5, 700) AND maybe NOT IN (2, 4000);
 SELECT maybe, max(length(splitByString('11', word))) FROM facts GROUP BY maybe;
+SELECT u16 FROM facts ORDER BY u8 = 3, u16 LIMIT 5 OFFSET 100000;
 
 -- Few groups, by each kind of key.
 SELECT u8, count(), sum(u32), avg(u16), sum(f64), avg(f64), min(f64), max(f64), min(i32), max(u32), max(time) FROM facts GROUP BY u8 ORDER BY u8;

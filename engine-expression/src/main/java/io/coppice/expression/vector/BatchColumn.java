@@ -229,7 +229,14 @@ public final class BatchColumn {
           : read.withNulls(ArrowValues.nulls(own, count));
     }
     Values all = source.values(as);
-    return all.constant() ? all : all.pick(selection.rows(), rows);
+    if (all.constant()) {
+      return all;
+    }
+    // A filter often drops all NULLs, and later operators are faster without their flags.
+    Values some = all.pick(selection.rows(), rows);
+    return some.nulls() == null || NullFlags.count(some.nulls(), rows) > 0
+        ? some
+        : some.withNulls(null);
   }
 
   /** Numbers are converted so quickly that it pays to convert all, unless few are selected. */

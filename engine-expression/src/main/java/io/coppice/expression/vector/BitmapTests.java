@@ -16,6 +16,11 @@ public final class BitmapTests {
    */
   public static int select(
       NumberBuffer numbers, LongSet.Bitmap members, boolean others, int[] rows, int count) {
+    Bounds bounds = numbers.notedBounds();
+    long last = members.first() + members.count() - 1;
+    if (bounds != null && (bounds.max() < members.first() || bounds.min() > last)) {
+      return others ? count : 0;
+    }
     long low = members.first() - numbers.base;
     long min = numbers.layout == NumberBuffer.UINT32 ? 0 : Integer.MIN_VALUE;
     // Within one range of 2^32 numbers, a distance that wraps round belongs to no member.

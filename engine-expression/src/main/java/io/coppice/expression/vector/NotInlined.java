@@ -1,5 +1,6 @@
 package io.coppice.expression.vector;
 
+import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
@@ -18,6 +19,15 @@ public final class NotInlined {
 
   public static void run(Runnable work) {
     hidden(work).run();
+  }
+
+  /** Work that reads files. */
+  public interface Reading<T> {
+    T get() throws IOException;
+  }
+
+  public static <T> T read(Reading<T> work) throws IOException {
+    return hidden(work).get();
   }
 
   /** The JIT does not know the class of what it reads from a volatile field. */

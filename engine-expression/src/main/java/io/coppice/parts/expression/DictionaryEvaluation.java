@@ -6,6 +6,7 @@ import io.coppice.expression.compile.ShortCircuit;
 import io.coppice.expression.scalar.Types;
 import io.coppice.expression.vector.CodedValues;
 import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.NotInlined;
 import io.coppice.language.type.DataType;
 import java.util.Map;
 import java.util.Set;
@@ -118,9 +119,11 @@ final class DictionaryEvaluation {
     if (onlyColumn != null && call.repeatable()) {
       CodedValues column = batch.coded(onlyColumn);
       found =
-          column != null
-              ? ofCodes(column, results.of(call), this::ofColumn)
-              : costly ? ofFewIntegers(batch, results.of(call)) : null;
+          NotInlined.get(
+              () ->
+                  column != null
+                      ? ofCodes(column, results.of(call), this::ofColumn)
+                      : costly ? ofFewIntegers(batch, results.of(call)) : null);
     }
     if (found == null && labels) {
       found = ConstantBranches.of(call, call.kernel(), batch, results);

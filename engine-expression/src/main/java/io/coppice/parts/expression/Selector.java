@@ -12,6 +12,7 @@ import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CodedValues;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.NotInlined;
 import io.coppice.expression.vector.NumberTests;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
@@ -293,7 +294,7 @@ public final class Selector {
     if (answers != null) {
       return answers.count == 0 || answers.count == answers.passing.length
           ? Math.min(answers.count, 1) * count
-          : coded.codes().select(answers.passing, rows, count);
+          : NotInlined.get(() -> coded.codes().select(answers.passing, rows, count));
     }
     Values values = test == null || column == null ? null : column.values(type);
     if (values == null || !test.takes(values)) {
@@ -303,7 +304,8 @@ public final class Selector {
               .get(1)
               .select(batch, rows, joined.get(0).select(batch, rows, count, allocator), allocator);
     }
-    int kept = NumberTests.withoutNulls(values, rows, test.select(values, rows, count));
+    int passed = NotInlined.get(() -> test.select(values, rows, count));
+    int kept = NumberTests.withoutNulls(values, rows, passed);
     return test.exact() || kept == 0 ? kept : evaluate(batch, rows, kept, allocator);
   }
 

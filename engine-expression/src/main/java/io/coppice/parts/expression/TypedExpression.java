@@ -22,6 +22,7 @@ import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
 import io.coppice.expression.vector.Kernel;
 import io.coppice.expression.vector.Loops;
+import io.coppice.expression.vector.NotInlined;
 import io.coppice.expression.vector.NullFlags;
 import io.coppice.expression.vector.NumberRuns;
 import io.coppice.expression.vector.Offsets;
@@ -848,7 +849,7 @@ public abstract sealed class TypedExpression {
 
     private Values run(Values[] values, int rows) {
       Heap.taking(ValueSizes.ofResult(type(), values, rows));
-      Values result = RowCost.run(resolved.kernel(), values, rows);
+      Values result = NotInlined.get(() -> RowCost.run(resolved.kernel(), values, rows));
       Cancellation.spend(
           0); // a lenient function may have taken the statement's end for a bad value
       return result;

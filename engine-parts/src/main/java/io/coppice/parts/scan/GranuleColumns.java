@@ -9,6 +9,7 @@ import io.coppice.expression.vector.CollectedColumn;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.NotInlined;
 import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
@@ -260,6 +261,10 @@ final class GranuleColumns {
 
   /** A column from the cache, which may take it in now; null if it is to be read as usual. */
   private BatchColumn cached(ColumnPlan plan) throws IOException {
+    return kept.cache == null ? null : NotInlined.read(() -> findOrAdmit(plan));
+  }
+
+  private BatchColumn findOrAdmit(ColumnPlan plan) throws IOException {
     CachedColumn segments = missed.contains(plan.name()) ? null : cacheOf(plan, false);
     BatchColumn found = segments == null ? null : segments.find(task, memory);
     if (segments == null || found != null) {
@@ -282,7 +287,7 @@ final class GranuleColumns {
             return part.hasCodes(plan.name(), plan.type());
           }
         };
-    BatchColumn admitted = segments.admit(task, files, memory);
+    BatchColumn admitted = NotInlined.read(() -> segments.admit(task, files, memory));
     if (admitted == null) {
       missed.add(plan.name());
     }
@@ -325,7 +330,8 @@ final class GranuleColumns {
 
   /** A column that is not computed, before any patch. */
   private BatchColumn fromFiles(ColumnPlan plan, GranuleReader.Task of) throws IOException {
-    return fromFiles(plan, of, allocator, () -> emptyVector(plan.name(), plan.type()));
+    return NotInlined.read(
+        () -> fromFiles(plan, of, allocator, () -> emptyVector(plan.name(), plan.type())));
   }
 
   private BatchColumn fromFiles(

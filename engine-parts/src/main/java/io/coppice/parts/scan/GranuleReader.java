@@ -8,6 +8,7 @@ import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.CollectedBatch;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.expression.vector.DictionaryResults;
+import io.coppice.expression.vector.NotInlined;
 import io.coppice.expression.vector.NumberBuffer;
 import io.coppice.expression.vector.NumberTests;
 import io.coppice.expression.vector.Selection;
@@ -478,7 +479,7 @@ final class GranuleReader implements AutoCloseable {
       Selection ofAsked = null;
       Selection ofRest = null;
       if (filter.isPresent() || masked) {
-        count = select(task, batch, masked, schema);
+        count = NotInlined.read(() -> select(task, batch, masked, schema));
         List<GranuleRange> surviving = new ArrayList<>();
         int[] restSelected = narrow(task, count, surviving);
         known.ifPresent(granules -> granules.note(task.ranges(), surviving));

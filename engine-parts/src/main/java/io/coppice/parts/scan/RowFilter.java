@@ -2,6 +2,7 @@ package io.coppice.parts.scan;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.vector.ColumnBatch;
+import io.coppice.expression.vector.NotInlined;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.parts.expression.Selector;
@@ -95,7 +96,7 @@ final class RowFilter {
   int select(
       Selector selector, ColumnBatch batch, int[] rows, int count, BufferAllocator allocator) {
     try {
-      return selector.select(batch, rows, count, allocator);
+      return NotInlined.get(() -> selector.select(batch, rows, count, allocator));
     } catch (EngineException e) {
       throw e.within("condition " + condition.text());
     }

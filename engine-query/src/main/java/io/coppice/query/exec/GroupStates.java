@@ -195,14 +195,17 @@ public final class GroupStates implements BatchSink {
   void add(GroupStates other, Block keys, int[] chosen, int[] mapping) {
     try {
       int[] of = groupsOfStates(keys.take(chosen, 0, chosen.length));
-      for (int i = 0; i < chosen.length; i++) {
-        mapping[chosen[i]] = of[i];
-      }
+      map(chosen, of, mapping);
       merge(other, mapping);
     } finally {
-      for (int group : chosen) {
-        mapping[group] = -1;
-      }
+      map(chosen, null, mapping);
+    }
+  }
+
+  /** Maps some groups to others, or to none if those are null. */
+  private static void map(int[] chosen, int[] to, int[] mapping) {
+    for (int i = 0; i < chosen.length; i++) {
+      mapping[chosen[i]] = to == null ? -1 : to[i];
     }
   }
 

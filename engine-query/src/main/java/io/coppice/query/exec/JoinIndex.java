@@ -6,6 +6,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.hash.IntHash;
 import io.coppice.base.table.LongTable;
 import io.coppice.expression.keys.RowHashes;
+import io.coppice.expression.vector.Bounds;
 import io.coppice.parts.write.Workers;
 import java.io.IOException;
 import java.util.Arrays;
@@ -122,14 +123,9 @@ final class JoinIndex {
   /** False if the keys lie too far apart. */
   private boolean buildBitmap(long[] words) {
     boolean gaps = keys.anyAbsent();
-    long low = Long.MAX_VALUE;
-    long high = Long.MIN_VALUE;
-    for (int row = 0; row < words.length; row++) {
-      if (!gaps || !keys.absent(row)) {
-        low = Math.min(low, words[row]);
-        high = Math.max(high, words[row]);
-      }
-    }
+    Bounds bounds = bounds(words, gaps);
+    long low = bounds.min();
+    long high = bounds.max();
     long range = low > high ? 0 : high - low;
     if (range < 0
         || Threshold.JOIN_BITMAP_BITS.isExceededBy(range)
@@ -138,12 +134,7 @@ final class JoinIndex {
     }
     least = low;
     bits = Heap.longs((int) (range >>> 6) + 1);
-    for (int row = 0; row < words.length; row++) {
-      if (!gaps || !keys.absent(row)) {
-        long bit = words[row] - low;
-        bits[(int) (bit >>> 6)] |= 1L << bit;
-      }
-    }
+    setBits(words, gaps, low);
     ranks = Heap.ints(bits.length);
     int count = 0;
     for (int i = 0; i < bits.length; i++) {
@@ -152,6 +143,22 @@ final class JoinIndex {
     }
     heads = Heap.ints(count);
     Arrays.fill(heads, NONE);
+    chain(words, gaps, low);
+    if (range < 2L * words.length) {
+      direct = Heap.ints((int) range + 1);
+      fillDirect();
+      heads = null;
+    }
+    return true;
+  }
+
+  private void fillDirect() {
+    for (int bit = 0; bit < direct.length; bit++) {
+      direct[bit] = (bits[bit >>> 6] >>> bit & 1) != 0 ? heads[rank(bit)] : NONE;
+    }
+  }
+
+  private void chain(long[] words, boolean gaps, long low) {
     for (int row = words.length - 1; row >= 0; row--) {
       if (!gaps || !keys.absent(row)) {
         int chain = rank(words[row] - low);
@@ -159,12 +166,27 @@ final class JoinIndex {
         heads[chain] = row;
       }
     }
-    if (range < 2L * words.length) {
-      direct = Heap.ints((int) range + 1);
-      Arrays.setAll(direct, bit -> (bits[bit >>> 6] >>> bit & 1) != 0 ? heads[rank(bit)] : NONE);
-      heads = null;
+  }
+
+  private void setBits(long[] words, boolean gaps, long low) {
+    for (int row = 0; row < words.length; row++) {
+      if (!gaps || !keys.absent(row)) {
+        long bit = words[row] - low;
+        bits[(int) (bit >>> 6)] |= 1L << bit;
+      }
     }
-    return true;
+  }
+
+  private Bounds bounds(long[] words, boolean gaps) {
+    long low = Long.MAX_VALUE;
+    long high = Long.MIN_VALUE;
+    for (int row = 0; row < words.length; row++) {
+      if (!gaps || !keys.absent(row)) {
+        low = Math.min(low, words[row]);
+        high = Math.max(high, words[row]);
+      }
+    }
+    return new Bounds(low, high);
   }
 
   private int rank(long bit) {
@@ -295,9 +317,13 @@ final class JoinIndex {
       }
     }
     if (probe.anyAbsent()) {
-      for (int row = from; row < to; row++) {
-        first[row] = probe.absent(row) ? NONE : first[row];
-      }
+      dropAbsent(probe, from, to, first);
+    }
+  }
+
+  private static void dropAbsent(JoinKeys probe, int from, int to, int[] first) {
+    for (int row = from; row < to; row++) {
+      first[row] = probe.absent(row) ? NONE : first[row];
     }
   }
 

@@ -227,12 +227,18 @@ public final class JoinRows extends ColumnRows {
                 combinations.of(
                     keys,
                     leftRows,
-                    (some, count) ->
-                        Arrays.stream(partners(some, count)).map(at -> at + 1).toArray()));
-    for (int i = 0; found != null && i < leftRows; i++) {
-      candidates[i] = found[i] - 1;
+                    (some, count) -> plus(1, partners(some, count), Heap.ints(count), count)));
+    if (found != null) {
+      plus(-1, found, candidates, leftRows);
     }
     return found != null;
+  }
+
+  private static int[] plus(int summand, int[] from, int[] to, int count) {
+    for (int i = 0; i < count; i++) {
+      to[i] = from[i] + summand;
+    }
+    return to;
   }
 
   private int[] partners(List<BatchColumn> keys, int count) {
@@ -355,6 +361,10 @@ public final class JoinRows extends ColumnRows {
     }
     boolean[] holds = condition.truths(left.with(conditionSchema(), read, count), allocator);
     memory.release();
+    return keepPairs(holds, count);
+  }
+
+  private int keepPairs(boolean[] holds, int count) {
     int kept = 0;
     for (int i = 0; i < count; i++) {
       lefts[kept] = lefts[i];
