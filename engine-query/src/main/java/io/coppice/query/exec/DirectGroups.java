@@ -23,7 +23,7 @@ import java.util.Objects;
  */
 final class DirectGroups {
 
-  /** So many batches go to the hash table behind one whose bounds are too wide. */
+  /** After a batch whose bounds are too wide, so many of its size go to the hash table. */
   private static final int SKIPPED_BATCHES = 15;
 
   /** Integers that lie further apart in the mean are indexed by their codes. */
@@ -45,7 +45,7 @@ final class DirectGroups {
   private int[] places = new int[0];
   private int[] groups = new int[0];
   private long rowsSeen;
-  private int skipped;
+  private long rowsToSkip;
 
   /**
    * The values that one key may have.
@@ -86,12 +86,12 @@ final class DirectGroups {
 
   /** The groups of rows, in an array that is used again; null if their keys lie too far apart. */
   int[] of(List<BatchColumn> keys, int rows, Lookup lookup) {
-    if (!Threshold.GROUP_DIRECT_ROWS.isReachedBy(rowsSeen) || skipped-- > 0) {
+    rowsToSkip -= rows;
+    if (!Threshold.GROUP_DIRECT_ROWS.isReachedBy(rowsSeen) || rowsToSkip >= 0) {
       return null;
     }
-    skipped = 0;
     if (!cover(keys, rows)) {
-      skipped = SKIPPED_BATCHES;
+      rowsToSkip = (long) SKIPPED_BATCHES * rows;
       return null;
     }
     if (places.length < rows) {
