@@ -50,9 +50,9 @@
       <optional>true</optional>
     </dependency>
     <dependency>
-      <!-- For FinishJar alone. -->
+      <!-- For Prelink and FinishJar alone. -->
       <groupId>org.ow2.asm</groupId>
-      <artifactId>asm-tree</artifactId>
+      <artifactId>asm-commons</artifactId>
       <version>9.11.1</version>
       <scope>provided</scope>
     </dependency>
@@ -226,6 +226,18 @@
         <artifactId>exec-maven-plugin</artifactId>
         <version>3.6.4</version>
         <executions>
+          <execution>
+            <id>prelink</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <classpathScope>compile</classpathScope>
+              <commandlineArgs>-XX:TieredStopAtLevel=1 -cp %classpath src/build/Prelink.java target ${project.build.finalName}.jar</commandlineArgs>
+            </configuration>
+          </execution>
           <execution>
             <phase>package</phase>
             <goals>

@@ -59,7 +59,11 @@ public final class FinishJar {
           "SELECT 1",
           "CREATE TABLE t (id BIGINT, name VARCHAR(20), day DATE) ENGINE = MergeTree ORDER BY id",
           "INSERT INTO t VALUES (1, 'a', '2020-01-01'), (2, 'b', '2020-01-02')",
-          "SELECT name, count(), sum(id) FROM t WHERE id > 0 GROUP BY name ORDER BY name LIMIT 5");
+          "SELECT name, count(), sum(id) FROM t WHERE id > 0 GROUP BY name ORDER BY name LIMIT 5",
+          "DETACH TABLE t",
+          "ATTACH TABLE t",
+          "SELECT toStartOfMonth(day) AS month, round(avg(id * 2), 1), uniqExact(upper(name)) FROM t"
+              + " WHERE day >= '2020-01-01' AND name LIKE 'a%' AND id IN (1, 2) GROUP BY month");
 
   private FinishJar() {}
 
