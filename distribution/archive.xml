@@ -25,6 +25,15 @@
         <include>docs/**</include>
       </includes>
     </fileSet>
+    <fileSet>
+      <!-- As Prelink has left them. They take the place of the dependencies of the same names. -->
+      <directory>../engine-cli/target/lib</directory>
+      <outputDirectory>lib</outputDirectory>
+      <includes>
+        <include>engine*-${project.version}.jar</include>
+      </includes>
+      <fileMode>0644</fileMode>
+    </fileSet>
   </fileSets>
   <dependencySets>
     <dependencySet>
