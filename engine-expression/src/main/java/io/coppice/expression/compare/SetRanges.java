@@ -38,11 +38,11 @@ public final class SetRanges {
   }
 
   /** The ranges of values of a supported type, none of them NULL. */
-  public static List<Range> of(List<Values> chunks, DataType type) {
+  public static List<Range> of(List<Values> chunks, DataType type, long maxRanges) {
     if (chunks.isEmpty()) {
       return List.of();
     }
-    return type == PlainType.STRING ? ofStrings(chunks) : ofNumbers(chunks, type);
+    return type == PlainType.STRING ? ofStrings(chunks) : ofNumbers(chunks, type, maxRanges);
   }
 
   /** The condition that a subject lies in one of the ranges. */
@@ -79,7 +79,7 @@ public final class SetRanges {
         strings.bytes, strings.from(row), strings.to(row), other, 0, other.length);
   }
 
-  private static List<Range> ofNumbers(List<Values> chunks, DataType type) {
+  private static List<Range> ofNumbers(List<Values> chunks, DataType type, long maxRanges) {
     long flip = type == PlainType.UINT64 ? Long.MIN_VALUE : 0; // makes the order a signed one
     List<long[]> runs = buckets(chunks, flip);
     Comparator<Integer> byGap =
@@ -95,7 +95,7 @@ public final class SetRanges {
                     i -> Long.compareUnsigned(runs.get(i)[0] - runs.get(i - 1)[1], leastGap) > 0)
                 .boxed()
                 .sorted(byGap)
-                .limit(Threshold.SET_RANGES.cap(runs.size()) - 1)
+                .limit(Threshold.SET_RANGES.cap(Math.min(maxRanges, runs.size())) - 1)
                 .sorted()
                 .toList());
     ends.add(runs.size());

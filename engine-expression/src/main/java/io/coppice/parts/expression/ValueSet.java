@@ -71,7 +71,7 @@ public final class ValueSet implements QueryBody {
   private long spilledRows;
 
   private volatile boolean spilled;
-  private volatile boolean hiddenFromIndexes;
+  private volatile long maxRanges = Long.MAX_VALUE;
 
   /** Whether the overflow has rows that {@link #own} lacks. Only a lookup or a count adds them. */
   private boolean ownIsIncomplete;
@@ -146,10 +146,10 @@ public final class ValueSet implements QueryBody {
     return this;
   }
 
-  /** Says that no index can use the set, so that no ranges are made to cover it. */
+  /** Lets at most so many ranges cover it, before it is used. With 0, indexes ignore it. */
   @Internal
-  public void hideFromIndexes() {
-    hiddenFromIndexes = true;
+  public void limitRanges(long count) {
+    maxRanges = count;
   }
 
   /** Whether some members are on disk. */
@@ -342,7 +342,7 @@ public final class ValueSet implements QueryBody {
     boolean tuple = type.isTuple();
     List<Expression> sides = tuple ? subject.keyElements() : List.of(subject);
     if (hasSpilled()
-        || hiddenFromIndexes
+        || maxRanges == 0
         || sides.size() != (type instanceof TupleType of ? of.elements().size() : 1)) {
       return Optional.empty();
     }
@@ -366,7 +366,8 @@ public final class ValueSet implements QueryBody {
                 chunks.stream()
                     .map(chunk -> chunk instanceof Values.Tuples of ? of.elements.get(i) : chunk)
                     .toList(),
-                member));
+                member,
+                maxRanges));
   }
 
   /** The second argument of a compiled {@code IN}: it names the set, and its value is not read. */

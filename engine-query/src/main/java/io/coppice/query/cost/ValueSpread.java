@@ -1,12 +1,9 @@
 package io.coppice.query.cost;
 
-import io.coppice.parts.expression.Values;
-
 /**
  * About how many values a column has, and where they lie if they are integers or times. Immutable.
  */
 public final class ValueSpread {
-  private static final int MAX_TRIED_ROWS = 512;
 
   private final double distinct;
 
@@ -38,20 +35,6 @@ public final class ValueSpread {
   /** As many values, which may lie anywhere. */
   public ValueSpread unbounded() {
     return new ValueSpread(distinct);
-  }
-
-  /** About how many of the first rows of a column lie within the bounds of these values. */
-  public double countWithin(Values values, int rows) {
-    if (quantiles.length == 0 || !(values instanceof Values.Longs longs)) {
-      return rows;
-    }
-    int step = 1 + rows / MAX_TRIED_ROWS;
-    int count = 0;
-    for (int row = 0; row < rows; row += step) {
-      double value = (double) longs.get(row);
-      count += value >= quantiles[0] && value <= quantiles[quantiles.length - 1] ? step : 0;
-    }
-    return count;
   }
 
   /** The probability that one of these values equals one of some others. */

@@ -40,6 +40,9 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
   /** Rows that are added at once where they may be large. */
   private static final int PIECE_ROWS = 8192;
 
+  /** The threads of partitions make up for taking each row so often. */
+  private static final int FEW_SETS = 3;
+
   /** A guess of the memory that a row adds for each grouping set. */
   private static final int SET_ROW_BYTES = 128;
 
@@ -151,8 +154,12 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
   /**
    * Partitions would take each row once for each grouping set, so subtotals go on while they fit.
    */
+  private boolean hasManySets() {
+    return subtotals != null && subtotals.setCount() > FEW_SETS;
+  }
+
   private GroupTrial trial(long inputRows, boolean leading) {
-    return subtotals == null ? new GroupTrial(inputRows, leading) : GroupTrial.lenient();
+    return hasManySets() ? GroupTrial.lenient() : new GroupTrial(inputRows, leading);
   }
 
   private boolean isMemoryShort() {
@@ -180,7 +187,7 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
    */
   private boolean mergeRuns(RunSource runs, Workers workers) throws IOException {
     boolean large =
-        grouping.keyed() && subtotals == null && Threshold.GROUP_MANY.isExceededBy(expectedRows);
+        grouping.keyed() && !hasManySets() && Threshold.GROUP_MANY.isExceededBy(expectedRows);
     try (RunReader<GroupingSink> reader =
         RunReader.numbering(
             runs,
@@ -335,7 +342,7 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
   @Override
   public boolean isTooLarge(GroupStates states, long grownBytes) {
     if (expectedRows < 0) {
-      return (subtotals == null && Threshold.GROUP_MANY.isExceededBy(states.count()))
+      return (!hasManySets() && Threshold.GROUP_MANY.isExceededBy(states.count()))
           || !fits(states, limitBytes / 4);
     }
     return runBytes.addAndGet(grownBytes) > limitOfSet() / 2 || !fits(states, limitBytes / 8);

@@ -90,15 +90,6 @@ final class JoinIndex {
     this.unique = Arrays.stream(next).allMatch(following -> following <= 0);
   }
 
-  /** The number of chains, and of the rows that are in none. */
-  int keyCount() {
-    int count = next.length;
-    for (int row = 0; !unique && row < next.length; row++) {
-      count -= next[row] > 0 ? 1 : 0;
-    }
-    return count;
-  }
-
   /** Whether each chain has one row. */
   boolean unique() {
     return unique;

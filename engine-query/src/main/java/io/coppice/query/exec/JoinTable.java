@@ -233,11 +233,6 @@ public final class JoinTable implements AutoCloseable {
     return block.rows() - 1;
   }
 
-  /** An upper bound of the number of different keys. */
-  public int keyCount() {
-    return index == null ? rows() : index.keyCount();
-  }
-
   long rowBytes() {
     return rowBytes;
   }

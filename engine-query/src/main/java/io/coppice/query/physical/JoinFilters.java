@@ -15,6 +15,7 @@ import io.coppice.parts.expression.ValueSet;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.SetOperand;
 import io.coppice.query.context.SetSubject;
+import io.coppice.query.cost.SampledValues;
 import io.coppice.query.cost.ValueSpread;
 import io.coppice.query.exec.JoinSpec;
 import io.coppice.query.exec.JoinTable;
@@ -54,8 +55,8 @@ final class JoinFilters {
   /** So many keys are constants for the indexes of a table of any size. */
   private static final int FEW_CONSTANTS = 16;
 
-  /** Stands for the number of constants where no index has the key. */
-  private static final long NO_INDEX = -1;
+  /** A range costs an index about as much as so many constants. */
+  private static final int CONSTANTS_OF_RANGE = 8;
 
   /** A condition for a read, and about the share of rows that pass it. */
   private record Test(Expression condition, double share) {}
@@ -162,13 +163,12 @@ final class JoinFilters {
     Map<Long, Optional<Expression>> sets = new HashMap<>();
     for (ProbedRead read : reads) {
       double share =
-          selective.isPresent() && read.testsRows() ? share(read, table, keys, selective.get()) : 1;
+          selective.isPresent() && read.testsRows()
+              ? share(read, table, column, selective.get())
+              : 1;
       if (share <= MAX_SHARE || read.isIndexed()) {
         // An index takes about as long for a constant as a scan for a granule.
-        long maxConstants =
-            read.isIndexed()
-                ? Threshold.SET_SHORT_LIST_MEMBERS.cap(Math.max(FEW_CONSTANTS, read.granuleCount()))
-                : NO_INDEX;
+        long maxConstants = read.isIndexed() ? Math.max(FEW_CONSTANTS, read.granuleCount()) : 0;
         Optional<Expression> test =
             sets.computeIfAbsent(maxConstants, max -> members(stored, keys, table.rows(), max))
                 .map(set -> FunctionCall.of("in", read.key(), set));
@@ -178,7 +178,7 @@ final class JoinFilters {
   }
 
   /** About the share of a read's rows that have one of some keys; 1 if a test cannot pay. */
-  private static double share(ProbedRead read, JoinTable table, CompactColumn keys, PlanNode side) {
+  private double share(ProbedRead read, JoinTable table, int column, PlanNode side) {
     if (table.rows() == 0) {
       return 0;
     }
@@ -190,12 +190,22 @@ final class JoinFilters {
             ? Optional.<ValueSpread>empty()
             : read.spread())
         .map(
-            all ->
-                all.countWithin(keys.values(), table.rows())
-                    / table.rows()
-                    * table.keyCount()
-                    / all.distinct())
-        .orElseGet(() -> table.keyCount() / ProbedRead.rowsWithoutFilters(side));
+            all -> {
+              ValueSpread held = spread(table, column);
+              return held.distinct() * held.matchShare(all);
+            })
+        .orElseGet(() -> table.rows() / ProbedRead.rowsWithoutFilters(side));
+  }
+
+  private ValueSpread spread(JoinTable table, int column) {
+    DataType type = table.spec().stored().get(column).type();
+    SampledValues sample = new SampledValues();
+    try (BatchMemory memory = new BatchMemory(context.allocator())) {
+      sample.add(
+          table.column(column).open(0, table.rows(), type, memory).values(type).full(table.rows()),
+          table.rows());
+    }
+    return sample.spread(1);
   }
 
   private void addBounds(List<ProbedRead> reads, JoinTable table, int column) {
@@ -225,13 +235,15 @@ final class JoinFilters {
   /** The right side of IN for the first keys of a column; empty if all are NULL. */
   private Optional<Expression> members(
       OutputColumn column, CompactColumn keys, int rows, long maxConstants) {
-    boolean indexed = maxConstants != NO_INDEX;
+
     ValueSet set = new ValueSet("_join" + ++setCount, List.of(column.type()), bytes -> {});
-    if (!indexed) {
-      set.hideFromIndexes();
-    }
+    set.limitRanges(maxConstants / CONSTANTS_OF_RANGE + Long.signum(maxConstants));
     SetOperand operand =
-        new SetOperand(set, List.of(column), maxConstants, SetSubject.OF_SAME_TYPE);
+        new SetOperand(
+            set,
+            List.of(column),
+            Threshold.SET_SHORT_LIST_MEMBERS.cap(maxConstants),
+            SetSubject.OF_SAME_TYPE);
     try (BatchMemory memory = new BatchMemory(context.allocator())) {
       operand.add(List.of(keys.open(0, rows, column.type(), memory)), rows);
     }

@@ -87,6 +87,18 @@ class EstimatedPlansTest {
   }
 
   @Test
+  void estimatesFollowATableOfManyPartsAsItChanges() throws IOException {
+    String query = "EXPLAIN ANALYZE SELECT k FROM parted WHERE v = 1";
+    session.update("SET max_partitions_per_insert_block = 0");
+    session.update(
+        "CREATE TABLE parted PARTITION BY intDiv(k, 10) ORDER BY k AS SELECT number AS k, k % 10 AS v FROM numbers(3000)");
+    assertThat(numbers("Estimated rows: ", text(query))).containsOnly(300L);
+    session.update("TRUNCATE TABLE parted");
+    session.update("INSERT INTO parted SELECT 0, number % 2 FROM numbers(3000)");
+    assertThat(numbers("Estimated rows: ", text(query))).containsOnly(1500L);
+  }
+
+  @Test
   void aSampleCountsForNoLimit() throws IOException {
     String query =
         "SELECT count() FROM buyers b JOIN days d ON b.id = d.id WHERE yr != 77 SETTINGS enable_join_runtime_filters = 0";
@@ -114,6 +126,16 @@ class EstimatedPlansTest {
             text(
                 "SELECT count() FROM days d, buyers b WHERE d.id < 3 AND b.id < 9 AND d.id IN (SELECT item FROM sales WHERE item > 0) AND intDiv(6, d.id) = b.id"))
         .isEqualTo("2");
+  }
+
+  /** The dictionary of such keys was once taken for their rows. */
+  @Test
+  void keysWithCodesFilterTheOtherSide() throws IOException {
+    session.update("SET allow_suspicious_low_cardinality_types = 1");
+    session.update(
+        "CREATE TABLE coded (k LowCardinality(Int32), v UInt64) ORDER BY v AS SELECT number % 3, number FROM numbers(6000)");
+    assertThat(rows(plan("SELECT count() FROM sales JOIN coded ON k = bill WHERE v > 0")))
+        .contains(30L);
   }
 
   @Test

@@ -134,6 +134,10 @@ class LayersPropertyTest {
           assertThat(rows("SELECT count() FROM (" + query + ")"))
               .containsExactly(String.valueOf(expected.size()));
           assertThat(rows("EXPLAIN " + query)).isNotEmpty();
+          if (seed % 5 == 0) {
+            step = "with estimates";
+            assertThat(rows("EXPLAIN ANALYZE " + query)).isNotEmpty();
+          }
           if (seed % 3 == 0) {
             step = "with a kept plan";
             assertThat(rows(query)).isEqualTo(expected);

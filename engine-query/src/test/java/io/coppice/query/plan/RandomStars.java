@@ -90,7 +90,7 @@ final class RandomStars {
             pick("others", "items"),
             pick("k", "n", "id"),
             pick("id", "id", "k", "n"),
-            pick("", "", " AND " + test(pick("a", "b")), " AND a.x <> b.x"),
+            pick("", "", " AND " + test(pick("a", "b")), " AND a.x <> b.x", " AND a.c = b.c"),
             kind(),
             pick("days", "items", "facts"),
             pick("a", "a", "b"),
