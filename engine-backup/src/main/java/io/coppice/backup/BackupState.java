@@ -3,6 +3,7 @@ package io.coppice.backup;
 import io.coppice.base.error.EngineException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -14,6 +15,8 @@ import java.util.Optional;
  * @param doneBytes their bytes
  * @param plannedBytes what {@code doneBytes} will reach, once that is known
  * @param warnings what an operation that succeeds has left out
+ * @param settings those that the statement names
+ * @param events the statement's share of {@code system.events}, if a server has listed it
  */
 public record BackupState(
     String id,
@@ -28,7 +31,42 @@ public record BackupState(
     long doneFiles,
     long doneBytes,
     long plannedBytes,
-    List<String> warnings) {
+    List<String> warnings,
+    Map<String, String> settings,
+    Map<String, Long> events) {
+  /** A state without settings and events. */
+  public BackupState(
+      String id,
+      String name,
+      String base,
+      String queryId,
+      Status status,
+      Optional<EngineException> error,
+      Instant started,
+      Optional<Instant> ended,
+      Totals totals,
+      long doneFiles,
+      long doneBytes,
+      long plannedBytes,
+      List<String> warnings) {
+    this(
+        id,
+        name,
+        base,
+        queryId,
+        status,
+        error,
+        started,
+        ended,
+        totals,
+        doneFiles,
+        doneBytes,
+        plannedBytes,
+        warnings,
+        Map.of(),
+        Map.of());
+  }
+
   public BackupState {
     warnings = List.copyOf(warnings);
   }

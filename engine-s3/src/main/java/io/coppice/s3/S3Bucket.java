@@ -54,6 +54,10 @@ final class S3Bucket {
     this.clients = new S3Clients(endpoint, address, requests.http());
   }
 
+  RequestCounts counts() {
+    return clients.counts();
+  }
+
   /** The URL of the endpoint. */
   String url() {
     return url;

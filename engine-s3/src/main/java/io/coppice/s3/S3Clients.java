@@ -36,6 +36,7 @@ final class S3Clients {
   private final S3Address address;
   private final SdkHttpClient http;
   private final S3Keys keys;
+  private final RequestCounts counts = new RequestCounts();
 
   @GuardedBy("this")
   private String configuredRegion;
@@ -55,6 +56,10 @@ final class S3Clients {
 
   Target target() {
     return target;
+  }
+
+  RequestCounts counts() {
+    return counts;
   }
 
   S3Keys keys() {
@@ -145,6 +150,7 @@ final class S3Clients {
                 settings ->
                     settings
                         .applyMutation(all -> real.ifPresent(all::addExecutionInterceptor))
+                        .addExecutionInterceptor(counts)
                         .defaultProfileFile(KeyProviders.noProfiles())
                         .retryStrategy(AwsRetryStrategy.doNotRetry())) // S3Requests repeats them
             .build());

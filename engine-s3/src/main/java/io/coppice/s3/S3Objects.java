@@ -80,13 +80,28 @@ final class S3Objects implements ObjectStore {
 
   @Override
   public void read(String key, long offset, ByteBuffer target) {
+    long startNanos = TimeSource.system().monotonicNanos();
+    int sizeBytes = target.remaining();
     S3Range.read(object(key), null, offset, target);
+    noteRead(sizeBytes, startNanos);
+  }
+
+  private void noteRead(int sizeBytes, long startNanos) {
+    bucket.counts().noteRead(sizeBytes, TimeSource.system().monotonicNanos() - startNanos);
+  }
+
+  @Override
+  public Map<String, Long> events() {
+    return bucket.counts().events();
   }
 
   @Override
   public byte[] readAll(String key, int limitBytes) {
     try {
-      return bucket.read(s3 -> whole(s3, key, limitBytes));
+      long startNanos = TimeSource.system().monotonicNanos();
+      byte[] bytes = bucket.read(s3 -> whole(s3, key, limitBytes));
+      noteRead(bytes.length, startNanos);
+      return bytes;
     } catch (SdkException e) {
       throw object(key).failed("read", e);
     }

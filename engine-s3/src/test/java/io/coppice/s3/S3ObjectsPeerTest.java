@@ -136,6 +136,20 @@ class S3ObjectsPeerTest {
   }
 
   @Test
+  void requestsAreCounted() throws IOException {
+    store.write("counted", bytes(10));
+    store.read("counted", 2, ByteBuffer.allocate(5));
+    assertStoreError(() -> store.readAll("absent", 1));
+    store.list("counted", object -> {});
+    assertThat(store.events())
+        .containsEntry("DiskS3PutObject", 1L)
+        .containsEntry("DiskS3GetObject", 2L)
+        .containsEntry("DiskS3ListObjects", 1L)
+        .containsEntry("ReadBufferFromS3Bytes", 5L)
+        .containsEntry("ReadBufferFromS3RequestsErrors", 1L);
+  }
+
+  @Test
   void whatTheStoreLacksIsAnErrorOfTheStore() throws IOException {
     store.write("short", bytes(10));
     assertStoreError(() -> store.read("absent", 0, ByteBuffer.allocate(1)));

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** The objects and the caches of an engine's S3 disks. Thread-safe. */
 public final class ObjectStorage {
@@ -275,5 +276,21 @@ public final class ObjectStorage {
         ErrorCode.CANNOT_OPEN_FILE,
         "can't %s of disk %s: %s".formatted(what, disk, IoFailures.describe(e)),
         e);
+  }
+
+  /** The counts of the requests of all object disks, by the names of ClickHouse's events. */
+  @Internal
+  public Map<String, Long> events() {
+    return disks.all().stream()
+        .flatMap(disk -> disk.objects().map(ObjectDisk::store).stream())
+        .distinct()
+        .flatMap(store -> store.events().entrySet().stream())
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, Long::sum));
+  }
+
+  /** The files in which a disk caches an object, below the cache's directory. */
+  @Internal
+  public List<String> cacheFiles(String disk, String key) {
+    return objects(disk).store() instanceof CachedStore cache ? cache.filesOf(key) : List.of();
   }
 }

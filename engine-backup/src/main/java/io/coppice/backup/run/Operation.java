@@ -11,10 +11,12 @@ import io.coppice.backup.manifest.FileInfo;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Signal;
+import io.coppice.base.duty.StatementUsage;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.TimeSource;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupLocation;
 import java.io.IOException;
@@ -22,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -261,7 +264,16 @@ final class Operation implements BackupOperation {
         transfer.doneFiles(),
         transfer.doneBytes(),
         plannedBytes,
-        warnings);
+        warnings,
+        statement().settings().entrySet().stream()
+            .collect(
+                Collectors.toUnmodifiableMap(
+                    Map.Entry::getKey,
+                    one ->
+                        one.getValue() instanceof Literal.StringLiteral text
+                            ? text.value()
+                            : one.getValue().text())),
+        cancellation().usage().map(StatementUsage::events).orElse(Map.of()));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.coppice.base.object;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.check.Check;
+import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.hash.FileHash;
@@ -460,5 +461,13 @@ public final class CachedStore implements ObjectStore {
   public synchronized void close() {
     handles.values().forEach(this::leave);
     handles.clear();
+  }
+
+  /** The files that hold pieces of an object, below the cache's directory. */
+  @Internal
+  public synchronized List<String> filesOf(String key) {
+    return objects.getOrDefault(name(key), new TreeMap<>()).values().stream()
+        .map(Extent::path)
+        .toList();
   }
 }

@@ -1,5 +1,6 @@
 package io.coppice.base.object;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import java.io.Closeable;
 import java.io.IOException;
@@ -7,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -145,4 +147,10 @@ public interface ObjectStore extends Closeable {
 
   /** Passes each object whose key starts with {@code prefix}. */
   void list(String prefix, Consumer<Listed> each) throws IOException;
+
+  /** The counts of its own requests so far, by the names of ClickHouse's events. */
+  @Internal
+  default Map<String, Long> events() {
+    return Map.of();
+  }
 }

@@ -347,7 +347,7 @@ public final class MutationTask implements AutoCloseable {
    *     naming it; MEMORY_LIMIT_EXCEEDED. The mutation cannot go on after any, and is to be closed
    */
   public boolean advance() throws IOException {
-    usage = MergeTask.Usage.of(allocator);
+    usage = MergeTask.Usage.of(allocator).at(0, projecting);
     ofStep = Cancellation.current().child();
     requireGoing();
     try (Cancellation.Binding bound = ofStep.bind()) {

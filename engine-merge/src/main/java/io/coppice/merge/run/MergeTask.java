@@ -148,7 +148,17 @@ public final class MergeTask implements AutoCloseable {
   }
 
   /** The memory that a task held at its last step, and the Java thread that took the step. */
-  public record Usage(long memoryBytes, long peakMemoryBytes, long threadId) {
+  public record Usage(
+      long memoryBytes,
+      long peakMemoryBytes,
+      long threadId,
+      int columnsWritten,
+      Optional<ProjectionTask.Status> projections) {
+    /** That of a task which has finished no column. */
+    public Usage(long memoryBytes, long peakMemoryBytes, long threadId) {
+      this(memoryBytes, peakMemoryBytes, threadId, 0, Optional.empty());
+    }
+
     public static final Usage NONE = new Usage(0, 0, 0);
 
     /** That of the calling thread, which works in an allocator of its own. */
@@ -157,6 +167,12 @@ public final class MergeTask implements AutoCloseable {
           allocator.getAllocatedMemory(),
           allocator.getPeakMemoryAllocation(),
           Thread.currentThread().getId());
+    }
+
+    /** The same, with the columns that are complete and the work on the projections. */
+    public Usage at(int columns, Optional<ProjectionTask> task) {
+      return new Usage(
+          memoryBytes, peakMemoryBytes, threadId, columns, task.map(ProjectionTask::status));
     }
   }
 
@@ -291,7 +307,10 @@ public final class MergeTask implements AutoCloseable {
       }
       case ROWS -> mergeRows();
       case COLUMNS -> gatherColumn();
-      case PROJECTIONS -> state = projections.orElseThrow().advance() ? state : State.DONE;
+      case PROJECTIONS -> {
+        state = projections.orElseThrow().advance() ? state : State.DONE;
+        report(progress.share());
+      }
       case DONE, TAKEN, CLOSED -> throw new IllegalStateException("the merge is " + state);
     }
   }
@@ -492,7 +511,17 @@ public final class MergeTask implements AutoCloseable {
             rowsWritten,
             share,
             plan.vertical(),
-            Usage.of(allocator));
+            Usage.of(allocator).at(columnsWritten(), projections));
+  }
+
+  private int columnsWritten() {
+    return state == State.ROWS && written.isEmpty()
+        ? 0
+        : table.storedColumns().size() - left.size() - lanes.unfinished();
+  }
+
+  int sourceCount() {
+    return parts.size();
   }
 
   private void gatherColumn() throws IOException {

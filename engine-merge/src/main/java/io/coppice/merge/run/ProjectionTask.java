@@ -80,6 +80,20 @@ public final class ProjectionTask implements AutoCloseable {
 
   private final List<String> merged = new ArrayList<>();
   private int mergeCount;
+  private final List<String> names;
+
+  /**
+   * How far the task is.
+   *
+   * @param mergedShare of the running merge of the current projection's parts
+   */
+  public record Status(
+      List<String> completed,
+      Optional<String> current,
+      List<String> remaining,
+      double mergedShare,
+      int mergingParts,
+      int waitingParts) {}
 
   /**
    * The part that was written.
@@ -113,6 +127,18 @@ public final class ProjectionTask implements AutoCloseable {
     this.surroundings = surroundings;
     this.allocator = allocator;
     this.check = check;
+    this.names = jobs.stream().map(one -> one.projection().name()).toList();
+  }
+
+  Status status() {
+    int begun = Math.max(0, names.size() - jobs.size());
+    return new Status(
+        names.subList(0, job.isPresent() ? Math.max(0, begun - 1) : begun),
+        job.map(one -> one.projection().name()),
+        names.subList(begun, names.size()),
+        merge.map(one -> one.progress().share()).orElse(0.0),
+        merge.map(MergeTask::sourceCount).orElse(0),
+        unmerged.size());
   }
 
   /** Does one step; whether there is more to do. */

@@ -73,6 +73,8 @@ final class BackupsTable {
                                 .filter(all -> !all.isEmpty())
                                 .map(all -> "Incomplete: " + Secrets.mask(String.join("; ", all)))))
             .micros("start_time", state.started().toEpochMilli())
+            .texts("settings", new TreeMap<>(state.settings()))
+            .counts("ProfileEvents", state.events())
             .set("num_files", totals.files())
             .set("total_size", totals.bytes())
             .set("num_entries", totals.storedFiles())

@@ -76,6 +76,7 @@ public final class MetricLog {
     for (Event event : Event.values()) {
       events.put(event.text(), engine.statistics().count(event));
     }
+    events.putAll(engine.objectStorage().events());
     for (CachedStore cache : engine.objectStorage().caches()) {
       CachedStore.Usage usage = cache.usage();
       events.merge("CachedReadBufferReadFromCacheBytes", usage.hitBytes(), Long::sum);

@@ -292,6 +292,7 @@ final class PartTables {
     row.set("active", at.active());
     sizes(at, "", part, row);
     row.set("refcount", 1 + at.part().leaseCount());
+    row.set("removal_state", removalState(at.part()));
     row.set("is_frozen", at.part().isFrozen());
     if (at.part().state() == PartState.OUTDATED) {
       TimeSource time = at.engine().config().time();
@@ -639,5 +640,13 @@ final class PartTables {
       row.set("marks_bytes", sizes.marks());
       rows.add(row);
     }
+  }
+
+  private static String removalState(Part part) {
+    return switch (part.state()) {
+      case TEMPORARY, PRE_ACTIVE, ACTIVE -> "Cleanup thread hasn't seen this part yet";
+      case OUTDATED -> part.leaseCount() > 0 ? "Part is in use" : "Part waits for its removal";
+      case DELETING, GONE -> "Part was selected to be removed";
+    };
   }
 }

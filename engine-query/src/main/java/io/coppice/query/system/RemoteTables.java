@@ -51,6 +51,11 @@ final class RemoteTables {
                 .set("disk_name", disk.name())
                 .set("path", disk.path() + "/")
                 .set("cache_base_path", disk.cachePath().map(cache -> cache + "/").orElse(""))
+                .set(
+                    "cache_paths",
+                    storage.cacheFiles(disk.name(), path.key()).stream()
+                        .map(file -> disk.cachePath().orElse("") + "/" + file)
+                        .toList())
                 .set("local_path", path.localPath())
                 .set("remote_path", path.key())
                 .set("size", path.sizeBytes())

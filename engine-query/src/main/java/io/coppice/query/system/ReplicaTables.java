@@ -11,6 +11,8 @@ import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.table.ReplicaStatus;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -120,6 +122,7 @@ final class ReplicaTables {
             .set("total_replicas", status.replicas().size())
             .set("active_replicas", Collections.frequency(status.replicas().values(), true))
             .set("lost_part_count", status.lostPartCount())
+            .set("last_queue_update_exception", replica.pullFailure().map(Secrets::mask))
             .set("zookeeper_exception", status.readOnlyReason())
             .flags("replica_is_active", status.replicas());
     List<LogEntry> inserts = oldestFirst(queue, "GET_PART", "ATTACH_PART");
@@ -202,6 +205,18 @@ final class ReplicaTables {
         .set("source_replica_hostname", fetch.source().host())
         .set("source_replica_port", fetch.source().port())
         .set("interserver_scheme", fetch.source().scheme())
+        .set("URI", uri(fetch))
+        .set("thread_id", fetch.threadId())
         .set("to_detached", fetch.toDetached());
+  }
+
+  private static String uri(FetchInfo fetch) {
+    return "%s://%s:%d/?endpoint=%s&part=%s&compress=false"
+        .formatted(
+            fetch.source().scheme(),
+            fetch.source().host(),
+            fetch.source().port(),
+            URLEncoder.encode("DataPartsExchange:" + fetch.sourcePath(), StandardCharsets.UTF_8),
+            fetch.part().text());
   }
 }

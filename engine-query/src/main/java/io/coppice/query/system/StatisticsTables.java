@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /** The tables that tell what happened and what is: errors, events, metrics, part_log. Stateless. */
@@ -234,7 +235,20 @@ final class StatisticsTables {
             .set("rows_written", merge.progress().rowsWritten())
             .set("memory_usage", merge.progress().usage().memoryBytes())
             .set("thread_id", merge.progress().usage().threadId())
+            .set("columns_written", merge.progress().usage().columnsWritten())
             .set("is_mutation", merge.mutation());
+    merge
+        .progress()
+        .usage()
+        .projections()
+        .ifPresent(
+            now ->
+                row.set("current_projection", now.current())
+                    .set("current_projection_progress", now.mergedShare())
+                    .set("current_projection_parts_merging", now.mergingParts())
+                    .set("current_projection_parts_remaining", now.waitingParts())
+                    .set("projections_completed", now.completed())
+                    .set("projections_remaining", now.remaining()));
     return merge.mutation()
         ? row
         : row.set("merge_type", merge.kind().shortText())
@@ -255,6 +269,8 @@ final class StatisticsTables {
   }
 
   private static SystemRow mutation(Table table, MutationInfo mutation, String command) {
+    Map<String, String> postponed = new TreeMap<>();
+    mutation.postponed().forEach((part, reason) -> postponed.put(part.text(), reason));
     SystemRow row =
         new SystemRow()
             .set("database", table.name().database())
@@ -266,6 +282,7 @@ final class StatisticsTables {
             .numbers("block_numbers.number", mutation.numbers().values())
             .set("parts_in_progress_names", names(mutation.inProgress()))
             .set("parts_to_do_names", names(mutation.toDo()))
+            .texts("parts_postpone_reasons", postponed)
             .set("parts_to_do", mutation.toDo().size())
             .set("is_done", mutation.toDo().isEmpty());
     mutation

@@ -84,6 +84,7 @@ final class StorageTables {
         .set("target_disk_name", move.targetDisk())
         .set("target_disk_path", move.targetPath() + "/")
         .set("part_name", move.part().text())
+        .set("thread_id", move.threadId())
         .set("part_size", move.sizeBytes());
   }
 }

@@ -403,6 +403,8 @@ class BackupStatementsTest {
     assertThat(written).allMatch(name -> name.matches("1/(.backup|" + pattern + ")"));
     assertThat(sql("SELECT num_entries + 1 FROM system.backups LIMIT 1"))
         .isEqualTo("" + written.size());
+    assertThat(sql("SELECT settings FROM system.backups LIMIT 1"))
+        .contains("'data_file_name_generator':'");
     refused(
         ErrorCode.WRONG_BACKUP_SETTINGS,
         "BACKUP ALL TO File('b') SETTINGS data_file_name_generator = 'x'");

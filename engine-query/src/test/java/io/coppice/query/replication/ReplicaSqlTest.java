@@ -125,7 +125,7 @@ class ReplicaSqlTest {
     transport.chance(SimPartTransport.Fault.DELAY, 1);
     b.run("SYSTEM START FETCHES", "SET receive_timeout = 60");
     b.awaits(
-        "SELECT DISTINCT partition_id, source_replica_path, progress < 1 FROM system.replicated_fetches",
+        "SELECT DISTINCT partition_id, source_replica_path, progress < 1 AND thread_id > 0 AND URI LIKE '%&part=1_0_0_%' FROM system.replicated_fetches",
         "1\t/t/replicas/a\t1");
     for (String table :
         List.of("replicas", "replication_queue", "replicated_fetches", "zookeeper_log", "macros")) {

@@ -126,6 +126,8 @@ class ObjectStorageTest {
     assertThat(reads(sql)).isZero();
     Random random = new Random(Seeds.seed());
     for (int round = 0; round < 6; round++) {
+      assertThat(world.sql("SELECT sum(length(cache_paths)) > 0 FROM system.remote_data_paths"))
+          .isEqualTo("1");
       for (String path : TieredWorld.files(cache, "")) {
         try (EditableFile file = cache.edit(path)) {
           byte[] bytes = file.readAll(1 << 30);

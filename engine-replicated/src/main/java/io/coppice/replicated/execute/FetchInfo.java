@@ -16,4 +16,25 @@ public record FetchInfo(
     boolean toDetached,
     long startedNanos,
     long doneBytes,
-    long totalBytes) {}
+    long totalBytes,
+    long threadId) {
+  /** A fetch that the calling thread runs. */
+  public FetchInfo(
+      PartName part,
+      String sourcePath,
+      ReplicaAddress source,
+      boolean toDetached,
+      long startedNanos,
+      long doneBytes,
+      long totalBytes) {
+    this(
+        part,
+        sourcePath,
+        source,
+        toDetached,
+        startedNanos,
+        doneBytes,
+        totalBytes,
+        Thread.currentThread().getId());
+  }
+}

@@ -3,6 +3,7 @@ package io.coppice.replicated.replica;
 import io.coppice.base.duty.Duty;
 import io.coppice.base.duty.Scheduler.Lane;
 import io.coppice.base.duty.Turn;
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
@@ -68,6 +69,7 @@ public final class LogPuller {
   private volatile int length;
   private volatile String mutationPointer = "";
   private volatile long pulledMillis;
+  private volatile Optional<String> failure = Optional.empty();
   private volatile MutationList mutations = MutationList.NONE;
 
   LogPuller(Tenure tenure) {
@@ -249,7 +251,19 @@ public final class LogPuller {
       throw replica.error(
           ErrorCode.ABORTED, "the log is not pulled; SYSTEM START PULLING REPLICATION LOG");
     }
-    return turn.take(this::pullAlone);
+    try {
+      int version = turn.take(this::pullAlone);
+      failure = Optional.empty();
+      return version;
+    } catch (EngineException e) {
+      failure = Optional.ofNullable(e.getMessage());
+      throw e;
+    }
+  }
+
+  /** Why the last pull has failed; empty if it has not. */
+  public Optional<String> failure() {
+    return failure;
   }
 
   /** Waits until a pull that is running has queued its entries. */

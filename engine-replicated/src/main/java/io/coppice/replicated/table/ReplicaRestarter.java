@@ -449,4 +449,8 @@ final class ReplicaRestarter implements Tenures {
     }
     last = Optional.empty();
   }
+
+  Optional<String> pullFailure() {
+    return last.flatMap(tenure -> tenure.log().failure());
+  }
 }

@@ -763,4 +763,10 @@ public final class ReplicatedTable {
   public long readOnlySinceMillis() {
     return restarter.inactiveMillis();
   }
+
+  /** Why the last pull of the log has failed; empty if it has not. */
+  @Internal
+  public Optional<String> pullFailure() {
+    return restarter.pullFailure();
+  }
 }

@@ -65,6 +65,7 @@ import io.coppice.replicated.plan.Awaited;
 import io.coppice.replicated.plan.Optimizing;
 import io.coppice.replicated.producer.PositionKey;
 import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.replica.QueuedRows;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
@@ -83,6 +84,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -846,7 +848,16 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   /** The mutations, as system.mutations tells of them. */
   @Override
   public List<MutationInfo> mutations() {
-    return protocol.mutations().stream().map(ReplicatedStorage::info).toList();
+    Map<PartName, String> postponed = new HashMap<>();
+    for (QueueInfo one : protocol.queue()) {
+      if (one.entry().action() instanceof Action.MutatePart task
+          && !one.postponeReason().isEmpty()) {
+        postponed.put(task.source(), one.postponeReason());
+      }
+    }
+    return protocol.mutations().stream()
+        .map(status -> info(status).waitingFor(part -> Optional.ofNullable(postponed.get(part))))
+        .toList();
   }
 
   private static MutationInfo info(MutationStatus status) {

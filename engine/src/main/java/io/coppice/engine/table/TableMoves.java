@@ -320,6 +320,7 @@ public final class TableMoves implements WorkSource {
     private final TableDisks.Reservation space;
     private final PartMove move;
     private final long startedNanos = time.monotonicNanos();
+    private volatile long threadId;
 
     /** Ends the waits for a store: that of the statement, if one has asked for the move. */
     private volatile Cancellation statement = new Cancellation();
@@ -339,11 +340,13 @@ public final class TableMoves implements WorkSource {
           MoveChooser.sizeBytes(part),
           space.member().disk().name(),
           space.member().root().describe(""),
-          time.monotonicNanos() - startedNanos);
+          time.monotonicNanos() - startedNanos,
+          threadId);
     }
 
     @Override
     public boolean advance() throws IOException {
+      threadId = Thread.currentThread().getId();
       requireStarted();
       own.check();
       if (part.state() != PartState.ACTIVE) {

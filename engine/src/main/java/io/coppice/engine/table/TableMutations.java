@@ -925,7 +925,15 @@ public final class TableMutations {
     } finally {
       lock.unlock();
     }
-    return mutations.all().stream().map(mutation -> info(mutation, parts, runs)).toList();
+    return mutations.all().stream()
+        .map(mutation -> info(mutation, parts, runs).waitingFor(this::obstacle))
+        .toList();
+  }
+
+  private Optional<String> obstacle(PartName part) {
+    return merges.stopped()
+        ? Optional.of("merges are stopped")
+        : Optional.of("another task uses the part").filter(any -> merges.inUse().has(part));
   }
 
   private MutationInfo info(Mutation mutation, List<PartName> parts, List<MutationRun> runs) {
