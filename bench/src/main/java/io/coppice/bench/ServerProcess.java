@@ -129,7 +129,7 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  URI address() {
+  public URI address() {
     return address;
   }
 

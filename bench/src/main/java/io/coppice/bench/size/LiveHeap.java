@@ -8,20 +8,25 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The heap of another JVM after a full collection. */
-final class LiveHeap {
+public final class LiveHeap {
   private LiveHeap() {}
 
-  static long bytes(long pid) throws IOException {
+  public static long bytes(long pid) throws IOException {
+    return figure(pid, "GC.class_histogram", Pattern.compile("(?m)^Total +\\d+ +(\\d+)"));
+  }
+
+  /** The number that a pattern's group finds in the answer to a command of jcmd. */
+  public static long figure(long pid, String command, Pattern number) throws IOException {
     Process jcmd =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
                 Long.toString(pid),
-                "GC.class_histogram")
+                command)
             .redirectErrorStream(true)
             .start();
-    String histogram = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    Matcher total = Pattern.compile("(?m)^Total +\\d+ +(\\d+)").matcher(histogram);
-    Check.invariant(total.find(), "jcmd says: %s", histogram);
+    String answer = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    Matcher total = number.matcher(answer);
+    Check.invariant(total.find(), "jcmd says: %s", answer);
     return Long.parseLong(total.group(1));
   }
 }

@@ -12,12 +12,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /** One keeper on loopback in a JVM of its own, which can be killed and started again. */
-final class LoneKeeper implements AutoCloseable {
+public final class LoneKeeper implements AutoCloseable {
   private final Path directory;
   private final int port = FreePorts.next();
   private Process process;
 
-  LoneKeeper(Path directory) throws IOException {
+  public LoneKeeper(Path directory) throws IOException {
     this.directory = Files.createDirectories(directory);
     start();
   }
@@ -33,7 +33,7 @@ final class LoneKeeper implements AutoCloseable {
   }
 
   /** Returns when it serves. Its counters begin at 0. */
-  void start() throws IOException {
+  public void start() throws IOException {
     process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -52,7 +52,7 @@ final class LoneKeeper implements AutoCloseable {
     }
   }
 
-  String address() {
+  public String address() {
     return "127.0.0.1:" + port;
   }
 
@@ -61,7 +61,7 @@ final class LoneKeeper implements AutoCloseable {
   }
 
   /** A figure of {@code mntr}. */
-  long figure(String name) {
+  public long figure(String name) {
     String prefix = "zk_" + name + "\t";
     String answer = KeeperLoad.word(port, "mntr");
     return answer
@@ -72,7 +72,7 @@ final class LoneKeeper implements AutoCloseable {
         .orElseThrow(() -> new IllegalStateException(answer));
   }
 
-  void kill() {
+  public void kill() {
     process.destroyForcibly().onExit().join();
   }
 
