@@ -40,7 +40,9 @@ final class RowSpans {
         while (next < wanted.count() && rows[next] < end) {
           int from = skipsRows ? rows[next] : start;
           int to = skipsRows ? from + 1 : end;
-          while (next < wanted.count() && rows[next] < Math.min(end, to + minGap)) {
+          while (next < wanted.count()
+              && rows[next] < end
+              && !Threshold.SCAN_SKIPPED_ROWS.isReachedBy(rows[next] - to)) {
             to = Math.max(to, rows[next++] + 1);
           }
           budget -= to - from + minGap;
