@@ -414,6 +414,7 @@ SELECT t.id FROM t AS a JOIN t ON t.id = a.id + 1;
 SELECT t.id FROM t AS a, t AS b;
 DELETE FROM t WHERE id = (SELECT max(a.id) FROM t AS a WHERE a.id = t.id);
 DELETE FROM t WHERE id IN (SELECT * FROM (SELECT a.id FROM t AS a WHERE a.id = t.id + 1));
+SELECT arrayMap(a -> a + t.id, [10]), arrayMap(id -> id + t.id, [10]), arrayMap(a -> t.id, [CAST(tuple(10), 'Tuple(id UInt8)')]) FROM t AS a WHERE id = 1;
 -- expect:
 -- 2
 -- 1
@@ -422,6 +423,7 @@ DELETE FROM t WHERE id IN (SELECT * FROM (SELECT a.id FROM t AS a WHERE a.id = t
 -- error 47
 -- error 47
 -- error 47
+-- [11]	[11]	[1]
 
 -- case counts_of_null_containers: a count skipped the check of an array that should be NULL
 SET standard_sql = 1;

@@ -1099,7 +1099,7 @@ public final class NameResolver {
     Optional<Expression> around = nested(parts);
     if (around.isEmpty()) {
       subqueries.dependOnStatement();
-      around = outer.resolve(identifier, false).or(() -> byAlias(identifier).map(this::identifier));
+      around = outer.resolve(identifier, false).or(() -> byAlias(identifier).map(this::unbound));
     }
     if (around.isPresent()) {
       return around.get();
