@@ -106,6 +106,11 @@ public record SplitClaim(Kind kind, long depth, String token, long note, List<Lo
     return (note & 1) != 0;
   }
 
+  /** Whether it has the rows of a single block. It needs no check where that block is dropped. */
+  public boolean countsSingleBlock() {
+    return kind == Kind.ROWS && !binds();
+  }
+
   /** False if a table only checks it. */
   public boolean isRemembered() {
     return kind != Kind.SEED || binds();
@@ -127,8 +132,8 @@ public record SplitClaim(Kind kind, long depth, String token, long note, List<Lo
   }
 
   /**
-   * What a claim of sizes implies for a partition. Several blocks with another number of rows would
-   * be stored in part. A single block is dropped whole, and other partitions may share the token.
+   * What a claim of sizes implies for a partition. An insert with another number of rows could be
+   * stored in part. Other partitions may share the token.
    */
   public Optional<SplitClaim> inPartition(String partition) {
     Matcher counted = COUNTED.matcher(token);
@@ -145,9 +150,7 @@ public record SplitClaim(Kind kind, long depth, String token, long note, List<Lo
 
   /** Throws {@link #refusal} unless this agrees with the note of an earlier claim. */
   public void check(long earlier) {
-    if (earlier >> 1 != note >> 1
-        && !continues(earlier)
-        && (binds() || (kind != Kind.ROWS && (earlier & 1) != 0))) {
+    if (earlier >> 1 != note >> 1 && ((earlier | note) & 1) != 0 && !continues(earlier)) {
       throw refusal();
     }
   }

@@ -733,6 +733,29 @@ class InsertIdentityTest {
     expect(100, "continued");
   }
 
+  /** Regression: the partitions that the first of several blocks lacked got their rows twice. */
+  @ParameterizedTest
+  @EnumSource
+  void aSingleBlockOfAnotherSizeIsNotStoredInPart(Route chosen) throws IOException {
+    create(chosen, "k UInt32", "intDiv(k, 50)", "k");
+    insertTwice("", inBlocks(0, 40));
+    String longer = ", distributed_foreground_insert = 1" + inBlocks(0, 1000) + ", (0)";
+    assertThatThrownBy(() -> insertTwice("", longer)).hasMessageContaining("other sizes");
+    expect(100, "one block after three");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REPLICATED"})
+  void aTruncatedTableTakesTheTokenWithAnotherNumberOfRows(Route chosen) throws IOException {
+    create(chosen, "k UInt32", "intDiv(k, 50)", "k");
+    insertTwice("", inBlocks(0, 40).replace(", 100)", ", 80)"));
+    insertTwice("", inBlocks(0, 40).replace(", 100)", ", 130)"));
+    expect(130, "continued");
+    run("TRUNCATE TABLE s1.t");
+    insertTwice("", inBlocks(0, 1000));
+    expect(100, "truncated");
+  }
+
   static Stream<Arguments> routesAndPartitions() {
     return Stream.of(Route.values())
         .flatMap(

@@ -35,7 +35,7 @@ final class IdWindow {
   private static final long IDS_BESIDE_SERVERS = 100_000;
 
   /** A block with a random sharding key has so many for its first partition. */
-  private static final int CLAIMS_PER_ID = 5;
+  private static final int CLAIMS_PER_ID = 6;
 
   private final Tenure tenure;
   private final CoordinatorClock clock;

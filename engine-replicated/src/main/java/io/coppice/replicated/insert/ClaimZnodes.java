@@ -44,6 +44,9 @@ public final class ClaimZnodes {
   /** By the paths of their claims. */
   private final Map<String, BlockPaths> sized = new LinkedHashMap<>();
 
+  /** By partition, the paths of the ids by which a single block is dropped there. */
+  private final Map<String, List<String>> blockIds = new LinkedHashMap<>();
+
   private final Replica replica;
   private final boolean gathered;
   private boolean onlyChecks;
@@ -90,6 +93,11 @@ public final class ClaimZnodes {
     addRowCount(claim, partition, partition);
   }
 
+  /** Names a part's ids. A single block of a known token is refused unless one of them exists. */
+  public void addIds(String partition, DedupIds.Ids ids) {
+    blockIds.computeIfAbsent(partition, any -> List.copyOf(ids.all()));
+  }
+
   private void addRowCount(SplitClaim sizes, String partitionOfIds, String partition) {
     sizes
         .inPartition(partitionOfIds)
@@ -115,6 +123,21 @@ public final class ClaimZnodes {
           path,
           new BlockPaths(DedupIds.unified(first), later.stream().map(DedupIds::unified).toList()));
     }
+  }
+
+  /**
+   * Adds the mark of a partition that the first of several blocks lacks. A single block would find
+   * no id there.
+   */
+  public void addWithoutFirstBlock(SplitClaim sizes, String partition) {
+    waiting.put(
+        DedupIds.unified(withoutFirstBlockId(partition, sizes)),
+        new Wanted(sizes.inPartition(partition).orElseThrow(), partition));
+  }
+
+  /** The name of that mark among the ids. It does not depend on the number of rows. */
+  public static String withoutFirstBlockId(String partition, SplitClaim sizes) {
+    return sizesId(partition, sizes.inPartition(partition).orElseThrow());
   }
 
   /** The name that a claim of sizes has among the ids. */
@@ -189,6 +212,7 @@ public final class ClaimZnodes {
         sought.addAll(insert.open.keySet());
         sought.addAll(insert.sized.keySet());
         sought.addAll(insert.rivals.keySet());
+        insert.open.values().forEach(wanted -> sought.addAll(insert.idsOf(wanted)));
         for (BlockPaths blocks : insert.sized.values()) {
           sought.add(blocks.first());
           sought.addAll(blocks.later());
@@ -199,7 +223,7 @@ public final class ClaimZnodes {
       tenure.requireGoing();
       sought.add(TablePaths.CLAIMS);
       Map<String, Znode> found = Znodes.data(tenure.session(), paths.root(), List.copyOf(sought));
-      inserts.forEach(insert -> found.forEach(insert::check));
+      inserts.forEach(insert -> found.keySet().forEach(path -> insert.check(path, found)));
       inserts.forEach(insert -> insert.checkSingleBlock(found.keySet()));
       if (!found.containsKey(TablePaths.CLAIMS)) {
         tenure.multi(List.of(Op.create(paths.of(TablePaths.CLAIMS), "")));
@@ -249,7 +273,14 @@ public final class ClaimZnodes {
     }
   }
 
-  private void check(String path, Znode node) {
+  private List<String> idsOf(Wanted wanted) {
+    return wanted.claim().countsSingleBlock()
+        ? blockIds.getOrDefault(wanted.partition(), List.of())
+        : List.of();
+  }
+
+  private void check(String path, Map<String, Znode> found) {
+    Znode node = found.get(path);
     if (rivals.containsKey(path)) {
       throw rivals.get(path).refusal();
     }
@@ -260,7 +291,11 @@ public final class ClaimZnodes {
     } else if (open.containsKey(path)) {
       SplitClaim claim = open.get(path).claim();
       long earlier = BlockNote.in(node.text()).orElseThrow(claim::refusal).block();
-      claim.check(earlier);
+      List<String> ids = idsOf(open.get(path));
+      if (!claim.countsSingleBlock()
+          || (!ids.isEmpty() && ids.stream().noneMatch(found::containsKey))) {
+        claim.check(earlier);
+      }
       if (claim.continues(earlier) && !onlyChecks) {
         expired.add(path);
       } else {

@@ -15,7 +15,9 @@ import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import io.coppice.simulation.Weather;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,6 +53,38 @@ class SplitClaimsTest {
                     same -> same,
                     SIZED.formatted(4),
                     SIZED.formatted(seed % 2 == 0 ? 5 : 12)));
+  }
+
+  @Test
+  void oneOfTwoRowCountsIsStored() {
+    Seeds.until(Seeds.count(4, 40), () -> true)
+        .forEach(
+            seed -> {
+              String shorter = SIZED.formatted(4).replace("(12)", "(10)");
+              race(seed, same -> same, SIZED.formatted(4), shorter, 10);
+            });
+  }
+
+  /** Regression: the window had room for five of the six claims of such an insert. */
+  @Test
+  void claimsStayAsLongAsTheirIds() {
+    try (SimWorld world = new SimWorld(1)) {
+      Cluster.Shard shard = Cluster.Shard.of(Cluster.Replica.at("a", 9000));
+      Cluster cluster = Cluster.of("c", shard, shard);
+      SimReplica machine = world.add("a", config -> config.withClusters(cluster), same -> same);
+      machine.sql(
+          "CREATE TABLE t (k Int64) ENGINE = ReplicatedMergeTree('/t', 'a') PARTITION BY k ORDER BY k SETTINGS replicated_deduplication_window = 10, replicated_deduplication_window_for_async_inserts = 10");
+      machine.sql("CREATE TABLE d (k Int64) ENGINE = Distributed(c, default, t, rand())");
+      Set<String> claims = new HashSet<>();
+      for (int i = 0; i < 10; i++) {
+        machine.sql(
+            "INSERT INTO d SETTINGS distributed_foreground_insert = 1, insert_deduplication_token = '%d' VALUES (1)"
+                .formatted(i));
+        claims.addAll(world.keeper().children("/t/temp/coppice_claims"));
+      }
+      world.run(Duration.ofMinutes(10));
+      assertThat(world.keeper().children("/t/temp/coppice_claims")).hasSize(60).containsAll(claims);
+    }
   }
 
   @Test
@@ -143,6 +177,11 @@ class SplitClaimsTest {
 
   private static void race(
       long seed, UnaryOperator<Coordinator> sessions, String one, String other) {
+    race(seed, sessions, one, other, 12);
+  }
+
+  private static void race(
+      long seed, UnaryOperator<Coordinator> sessions, String one, String other, int otherRows) {
     try (SimWorld world = new SimWorld(seed)) {
       SimReplica a = start(world, "a", sessions, "");
       SimReplica b = start(world, "b", sessions, "");
@@ -154,7 +193,9 @@ class SplitClaimsTest {
       world.setWeather(Weather.CALM);
       List<Boolean> stored = List.of(up.join(), down.join());
       world.check();
-      assertThat(a.sql(COUNTS)).as("rows of the shard, seed %d", seed).containsExactly("12\t12");
+      assertThat(a.sql(COUNTS))
+          .as("rows of the shard, seed %d", seed)
+          .containsExactly("%d\t%<d".formatted(stored.get(0) ? 12 : otherRows));
       assertThat(stored).as("seed %d", seed).containsExactlyInAnyOrder(true, false);
     }
   }

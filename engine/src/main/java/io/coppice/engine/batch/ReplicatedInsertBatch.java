@@ -159,7 +159,9 @@ final class ReplicatedInsertBatch {
     }
     members.add(member);
     if (!entry.claims().isEmpty()) {
-      claims.add(znodes.claims(entry.claims(), member.ids.keySet()));
+      ClaimZnodes own = znodes.claims(entry.claims(), member.ids.keySet());
+      member.ids.forEach(own::addIds);
+      claims.add(own);
     }
     member.ids.forEach(
         (partition, own) -> {

@@ -8,6 +8,7 @@ import io.coppice.language.statement.Alter;
 import io.coppice.parts.sent.BlockIdentity;
 import io.coppice.parts.sent.BlockSizes;
 import io.coppice.parts.sent.InsertIdentity;
+import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PartIdentity;
@@ -146,10 +147,17 @@ public final class InsertIds {
    * The ids of a part of a token's only block, which also look for an attempt in several blocks.
    */
   public static PartIds ofOnlyBlock(PartIdentity part, PartIds own, String token, long rows) {
-    String sizes = ClaimZnodes.sizesId(fixedPartition(part), BlockSizes.ofOne(token, rows));
-    return own.orKnownAs(
-            PartIds.of(PartIds.Id.ofOneForm(acrossBlocks(part, token, 0).former().unified())))
-        .orKnownAs(PartIds.of(PartIds.Id.ofOneForm(sizes)));
+    SplitClaim sizes = BlockSizes.ofOne(token, rows);
+    PartIds all =
+        own.orKnownAs(ofOneForm(acrossBlocks(part, token, 0).former().unified()))
+            .orKnownAs(ofOneForm(ClaimZnodes.sizesId(fixedPartition(part), sizes)));
+    return part.block().partitions() == BlockIdentity.Partitions.FIXED
+        ? all.orKnownAs(ofOneForm(ClaimZnodes.withoutFirstBlockId(part.partition(), sizes)))
+        : all;
+  }
+
+  private static PartIds ofOneForm(String id) {
+    return PartIds.of(PartIds.Id.ofOneForm(id));
   }
 
   /** The id that a token's first block has in a partition, or in {@link DedupIds#ANY_PARTITION}. */

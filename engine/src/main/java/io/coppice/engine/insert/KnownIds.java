@@ -60,12 +60,14 @@ public record KnownIds(
 
   /** Finds the new parts of an insert. Throws if an earlier attempt was split in another way. */
   public Sifted sift(List<PartName> written, List<PartIds> ids, List<SplitClaim> claims) {
+    List<Optional<PartName>> earlier = findAll(ids);
     for (int i = 0; i < written.size(); i++) {
       for (SplitClaim claim : claimsOf(ids.get(i), written.get(i), claims)) {
-        check(claim, written.get(i).partition());
+        if (!claim.countsSingleBlock() || earlier.get(i).isEmpty()) {
+          check(claim, written.get(i).partition());
+        }
       }
     }
-    List<Optional<PartName>> earlier = findAll(ids);
     List<List<String>> holders = new ArrayList<>();
     List<Integer> fresh = new ArrayList<>();
     for (int i = 0; i < written.size(); i++) {

@@ -178,6 +178,12 @@ public final class ReplicaIds {
   /** The znodes for all claims of an insert, whose parts have these partitions. */
   public ClaimZnodes claims(TableInsert.Blocks blocks, List<String> partitions) {
     ClaimZnodes znodes = claims(blocks.claims(), new LinkedHashSet<>(partitions));
+    for (int i = 0; !znodes.isEmpty() && i < blocks.parts().size(); i++) {
+      PartIds part = blocks.parts().get(i);
+      if (part.moving().isEmpty()) {
+        znodes.addIds(partitions.get(i), of(part, Optional.empty()));
+      }
+    }
     if (byIdentity && !replica.loader()) {
       blocks
           .sizes()
@@ -206,5 +212,12 @@ public final class ReplicaIds {
                     .filter(i -> blocks.blocks().get(i).number() > 0)
                     .map(i -> blocks.parts().get(i).written().get(0).unified())
                     .toList()));
+    places.forEach(
+        (partition, own) -> {
+          if (!partition.equals(DedupIds.ANY_PARTITION)
+              && own.stream().allMatch(i -> blocks.blocks().get(i).number() > 0)) {
+            znodes.addWithoutFirstBlock(claim, partition);
+          }
+        });
   }
 }
