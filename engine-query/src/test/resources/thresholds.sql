@@ -79,7 +79,7 @@ SELECT u.low, count(), sum(r.d) FROM u, t, r, states WHERE u.id = t.id AND t.id 
 SELECT r.id FROM r LEFT SEMI JOIN (SELECT id FROM u WHERE few = 1) AS o ON r.id = o.id
 SELECT t.id FROM u RIGHT ANTI JOIN t ON t.day = u.day
 SELECT u.s, count(), max(t.id) FROM t JOIN u ON t.few = u.id GROUP BY u.s
-SELECT id FROM u WHERE id < 9 AND few IN (SELECT few FROM t)
+SELECT count(), max(id) FROM u WHERE id < 9 AND few IN (SELECT few FROM t)
 SELECT u.id, t.* FROM u FULL JOIN t ON t.run = u.id SETTINGS max_bytes_before_external_join = 4000
 SELECT t.id, u.id FROM t ASOF LEFT JOIN u ON t.few = u.few AND t.at > u.at
 SELECT id, e, s FROM t LEFT ARRAY JOIN a AS e

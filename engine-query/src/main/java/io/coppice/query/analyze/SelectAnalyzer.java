@@ -247,7 +247,7 @@ final class SelectAnalyzer {
         randomPrewhere.isPresent() || !items.stream().allMatch(Effects::isRepeatable)
             ? new InSubqueries.Joined(rows, select.where())
             : new InSubqueries(context, new NamesOfIn(names, subqueries, correlations))
-                .of(rows, select.where());
+                .of(rows, select, items);
     rows = joined.rows();
     Optional<Expression> where =
         PlanNode.Filter.both(

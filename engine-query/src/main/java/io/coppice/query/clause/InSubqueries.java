@@ -9,6 +9,8 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.search.TextIndexes;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.SizeLimit;
@@ -17,16 +19,22 @@ import io.coppice.query.plan.Guards;
 import io.coppice.query.plan.InJoin;
 import io.coppice.query.plan.JoinRewrite;
 import io.coppice.query.plan.PlanNode;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Chooses between a set and an {@link InJoin} for each {@code column IN (SELECT …)} that a WHERE
  * requires. It does so before the WHERE is resolved, which builds the sets.
  */
 public record InSubqueries(Context context, Names names) {
+  private static final Pattern OF_ANY_ORDER =
+      Pattern.compile("(?i)(count|countDistinct|sum|min|max|avg|uniqExact)(OrNull)?");
+
   /** The names and subqueries of the SELECT. */
   public interface Names {
     Expression resolve(Expression written);
@@ -44,12 +52,18 @@ public record InSubqueries(Context context, Names names) {
   /** Rows, and the part of WHERE that is still to be tested, as it is written. */
   public record Joined(PlanNode rows, Optional<Expression> where) {}
 
-  /** The rows with the joins that pay. */
-  public Joined of(PlanNode rows, Optional<Expression> where) {
+  /**
+   * The rows with the joins that pay. A join changes their order, so it must not show.
+   *
+   * @param items those of the SELECT, resolved
+   */
+  public Joined of(PlanNode rows, Select select, List<Expression> items) {
+    Optional<Expression> where = select.where();
     Joined same = new Joined(rows, where);
     List<Expression> written = where.map(InSubqueries::conjuncts).orElse(List.of());
     if (written.stream().noneMatch(InSubqueries::isCandidate)
         || !isAllowed()
+        || !(InJoin.areUnordered(rows) || ignoresOrder(select, items, rows.types()))
         || !InJoin.mayFilter(rows)) {
       return same;
     }
@@ -98,6 +112,26 @@ public record InSubqueries(Context context, Names names) {
     return joins.isEmpty() ? same : new Joined(plan, Expressions.chain("and", rest));
   }
 
+  /** The sums and extremes of floats depend on the order of rows. So does the order of groups. */
+  private static boolean ignoresOrder(
+      Select select, List<Expression> items, Map<String, DataType> types) {
+    Set<FunctionCall> calls = new HashSet<>();
+    items.forEach(item -> AggregatePlan.collectAggregates(item, calls));
+    return !calls.isEmpty()
+        && select.groupBy().isEmpty()
+        && !select.groupByAll()
+        && select.having().isEmpty()
+        && select.qualify().isEmpty()
+        && calls.stream().allMatch(call -> OF_ANY_ORDER.matcher(call.name()).matches())
+        && calls.stream()
+            .flatMap(call -> call.arguments().stream())
+            .allMatch(
+                one ->
+                    one instanceof Identifier column
+                        && types.containsKey(column.name())
+                        && !types.get(column.name()).contains(DataType::isFloat));
+  }
+
   private static List<Expression> conjuncts(Expression written) {
     if (written instanceof Expression.Parenthesized brackets) {
       return conjuncts(brackets.inner());
@@ -119,15 +153,15 @@ public record InSubqueries(Context context, Names names) {
         && query.body() instanceof Query.Body;
   }
 
-  /**
-   * The limits of sets and joins, and the demands for indexes, apply to the query as it is written.
-   */
+  /** Limits and the demands for indexes apply to the query as it is written. */
   private boolean isAllowed() {
     Map<String, Literal> settings = context.settings();
     return QueryKeys.QUERY_PLAN_ENABLE_OPTIMIZATIONS.in(settings)
         && QueryKeys.ENABLE_JOIN_RUNTIME_FILTERS.in(settings)
         && !NullMembers.isOn(settings)
         && !SizeLimit.SET.isSet(settings)
+        && LimitKeys.MAX_ROWS_TO_READ.in(settings) == 0
+        && LimitKeys.MAX_BYTES_TO_READ.in(settings) == 0
         && LimitKeys.MAX_ROWS_IN_JOIN.in(settings) == 0
         && LimitKeys.MAX_BYTES_IN_JOIN.in(settings) == 0
         && LimitKeys.MAX_PARTITIONS_TO_READ.in(settings) <= 0

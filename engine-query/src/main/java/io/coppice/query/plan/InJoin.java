@@ -7,6 +7,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.Join;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.exec.OutputColumn;
 import java.util.HashMap;
 import java.util.List;
@@ -41,8 +42,20 @@ public record InJoin(Identifier column, PlanNode query) {
             rows,
             node ->
                 node instanceof PlanNode.Sort
+                    || node instanceof PlanNode.Limit
                     || node instanceof PlanNode.Window
                     || node instanceof PlanNode.ArrayJoin);
+  }
+
+  /** Whether rows come from a join whose sides may change places, so that they have no order. */
+  public static boolean areUnordered(PlanNode rows) {
+    return !(rows instanceof PlanNode.Union)
+        && (rows instanceof PlanNode.Join join
+            ? JoinOrder.reorders(join)
+                    && Threshold.PLAN_FEW_JOINED_ROWS.isExceededBy(
+                        (long) Estimates.unfiltered(join.right()))
+                || areUnordered(join.left())
+            : rows.inputs().stream().anyMatch(InJoin::areUnordered));
   }
 
   /**
@@ -52,12 +65,24 @@ public record InJoin(Identifier column, PlanNode query) {
     return Plans.has(
         rows,
         node -> {
+          if (node instanceof PlanNode.Read read
+              && (read.source().limitsPartitions()
+                  || read.source().storedTable().filter(InJoin::canFailToRead).isPresent())) {
+            return true;
+          }
           Map<String, DataType> types = new HashMap<>();
           node.inputs().forEach(input -> types.putAll(input.types()));
           return !node.expressions().stream()
               .filter(one -> !(one instanceof Identifier))
               .allMatch(new SafeCalls(types)::cannotFail);
         });
+  }
+
+  /** A read computes an ALIAS, and the default of a column that a part lacks. */
+  private static boolean canFailToRead(TableDefinition table) {
+    return table.columns().stream()
+        .flatMap(column -> column.expression().stream())
+        .anyMatch(one -> Expressions.any(one, Identifier.class::isInstance));
   }
 
   /** Those of some joins that cost less than sets, for outer rows with their other conditions. */

@@ -66,7 +66,7 @@ public final class JoinRewrite {
     if (node.dependsOnRowOrder()) {
       return filtered(node.withInputs(others::of), conditions);
     }
-    if (!movesOuterJoins || !OuterJoins.occurIn(node)) {
+    if (!movesOuterJoinsOf(node)) {
       return below(node, conditions);
     }
     Map<String, DataType> before = node.types();
@@ -82,6 +82,16 @@ public final class JoinRewrite {
                 .toList());
   }
 
+  /** An outer join keeps the order of a sorted first table where an inner one may not. */
+  private boolean movesOuterJoinsOf(PlanNode tree) {
+    return movesOuterJoins && OuterJoins.occurIn(tree) && !beginsSorted(tree);
+  }
+
+  private static boolean beginsSorted(PlanNode node) {
+    return node instanceof PlanNode.Sort
+        || !node.inputs().isEmpty() && beginsSorted(node.inputs().get(0));
+  }
+
   private PlanNode below(PlanNode node, List<Expression> conditions) {
     List<Expression> above = new ArrayList<>(conditions);
     PlanNode result;
@@ -91,7 +101,7 @@ public final class JoinRewrite {
       List<Expression> below = take(above, node.types(), names(arrays.kept()), !arrays.left());
       result = arrays.withInputs(input -> pushed(input, below));
     } else if (JoinOrder.reorders(node)) {
-      return movesOuterJoins && OuterJoins.occurIn(node)
+      return movesOuterJoinsOf(node)
           ? innerJoinsFirst(node, conditions)
           : JoinOrder.of(this, node, conditions);
     } else {

@@ -40,6 +40,11 @@ public interface Source extends Relation, AutoCloseable {
     return Optional.empty();
   }
 
+  /** Whether its table's own settings refuse a read of many partitions. */
+  default boolean limitsPartitions() {
+    return false;
+  }
+
   /** Whether another source of the statement is known to give the same rows and values. */
   default boolean hasRowsOf(Source other) {
     return false;

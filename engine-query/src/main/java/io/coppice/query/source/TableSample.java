@@ -2,7 +2,6 @@ package io.coppice.query.source;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.hash.IntHash;
@@ -34,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.arrow.memory.OutOfMemoryException;
 
 /**
  * Takes the statistics of a table from a few of the granules that its indexes choose. Only the
@@ -131,10 +131,7 @@ final class TableSample implements TableStatistics {
         && areStored(Needed.columns(condition.stream().toList(), source))) {
       try {
         figures = read(columns, condition);
-      } catch (EngineException e) {
-        Heap.rethrowIfFull(e);
-        return unknown();
-      } catch (IOException | UncheckedIOException e) {
+      } catch (EngineException | OutOfMemoryException | IOException | UncheckedIOException e) {
         return unknown();
       }
       if (kept.size() >= MAX_FIGURES_OF_TABLE) {
@@ -145,7 +142,7 @@ final class TableSample implements TableStatistics {
     return Optional.ofNullable(figures);
   }
 
-  /** The query reports the error itself, if it needs those rows. */
+  /** The query reports the error itself, if it needs those rows or that much memory. */
   private Optional<Figures> unknown() {
     context.read().cancellation().check();
     return Optional.empty();

@@ -8,6 +8,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -160,6 +161,11 @@ public final class TableSource implements Source {
     }
     askedForStatistics = true;
     return statistics;
+  }
+
+  @Override
+  public boolean limitsPartitions() {
+    return TableKeys.MAX_PARTITIONS_TO_READ.in(table.create().settings()) > 0;
   }
 
   @Override

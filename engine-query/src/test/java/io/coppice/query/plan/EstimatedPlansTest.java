@@ -147,6 +147,51 @@ class EstimatedPlansTest {
   }
 
   @Test
+  void theRowsOfATableKeepTheirOrderThroughIn() throws IOException {
+    String from = " FROM days WHERE id < 6 AND id IN (SELECT day FROM sales)";
+    assertThat(plan("SELECT count(), count(DISTINCT yr), sum(id)" + from))
+        .contains("member of subquery");
+    assertThat(text("SELECT groupArray(id)" + from)).isEqualTo("[0,1,2,3,4,5]");
+    assertThat(plan("SELECT id, count() OVER ()" + from)).doesNotContain("member of subquery");
+    session.update(
+        "CREATE TABLE latest ENGINE = ReplacingMergeTree ORDER BY yr AS SELECT yr, id" + from);
+    assertThat(text("SELECT id FROM latest FINAL")).isEqualTo("5");
+  }
+
+  @Test
+  void sortedRowsKeepTheirOrderThroughALeftJoin() throws IOException {
+    assertThat(
+            text(
+                "SELECT b.id FROM (SELECT id FROM days WHERE id < 20000 ORDER BY id DESC) b LEFT JOIN days d ON b.id = d.id WHERE yr > 0 LIMIT 1"))
+        .isEqualTo("19999");
+  }
+
+  @Test
+  void inSparesAReadTheRowsForWhichItWouldFail() throws IOException {
+    String in = " WHERE k IN (SELECT item FROM sales)";
+    session.update(
+        "CREATE TABLE signs PARTITION BY k ORDER BY k AS SELECT toInt32(number - 3) AS k FROM numbers(4)");
+    assertThat(text("SELECT count() FROM signs" + in + " SETTINGS max_rows_to_read = 182501"))
+        .isEqualTo("1");
+    session.update("ALTER TABLE signs MODIFY SETTING max_partitions_to_read = 1");
+    assertThat(text("SELECT count() FROM signs" + in)).isEqualTo("1");
+    session.update("ALTER TABLE signs RESET SETTING max_partitions_to_read");
+    session.update("ALTER TABLE signs ADD COLUMN share Int32 DEFAULT intDiv(10, k + 1)");
+    assertThat(text("SELECT sum(share) FROM signs" + in)).isEqualTo("10");
+  }
+
+  @Test
+  void aSampleThatLacksMemoryDoesNotFailTheQuery() throws IOException {
+    session.update(
+        "CREATE TABLE notes PARTITION BY id = 0 ORDER BY id AS SELECT number AS id, if(id = 0, 'buyer 7', repeat(toString(id + 10000), 4000)) AS note FROM numbers(1000)");
+    assertThat(
+            text(
+                "SELECT count() FROM notes n JOIN buyers b ON note = name JOIN days d ON d.id = b.id WHERE n.id = 0 SETTINGS max_memory_usage = 8000000"))
+        .isEqualTo("1");
+    assertThat(engine.allocator().getAllocatedMemory()).isZero();
+  }
+
+  @Test
   void aConstantThatHasChangedAPlanIsNoParameterOfIt() throws IOException {
     String outer = "SELECT count() FROM days d LEFT JOIN buyers b ON d.id = b.id WHERE b.id = ";
     assertThat(plan(outer + 5)).contains("Type: inner");

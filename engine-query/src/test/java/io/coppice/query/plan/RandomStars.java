@@ -104,8 +104,9 @@ final class RandomStars {
   }
 
   private String memberships() {
-    return "SELECT a.id AS p, a.n AS q FROM %s a%s WHERE a.id < %d + ? AND %s AND %s"
+    return "SELECT %s FROM %s a%s WHERE a.id < %d + ? AND %s AND %s"
         .formatted(
+            pick("a.id AS p, a.n AS q", "count(a.n) AS p, sum(a.id) AS q"),
             pick("items", "others", "days"),
             pick("", " JOIN items i ON a.k = i.id"),
             random.nextInt(9),

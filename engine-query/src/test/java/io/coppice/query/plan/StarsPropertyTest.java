@@ -16,8 +16,10 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -45,6 +47,8 @@ class StarsPropertyTest {
           "partial 0",
           "shared rows",
           "Rows of an earlier use");
+
+  private static final String LAST_JOIN = "(?s)\\A(?>.*?Type: )";
 
   private Engine engine;
 
@@ -106,7 +110,7 @@ class StarsPropertyTest {
   void theQueriesReachEachRuleInEachMode() throws IOException {
     for (String mode : MODES) {
       Set<String> missing = new HashSet<>(SIGNS.keySet());
-      missing.add("empty branch");
+      missing.addAll(List.of("empty branch", "late left join", "join filter"));
       for (long seed = Seeds.FIXED; seed < Seeds.FIXED + 500 && !missing.isEmpty(); seed++) {
         String query =
             "EXPLAIN ANALYZE "
@@ -114,16 +118,72 @@ class StarsPropertyTest {
         String written = text(session(mode, false), query);
         try (SmallThresholds small = SmallThresholds.draw(seed)) {
           String plan = text(session(mode, true), query);
+          boolean filtered =
+              missing.contains("join filter")
+                  && !plan.contains("member of subquery")
+                  && rowsOfReads(plan)
+                      < rowsOfReads(
+                          text(session(mode + ", enable_join_runtime_filters = 0", true), query));
           missing.removeIf(
               rule ->
-                  SIGNS.containsKey(rule)
-                      ? count(SIGNS.get(rule), plan) > count(SIGNS.get(rule), written)
-                      : query.contains("branch")
-                          && count("ReadFrom", plan) < count("ReadFrom", written));
+                  switch (rule) {
+                    case "empty branch" ->
+                        query.contains("branch")
+                            && count("ReadFrom", plan) < count("ReadFrom", written);
+                    case "late left join" ->
+                        !query.contains("branch")
+                            && count(LAST_JOIN + "inner", written) > 0
+                            && count(LAST_JOIN + "(left|right) . Strictness: all", plan) > 0;
+                    case "join filter" -> filtered;
+                    default -> count(SIGNS.get(rule), plan) > count(SIGNS.get(rule), written);
+                  });
         }
       }
       assertThat(missing).as(mode).isEmpty();
     }
+  }
+
+  /** No setting turns subtotals off, so each set is compared with a GROUP BY of its own. */
+  @Test
+  void eachGroupingSetHasTheGroupsOfItsOwnQuery() throws IOException {
+    List<String> keys = List.of("k", "x", "n", "s", "c");
+    String select = "SELECT %s, count(), sum(price), uniqExact(id %% 9) FROM facts GROUP BY %s";
+    Session session = session("group_by_use_nulls = 1", true);
+    for (long seed = Seeds.seed(); seed < Seeds.seed() + Seeds.count(Sweep.size(12, 200)); seed++) {
+      Random random = new Random(seed * 0x9E3779B97F4A7C15L);
+      List<List<String>> sets =
+          new ArrayList<>(
+              Stream.generate(() -> keys.stream().filter(any -> random.nextBoolean()).toList())
+                  .limit(1 + random.nextInt(20))
+                  .toList());
+      sets.add(random.nextInt(sets.size()), keys);
+      List<String> expected = new ArrayList<>();
+      List<String> written = new ArrayList<>();
+      for (List<String> set : sets) {
+        String by = "(" + String.join(", ", set) + ")";
+        List<String> shown = keys.stream().map(key -> set.contains(key) ? key : "NULL").toList();
+        text(session, select.formatted(String.join(", ", shown), by))
+            .lines()
+            .forEach(expected::add);
+        written.add(by);
+      }
+      String query =
+          select.formatted(
+              String.join(", ", keys), "GROUPING SETS (" + String.join(", ", written) + ")");
+      try (SmallThresholds small = SmallThresholds.drawIfOdd(seed)) {
+        assertThat(text(session, query).lines().sorted().toList())
+            .as("seed %d: %s", seed, query)
+            .isEqualTo(expected.stream().sorted().toList());
+      }
+    }
+  }
+
+  private static long rowsOfReads(String plan) {
+    return Pattern.compile("I/O: rows (\\d+) ·")
+        .matcher(plan)
+        .results()
+        .mapToLong(one -> Long.parseLong(one.group(1)))
+        .sum();
   }
 
   private static long count(String sign, String plan) {
