@@ -196,22 +196,29 @@ public final class Prelink implements Opcodes {
     }
     code.returnValue();
 
-    // As in the JVM, a lambda that captures nothing has one instance.
+    // A lambda that captures nothing keeps its instance. No static initializer makes it, because
+    // one that lacks heap or stack once leaves its class unusable.
     boolean single = captured.length == 0;
-    GeneratorAdapter factory = method(type, ACC_STATIC, new Method("$new", site.desc));
-    code = single ? method(type, ACC_STATIC, new Method("<clinit>", "()V")) : factory;
+    code = method(type, ACC_STATIC, new Method("$new", site.desc));
+    Label made = new Label();
+    if (single) {
+      type.visitField(ACC_PRIVATE | ACC_STATIC, "one", self.getDescriptor(), null, null);
+      code.getStatic(self, "one", self);
+      code.dup();
+      code.ifNonNull(made);
+      code.pop();
+    }
     code.newInstance(self);
     code.dup();
     code.loadArgs();
     code.invokeConstructor(self, constructor);
     if (single) {
-      type.visitField(
-          ACC_PRIVATE | ACC_STATIC | ACC_FINAL, "ONE", face.getDescriptor(), null, null);
-      code.putStatic(self, "ONE", face);
-      code.returnValue();
-      factory.getStatic(self, "ONE", face);
+      code.dup();
+      code.putStatic(self, "one", self);
+      code.mark(made);
+      code.visitFrame(F_NEW, 0, new Object[0], 1, new Object[] {name});
     }
-    factory.returnValue();
+    code.returnValue();
 
     Method implemented = new Method(site.name, ((Type) site.bsmArgs[0]).getDescriptor());
     writeCall(method(type, ACC_PUBLIC, implemented), self, site);

@@ -1,3 +1,4 @@
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -28,6 +29,10 @@ public final class Linked {
       for (ZipEntry entry : Collections.list(jar.entries())) {
         if (entry.getName().matches(".*\\$\\$L\\d+\\.class")) {
           verified += verify(entry.getName().replace(".class", "").replace('/', '.')) ? 1 : 0;
+          byte[] bytes = jar.getInputStream(entry).readAllBytes();
+          if (new String(bytes, StandardCharsets.ISO_8859_1).contains("<clinit>")) {
+            System.out.println(entry + " has an initializer, whose failure would be permanent");
+          }
         }
       }
     }
