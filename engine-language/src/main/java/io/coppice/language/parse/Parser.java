@@ -13,6 +13,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.antlr.v4.runtime.CharStream;
 import org.antlr.v4.runtime.CharStreams;
@@ -36,6 +37,11 @@ public final class Parser {
 
   /** A longer text repays ANTLR's DFA, which is over twice as fast as guessing once it is built. */
   private static final int MAX_GUESSED_CHARS = 16 << 10;
+
+  /** So do many short texts: guessing so many tokens loses about the time that the DFA costs. */
+  static final int MAX_GUESSED_TOKENS = 500_000;
+
+  private static final AtomicInteger GUESSED_TOKENS = new AtomicInteger();
 
   private Parser() {}
 
@@ -128,8 +134,13 @@ public final class Parser {
    */
   static <C> C wholeTree(CommonTokenStream tokens, Function<ClickHouseParser, C> rule) {
     CharStream text = tokens.getTokenSource().getInputStream();
-    boolean brief = text != null && text.size() <= MAX_GUESSED_CHARS;
-    C guessed = brief ? guessedTree(tokens, rule) : null;
+    if (text == null
+        || text.size() > MAX_GUESSED_CHARS
+        || GUESSED_TOKENS.get() >= MAX_GUESSED_TOKENS) {
+      return tree(tokens, rule);
+    }
+    C guessed = guessedTree(tokens, rule);
+    GUESSED_TOKENS.addAndGet(tokens.size());
     return guessed != null ? guessed : tree(tokens, rule);
   }
 

@@ -65,9 +65,19 @@ class LookaheadTest {
   @Test
   void aStatementIsReadAgainAfterAWrongGuess() {
     String sql = "SELECT arrayMap((a, b, c, d) -> a, w, x, y, z)";
-    assertThat(guessed(sql)).isFalse();
-    assertThat(shape(Parser.wholeTree(tokens(sql), ClickHouseParser::oneStatement)))
+    CommonTokenStream tokens = tokens(sql);
+    assertThat(Parser.guessedTree(tokens, ClickHouseParser::oneStatement)).isNull();
+    assertThat(shape(Parser.wholeTree(tokens, ClickHouseParser::oneStatement)))
         .contains("LambdaContext");
+  }
+
+  @Test
+  void guessingEndsAfterManyTexts() {
+    for (int read = 0; read < Parser.MAX_GUESSED_TOKENS; read += 1000) {
+      Parser.wholeTree(tokens("SELECT 1" + ", 1".repeat(500)), ClickHouseParser::oneStatement);
+    }
+    assertThat(Parser.wholeTree(tokens("SELECT 1"), ClickHouseParser::getInterpreter))
+        .isNotInstanceOf(Lookahead.class);
   }
 
   @Test
