@@ -235,7 +235,7 @@
             <configuration>
               <executable>${java.home}/bin/java</executable>
               <classpathScope>compile</classpathScope>
-              <commandlineArgs>-XX:TieredStopAtLevel=1 -cp %classpath src/build/Prelink.java target ${project.build.finalName}.jar</commandlineArgs>
+              <commandlineArgs>-Xmx1g -XX:TieredStopAtLevel=1 -cp %classpath src/build/Prelink.java target ${project.build.finalName}.jar</commandlineArgs>
             </configuration>
           </execution>
           <execution>

@@ -192,7 +192,7 @@
             <configuration>
               <executable>${java.home}/bin/java</executable>
               <classpathScope>compile</classpathScope>
-              <commandlineArgs>-XX:TieredStopAtLevel=1 -cp %classpath ../driver/src/build/Prelink.java target/lib engine*-${project.version}.jar</commandlineArgs>
+              <commandlineArgs>-Xmx1g -XX:TieredStopAtLevel=1 -cp %classpath ../driver/src/build/Prelink.java target/lib engine*-${project.version}.jar</commandlineArgs>
             </configuration>
           </execution>
         </executions>
