@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.PrimitiveIterator;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -59,9 +60,25 @@ class DifferentialTest {
 
   @Test
   void randomRequestsGiveTheSameAnswersStatsAndEvents() throws Exception {
-    long first = Seeds.seed();
+    List<String> wanted =
+        List.of(
+            "NONODE",
+            "NODEEXISTS",
+            "BADVERSION",
+            "NOTEMPTY",
+            "NOAUTH",
+            "INVALIDACL",
+            "NOCHILDRENFOREPHEMERALS",
+            "NOWATCHER",
+            "NodeCreated",
+            "NodeDeleted",
+            "NodeDataChanged",
+            "NodeChildrenChanged");
     Set<String> outcomes = new TreeSet<>();
-    for (long seed = first; seed < first + Seeds.count(Sweep.size(1, 6)); seed++) {
+    PrimitiveIterator.OfLong seeds =
+        Seeds.until(Seeds.count(Sweep.size(1, 6)), () -> outcomes.containsAll(wanted)).iterator();
+    while (seeds.hasNext()) {
+      long seed = seeds.nextLong();
       System.out.println("seed " + seed);
       try (EmbeddedZooKeeper zookeeper =
               EmbeddedZooKeeper.start(directory.resolve("zookeeper" + seed));
@@ -82,20 +99,7 @@ class DifferentialTest {
         }
       }
     }
-    assertThat(outcomes)
-        .contains(
-            "NONODE",
-            "NODEEXISTS",
-            "BADVERSION",
-            "NOTEMPTY",
-            "NOAUTH",
-            "INVALIDACL",
-            "NOCHILDRENFOREPHEMERALS",
-            "NOWATCHER",
-            "NodeCreated",
-            "NodeDeleted",
-            "NodeDataChanged",
-            "NodeChildrenChanged");
+    assertThat(outcomes).containsAll(wanted);
   }
 
   /**
