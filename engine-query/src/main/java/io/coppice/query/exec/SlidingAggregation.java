@@ -12,6 +12,7 @@ import io.coppice.expression.vector.WideIntegers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.Aggregator;
+import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import org.apache.arrow.memory.BufferAllocator;
@@ -290,7 +291,17 @@ final class SlidingAggregation {
         call.frame().start() == WindowCall.Frame.FIRST
             ? findLeastSoFar(key, words, starts, ends, best)
             : findLeast(key, words, starts, ends, best);
-    return anyEmpty ? withEmptyFrames(column, type, best) : column.take(best, rows);
+    return anyEmpty ? withEmptyFrames(column, type, best) : take(column, best);
+  }
+
+  /** One long string may be the result of all rows, so its copies count before they are made. */
+  private CompactColumn take(CompactColumn column, int[] rows) {
+    try (Reserved copies = new Reserved(allocator, "a window function")) {
+      if (column.codes() == null && column.values() instanceof Values.Strings strings) {
+        copies.growTo(Arrays.stream(rows).mapToLong(strings::length).sum());
+      }
+      return column.take(rows, rows.length);
+    }
   }
 
   /** The rows of a column, or the result for no row in place of a negative one. */
@@ -303,7 +314,7 @@ final class SlidingAggregation {
     for (int i = 0; i < rows.length; i++) {
       rows[i] = rows[i] < 0 ? rows.length : rows[i];
     }
-    return all.take().take(rows, rows.length);
+    return take(all.take(), rows);
   }
 
   /** Whether a row comes before another. Mostly their first words decide. */

@@ -140,6 +140,19 @@ class JoinedQueriesTest {
   }
 
   @Test
+  void theCopiesOfALongExtremeCountBeforeTheyAreMade() {
+    for (String end : List.of("CURRENT ROW", "1 PRECEDING")) {
+      refused(
+          ErrorCode.MEMORY_LIMIT_EXCEEDED,
+          """
+          SELECT max(if(number = 0, repeat('z', 100000), toString(number)))
+            OVER (ORDER BY number ROWS BETWEEN UNBOUNDED PRECEDING AND %s)
+          FROM numbers(30000) SETTINGS max_memory_usage = 20000000"""
+              .formatted(end));
+    }
+  }
+
+  @Test
   void whatDoesNotFitInMemoryAndMayNotSpillIsRefused() {
     String inMemory =
         " SETTINGS max_bytes_ratio_before_external_join = 0, max_bytes_ratio_before_external_sort = 0, ";
