@@ -40,6 +40,11 @@ final class Errors {
       return of(engine.code(), e.getMessage(), e);
     } else if (e instanceof IOException || e instanceof UncheckedIOException) {
       return of(ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR, e.toString(), e);
+    } else if (e instanceof StackOverflowError) {
+      return of(
+          ErrorCode.TOO_DEEP_RECURSION,
+          "the statement is nested too deeply for the thread's stack; simplify it, or raise -Xss",
+          e);
     } else if (e instanceof OutOfMemoryError) {
       // Not transient, because a change may have been committed before it.
       return new SQLException(

@@ -52,6 +52,12 @@ class DriverTest {
     return statement;
   }
 
+  @Test
+  void aFullStackHasTheCodeThatAServerGives() {
+    assertThat(Errors.of(new StackOverflowError()).getErrorCode())
+        .isEqualTo(ErrorCode.TOO_DEEP_RECURSION.number());
+  }
+
   private static List<String> texts(ResultSet rows, String column) throws SQLException {
     try (rows) {
       List<String> all = new ArrayList<>();
