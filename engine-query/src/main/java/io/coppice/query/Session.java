@@ -553,6 +553,9 @@ public final class Session {
     read =
         new ReadProgress(
             cancellation, client.map(Caller::progress).orElse(() -> {}), Optional.of(statistics));
+    if (runsQuery(statement) || statement instanceof Explain) {
+      read.noteOnlyAnswers();
+    }
     memory = Optional.empty();
     Effect effect = StatementDeclarations.of(statement).effect();
     boolean changedBefore = changed;

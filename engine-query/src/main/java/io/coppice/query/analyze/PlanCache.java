@@ -49,6 +49,7 @@ final class PlanCache {
       String database,
       Map<String, Literal> settings,
       ZoneId zone,
+      boolean mayStoreRows,
       long javaFunctions) {}
 
   /**
@@ -131,6 +132,7 @@ final class PlanCache {
             context.database(),
             context.settings(),
             context.surroundings().zone(),
+            context.read().mayStoreRows(),
             AddedFunctions.generation());
     List<CreateFunction> functions = context.engine().objects().functions();
     Entry kept = plans.getIfPresent(key);

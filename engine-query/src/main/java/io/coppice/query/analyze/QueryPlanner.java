@@ -296,6 +296,7 @@ public final class QueryPlanner {
         QuerySource.expanded(analyzed, analysis),
         context.settings(),
         context::compiler,
+        context.read().mayStoreRows(),
         analysis::useValues);
   }
 

@@ -135,8 +135,10 @@ abstract class QuerySource extends DeclaredSource {
         run(
             inside,
             hidesRows
-                ? Optimizer.optimizeHiding(plan, inside.settings(), inside::compiler)
-                : Optimizer.optimize(plan, inside.settings(), inside::compiler));
+                ? Optimizer.optimizeHiding(
+                    plan, inside.settings(), inside::compiler, inside.read().mayStoreRows())
+                : Optimizer.optimize(
+                    plan, inside.settings(), inside::compiler, inside.read().mayStoreRows()));
     try {
       return late.isEmpty()
           ? rows

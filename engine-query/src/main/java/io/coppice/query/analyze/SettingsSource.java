@@ -70,6 +70,11 @@ final class SettingsSource extends QuerySource {
   @Override
   public Rows openAll() throws IOException {
     return run(
-        inside, Optimizer.optimize(expanded(plan, analysis), inside.settings(), inside::compiler));
+        inside,
+        Optimizer.optimize(
+            expanded(plan, analysis),
+            inside.settings(),
+            inside::compiler,
+            inside.read().mayStoreRows()));
   }
 }

@@ -42,6 +42,7 @@ public final class ReadProgress {
   private volatile boolean anyBreaks;
   private final AtomicReference<Workers> workers = new AtomicReference<>();
   private boolean checksView;
+  private volatile boolean onlyAnswers;
   private boolean ignoresBreaks;
   private Optional<Profile> profile = Optional.empty();
 
@@ -161,6 +162,16 @@ public final class ReadProgress {
   /** Whether this comes from {@link #ofViewCheck}. */
   public boolean checksView() {
     return root().checksView;
+  }
+
+  /** Notes that the statement only gives its rows to the client. */
+  public void noteOnlyAnswers() {
+    onlyAnswers = true;
+  }
+
+  /** Whether the rows may go into a table, where their order decides which of them stay. */
+  public boolean mayStoreRows() {
+    return !root().onlyAnswers;
   }
 
   /** False where the engine runs or checks the query of a view by itself. */

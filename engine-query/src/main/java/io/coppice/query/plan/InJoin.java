@@ -92,7 +92,7 @@ public record InJoin(Identifier column, PlanNode query) {
       Function<Map<String, DataType>, ExpressionCompiler> compilers) {
     Estimates estimates = new Estimates();
     FilterMoves moves =
-        new FilterMoves(FilterMoves.Reach.ALL, new Planning(compilers, estimates, () -> {}));
+        new FilterMoves(FilterMoves.Reach.ALL, new Planning(compilers, estimates, false, () -> {}));
     PlanNode rows = moves.of(outer);
     return Threshold.JOIN_FILTER_MEMBERS.isExceededBy((long) estimates.rows(rows))
         ? List.of()

@@ -54,6 +54,7 @@ final class JoinOrder {
   private final IdentityHashMap<Expression, Set<String>> columnsOf = new IdentityHashMap<>();
 
   private final Estimates estimates;
+  private final boolean mindsOrder;
 
   /** The cost of joining each input with a later one. */
   private final IdentityHashMap<Input, IdentityHashMap<Input, Double>> costs =
@@ -66,10 +67,11 @@ final class JoinOrder {
    */
   private record Input(PlanNode node, Set<String> columns, double largest) {}
 
-  private JoinOrder(JoinRewrite rewrite, Map<String, DataType> types) {
+  private JoinOrder(JoinRewrite rewrite, PlanNode tree) {
     this.rewrite = rewrite;
-    this.estimates = rewrite.planning.estimates();
-    this.types = types;
+    this.estimates = rewrite.planning.estimatesFor(tree);
+    this.mindsOrder = rewrite.planning.mindsOrderOf(tree);
+    this.types = tree.types();
     this.guards = new Guards(types);
   }
 
@@ -82,7 +84,7 @@ final class JoinOrder {
 
   /** The rows of a tree that fulfil further conditions. Its columns may come in another order. */
   static PlanNode of(JoinRewrite rewrite, PlanNode tree, List<Expression> where) {
-    JoinOrder order = new JoinOrder(rewrite, tree.types());
+    JoinOrder order = new JoinOrder(rewrite, tree);
     order.flatten(tree);
     order.written.addAll(where);
     return order.ordered();
@@ -215,7 +217,7 @@ final class JoinOrder {
 
   /** The cost of holding an input. The keys of a held side spare more of a larger table. */
   private double weight(Input held, Input other) {
-    return estimates.rows(held.node()) * (held.largest() > other.largest() ? 2 : 1);
+    return estimates.rows(held.node()) * (!mindsOrder && held.largest() > other.largest() ? 2 : 1);
   }
 
   private double cost(Input a, Input b, boolean free) {

@@ -82,14 +82,9 @@ public final class JoinRewrite {
                 .toList());
   }
 
-  /** An outer join keeps the order of a sorted first table where an inner one may not. */
+  /** An outer join keeps the order of its first table where an inner one may not. */
   private boolean movesOuterJoinsOf(PlanNode tree) {
-    return movesOuterJoins && OuterJoins.occurIn(tree) && !beginsSorted(tree);
-  }
-
-  private static boolean beginsSorted(PlanNode node) {
-    return node instanceof PlanNode.Sort
-        || !node.inputs().isEmpty() && beginsSorted(node.inputs().get(0));
+    return movesOuterJoins && OuterJoins.occurIn(tree) && !planning.mindsOrderOf(tree);
   }
 
   private PlanNode below(PlanNode node, List<Expression> conditions) {
@@ -390,7 +385,7 @@ public final class JoinRewrite {
     Kind kind = join.kind();
     // Probing is parallel in a left join only, so a right join must save more.
     double ratio = kind == Kind.LEFT ? 3 : 1;
-    Estimates estimates = planning.estimates();
+    Estimates estimates = planning.estimatesFor(first);
     boolean swaps =
         (kind == Kind.LEFT || kind == Kind.RIGHT)
             && join.strictness() != Strictness.ASOF

@@ -19,17 +19,27 @@ import java.util.function.Function;
 public final class Optimizer {
   private Optimizer() {}
 
+  /** The plan that runs, for rows that may go into a table. */
+  public static PlanNode optimize(
+      PlanNode analyzed,
+      Map<String, Literal> settings,
+      Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+    return optimize(analyzed, settings, compilers, true);
+  }
+
   /**
    * The plan that runs.
    *
    * @param compilers gives the statement's compiler for columns
    * @param settings of the statement
+   * @param stored whether the rows may go into a table
    */
   public static PlanNode optimize(
       PlanNode analyzed,
       Map<String, Literal> settings,
-      Function<Map<String, DataType>, ExpressionCompiler> compilers) {
-    return optimize(analyzed, settings, compilers, () -> {});
+      Function<Map<String, DataType>, ExpressionCompiler> compilers,
+      boolean stored) {
+    return optimize(analyzed, settings, compilers, stored, () -> {});
   }
 
   /**
@@ -41,11 +51,12 @@ public final class Optimizer {
       PlanNode analyzed,
       Map<String, Literal> settings,
       Function<Map<String, DataType>, ExpressionCompiler> compilers,
+      boolean stored,
       Runnable usedValues) {
     return optimize(
         analyzed,
         settings,
-        new Planning(compilers, new Estimates(), usedValues),
+        new Planning(compilers, new Estimates(), stored, usedValues),
         FilterMoves.Reach.ALL);
   }
 
@@ -55,11 +66,12 @@ public final class Optimizer {
   public static PlanNode optimizeHiding(
       PlanNode analyzed,
       Map<String, Literal> settings,
-      Function<Map<String, DataType>, ExpressionCompiler> compilers) {
+      Function<Map<String, DataType>, ExpressionCompiler> compilers,
+      boolean stored) {
     return optimize(
         analyzed,
         settings,
-        new Planning(compilers, new Estimates(), () -> {}),
+        new Planning(compilers, new Estimates(), stored, () -> {}),
         FilterMoves.Reach.SAFE);
   }
 

@@ -8,10 +8,27 @@ import java.util.function.Function;
 /**
  * What the rules share while they optimize one plan.
  *
+ * @param stored whether the rows may go into a table
  * @param usedValues is run when the plan has become right only for the present constants of its
  *     conditions
  */
 record Planning(
     Function<Map<String, DataType>, ExpressionCompiler> compilers,
     Estimates estimates,
-    Runnable usedValues) {}
+    boolean stored,
+    Runnable usedValues) {
+  /**
+   * Whether the order of a node's rows is likely to matter. Its outer joins then keep their kinds
+   * and places, and no sample makes sides change places.
+   */
+  boolean mindsOrderOf(PlanNode node) {
+    return stored
+        || node instanceof PlanNode.Sort
+        || !node.inputs().isEmpty() && mindsOrderOf(node.inputs().get(0));
+  }
+
+  /** The estimates for the joins that begin with a node. */
+  Estimates estimatesFor(PlanNode first) {
+    return mindsOrderOf(first) ? new Estimates(false) : estimates;
+  }
+}

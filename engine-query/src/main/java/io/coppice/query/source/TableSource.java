@@ -156,7 +156,7 @@ public final class TableSource implements Source {
   public Optional<TableStatistics> statistics() {
     if (!askedForStatistics
         && QueryKeys.USE_STATISTICS.in(context.settings())
-        && !context.read().checksView()) {
+        && !context.read().mayStoreRows()) {
       statistics = TableSample.of(context, this, table);
     }
     askedForStatistics = true;

@@ -167,6 +167,35 @@ class EstimatedPlansTest {
   }
 
   @Test
+  void noSampleShufflesSortedRows() throws IOException {
+    for (String kind : List.of("LEFT", "INNER")) {
+      assertThat(
+              text(
+                  "SELECT d.id FROM (SELECT id FROM days WHERE yr < 1 ORDER BY id DESC) d "
+                      + kind
+                      + " JOIN buyers b ON b.id = d.id LIMIT 1"))
+          .isEqualTo("364");
+    }
+  }
+
+  @Test
+  void anInsertOfJoinedRowsKeepsTheLastOfAKey() throws IOException {
+    session.update("CREATE TABLE newest (id Int32) ENGINE = ReplacingMergeTree ORDER BY id < 0");
+    for (String from :
+        List.of(
+            "buyers a LEFT JOIN days b ON b.id = 20000 - a.id AND b.id < 30000 WHERE yr > 0",
+            "days a LEFT JOIN buyers b ON b.id = 400 - a.id WHERE yr < 1",
+            "days a JOIN buyers b ON b.id = 400 - a.id WHERE yr < 1",
+            "days a LEFT JOIN days b ON b.id = 20000 - a.id WHERE a.yr < 9 AND b.yr != 0")) {
+      String query = "SELECT a.id FROM " + from;
+      // This also leaves a plan in the cache, which must not serve the insert.
+      int last = text(query).lines().mapToInt(Integer::parseInt).max().orElseThrow();
+      session.update("INSERT INTO newest " + query);
+      assertThat(text("SELECT id FROM newest FINAL")).as(from).isEqualTo(String.valueOf(last));
+    }
+  }
+
+  @Test
   void inSparesAReadTheRowsForWhichItWouldFail() throws IOException {
     String in = " WHERE k IN (SELECT item FROM sales)";
     session.update(
