@@ -2,8 +2,11 @@ package io.coppice.distributed.link;
 
 import io.coppice.language.setting.InsertKeys;
 import io.coppice.parts.sent.SplitClaim;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -13,10 +16,41 @@ import java.util.stream.Stream;
 public record BlockClaims(List<List<SplitClaim>> blocks) {
   public static final String SETTING = InsertKeys.COPPICE_BLOCK_CLAIMS.name();
 
+  /**
+   * Begins an item with the runs of the claim before it. Earlier releases read it as a claim that
+   * is never remembered, and so refuses nothing.
+   */
+  private static final String RUNS = "SEED:0:0:coppice-runs-1:";
+
+  private static final Pattern RUN = Pattern.compile("\\G([0-9]{1,5})x([0-9]{1,10}),");
+
+  /** Every block of an insert carries them. */
+  private static final int MAX_RUNS = 100;
+
   /** Reads the value, which may be empty, or throws BAD_ARGUMENTS. */
   public static BlockClaims parse(String text) {
-    return new BlockClaims(
-        items(text).map(block -> items(block).map(SplitClaim::parse).toList()).toList());
+    return new BlockClaims(items(text).map(BlockClaims::parseBlock).toList());
+  }
+
+  private static List<SplitClaim> parseBlock(String text) {
+    List<SplitClaim> claims = new ArrayList<>();
+    for (String item : items(text).toList()) {
+      if (item.startsWith(RUNS) && !claims.isEmpty()) {
+        List<SplitClaim.Run> runs =
+            RUN.matcher(item.substring(RUNS.length()))
+                .results()
+                .limit(MAX_RUNS)
+                .map(
+                    run ->
+                        new SplitClaim.Run(
+                            Integer.parseInt(run.group(1)), Long.parseLong(run.group(2))))
+                .toList();
+        claims.add(claims.remove(claims.size() - 1).withRuns(runs));
+      } else {
+        claims.add(SplitClaim.parse(item));
+      }
+    }
+    return List.copyOf(claims);
   }
 
   private static Stream<String> items(String text) {
@@ -40,6 +74,15 @@ public record BlockClaims(List<List<SplitClaim>> blocks) {
   private static String text(List<SplitClaim> claims) {
     return claims.isEmpty()
         ? ""
-        : new BlockIds(claims.stream().map(SplitClaim::text).toList()).text();
+        : new BlockIds(claims.stream().flatMap(BlockClaims::itemsOf).toList()).text();
+  }
+
+  private static Stream<String> itemsOf(SplitClaim claim) {
+    String runs =
+        claim.runs().stream()
+            .limit(MAX_RUNS)
+            .map(run -> run.blocks() + "x" + run.rows() + ",")
+            .collect(Collectors.joining());
+    return runs.isEmpty() ? Stream.of(claim.text()) : Stream.of(claim.text(), RUNS + runs);
   }
 }

@@ -6,7 +6,7 @@ import java.util.List;
 
 /** Hashes where the blocks of an insert end. Confined to one thread at a time. */
 public final class BlockSizes {
-  private final List<Long> prefixes = new ArrayList<>();
+  private final List<SplitClaim.Run> runs = new ArrayList<>();
   private long hash;
   private long rowCount;
   private boolean several;
@@ -14,8 +14,11 @@ public final class BlockSizes {
   /** Adds the next block. */
   public void add(long rows) {
     several = rowCount > 0;
-    if (several) {
-      prefixes.add(hash);
+    int last = runs.size() - 1;
+    if (last >= 0 && runs.get(last).rows() == rows) {
+      runs.set(last, new SplitClaim.Run(runs.get(last).blocks() + 1, rows));
+    } else {
+      runs.add(new SplitClaim.Run(1, rows));
     }
     rowCount += rows;
     hash = SipHash.combine(hash, rows);
@@ -35,13 +38,13 @@ public final class BlockSizes {
    */
   public SplitClaim claim(long depth, String token) {
     return SplitClaim.of(SplitClaim.Kind.SIZES, depth, token + ":rows-" + rowCount, hash, several)
-        .withPrefixes(prefixes);
+        .withRuns(several ? runs : List.of());
   }
 
   /** The claim of an insert that is one block. */
   public static SplitClaim ofOne(String token, long rows) {
-    BlockSizes sizes = new BlockSizes();
-    sizes.add(rows);
-    return sizes.claim(0, token);
+    BlockSizes one = new BlockSizes();
+    one.add(rows);
+    return one.claim(0, token);
   }
 }

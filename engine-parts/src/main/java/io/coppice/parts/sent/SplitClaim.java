@@ -15,14 +15,17 @@ import java.util.regex.Pattern;
  *
  * @param depth how many Distributed tables the rows had passed before the split
  * @param note what a table remembers: a hash of the split, and in the lowest bit {@link #binds}
- * @param prefixes the hashes of the sizes of each number of first blocks; {@link #text} lacks them
+ * @param runs the sizes of the first blocks, or of all; {@link #text} lacks them
  */
-public record SplitClaim(Kind kind, long depth, String token, long note, List<Long> prefixes) {
+public record SplitClaim(Kind kind, long depth, String token, long note, List<Run> runs) {
   private static final Pattern TEXT =
       Pattern.compile(
           "(SHARDS|SEED|BLOCKS|SIZES|PARTITIONS):([0-9]{1,9}):([0-9]{1,15}):(.*)", Pattern.DOTALL);
   private static final Pattern COUNTED = Pattern.compile("(?s)(.*):rows-[0-9]+(.*)");
   private static final long HASH_MASK = (1L << 48) - 1;
+
+  /** Consecutive blocks, each with so many rows. */
+  public record Run(int blocks, long rows) {}
 
   /** What has split the rows. The names are stored. */
   public enum Kind {
@@ -62,14 +65,25 @@ public record SplitClaim(Kind kind, long depth, String token, long note, List<Lo
     this(kind, depth, token, note, List.of());
   }
 
-  SplitClaim withPrefixes(List<Long> hashes) {
-    return new SplitClaim(kind, depth, token, note, List.copyOf(hashes));
+  public SplitClaim withRuns(List<Run> sizes) {
+    return new SplitClaim(kind, depth, token, note, List.copyOf(sizes));
   }
 
   /** Whether its insert has the blocks of an earlier one, and then more. */
   public boolean continues(long earlier) {
-    return kind == Kind.ROWS
-        && prefixes.stream().anyMatch(hash -> (hash & HASH_MASK) == earlier >> 1);
+    if (kind != Kind.ROWS || earlier >> 1 == note >> 1) {
+      return false;
+    }
+    long hash = 0;
+    for (Run run : runs) {
+      for (int i = 0; i < run.blocks(); i++) {
+        hash = SipHash.combine(hash, run.rows());
+        if ((hash & HASH_MASK) == earlier >> 1) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   public static SplitClaim of(Kind kind, long depth, String token, long hash, boolean binds) {
@@ -128,7 +142,7 @@ public record SplitClaim(Kind kind, long depth, String token, long note, List<Lo
         depth,
         kind == Kind.SEED ? "token-" + token + ":block-0:view-" + view : token + ":to-" + view,
         note,
-        prefixes);
+        runs);
   }
 
   /**
@@ -144,7 +158,7 @@ public record SplitClaim(Kind kind, long depth, String token, long note, List<Lo
                 depth,
                 counted.group(1) + ":in-" + partition + counted.group(2),
                 note,
-                prefixes))
+                runs))
         : Optional.empty();
   }
 

@@ -724,11 +724,17 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"PLAIN", "REPLICATED"})
-  void aTokenMayComeBackWithFurtherBlocks(Route chosen) throws IOException {
-    create(chosen, "k UInt32", "tuple()", "k");
-    insertTwice("", inBlocks(0, 40).replace(", 100)", ", 80)"));
+  @MethodSource("routesAndFixedPartitions")
+  void aTokenMayComeBackWithFurtherBlocks(Route chosen, String partitionKey) throws IOException {
+    views = !partitionKey.equals("tuple()");
+    create(chosen, "k UInt32", partitionKey, "k");
+    String shorter = inBlocks(0, 40).replace(", 100)", ", 80)");
+    insertTwice("", shorter);
     insertTwice("", inBlocks(0, 40));
+    insertTwice("", shorter);
+    expect(100, "the shorter one again");
+    assertThat(value("SELECT sum(broken_data_files) FROM system.distribution_queue"))
+        .isEqualTo("0");
     refused(inBlocks(0, 40).replace(", 100)", ", 130)"), "other sizes");
     expect(100, "continued");
   }
@@ -754,6 +760,11 @@ class InsertIdentityTest {
     run("TRUNCATE TABLE s1.t");
     insertTwice("", inBlocks(0, 1000));
     expect(100, "truncated");
+  }
+
+  static Stream<Arguments> routesAndFixedPartitions() {
+    return Stream.of(Route.values())
+        .flatMap(one -> Stream.of("tuple()", "intDiv(k, 50)").map(key -> Arguments.of(one, key)));
   }
 
   static Stream<Arguments> routesAndPartitions() {

@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -57,7 +58,14 @@ public final class ClaimZnodes {
   /** The ids that a token has in a partition for its first block, and for the others. */
   private record BlockPaths(String first, List<String> later) {}
 
-  private record Wanted(SplitClaim claim, String partition) {
+  /**
+   * @param sizes for a claim of rows, the path of the claim that it is derived from
+   */
+  private record Wanted(SplitClaim claim, String partition, Optional<String> sizes) {
+    Wanted(SplitClaim claim, String partition) {
+      this(claim, partition, Optional.empty());
+    }
+
     String text() {
       return new PartName(partition, 0, 0, 0).text() + new BlockNote(claim.note(), false).text();
     }
@@ -84,13 +92,17 @@ public final class ClaimZnodes {
 
   /** Adds a claim for rows of a partition. */
   public void add(SplitClaim claim, String partition) {
+    addRowCount(
+        claim,
+        path(partition.equals("all") ? DedupIds.ANY_PARTITION : partition, claim),
+        partition,
+        partition);
     Wanted wanted = new Wanted(claim, partition);
     waiting.putIfAbsent(path(DedupIds.ANY_PARTITION, claim), wanted);
     // The first znode goes when its partition is dropped, and the other partitions keep their ids.
     if (claim.kind() != SplitClaim.Kind.SEED && !partition.equals("all")) {
       waiting.put(path(partition, claim), wanted);
     }
-    addRowCount(claim, partition, partition);
   }
 
   /** Names a part's ids. A single block of a known token is refused unless one of them exists. */
@@ -98,10 +110,16 @@ public final class ClaimZnodes {
     blockIds.computeIfAbsent(partition, any -> List.copyOf(ids.all()));
   }
 
-  private void addRowCount(SplitClaim sizes, String partitionOfIds, String partition) {
+  /** Comes before the claim of sizes, whose znode thus proves that the rows were accepted. */
+  private void addRowCount(
+      SplitClaim sizes, String sizesPath, String partitionOfIds, String partition) {
     sizes
         .inPartition(partitionOfIds)
-        .ifPresent(claim -> waiting.put(path(partitionOfIds, claim), new Wanted(claim, partition)));
+        .ifPresent(
+            claim ->
+                waiting.put(
+                    path(partitionOfIds, claim),
+                    new Wanted(claim, partition, Optional.of(sizesPath))));
   }
 
   /**
@@ -116,8 +134,8 @@ public final class ClaimZnodes {
   public void addSizes(
       SplitClaim claim, String id, String partition, String first, List<String> later) {
     String path = DedupIds.unified(id);
+    addRowCount(claim, path, id.substring(0, id.indexOf(SIZES)), partition);
     waiting.put(path, new Wanted(claim, partition));
-    addRowCount(claim, id.substring(0, id.indexOf(SIZES)), partition);
     if (!later.isEmpty()) {
       sized.put(
           path,
@@ -132,7 +150,10 @@ public final class ClaimZnodes {
   public void addWithoutFirstBlock(SplitClaim sizes, String partition) {
     waiting.put(
         DedupIds.unified(withoutFirstBlockId(partition, sizes)),
-        new Wanted(sizes.inPartition(partition).orElseThrow(), partition));
+        new Wanted(
+            sizes.inPartition(partition).orElseThrow(),
+            partition,
+            Optional.of(DedupIds.unified(sizesId(partition, sizes)))));
   }
 
   /** The name of that mark among the ids. It does not depend on the number of rows. */
@@ -213,6 +234,7 @@ public final class ClaimZnodes {
         sought.addAll(insert.sized.keySet());
         sought.addAll(insert.rivals.keySet());
         insert.open.values().forEach(wanted -> sought.addAll(insert.idsOf(wanted)));
+        insert.open.values().forEach(wanted -> wanted.sizes().ifPresent(sought::add));
         for (BlockPaths blocks : insert.sized.values()) {
           sought.add(blocks.first());
           sought.addAll(blocks.later());
@@ -286,14 +308,15 @@ public final class ClaimZnodes {
     }
     if (path.equals(BLOCKS)) {
       blocksVersion = node.version();
-    } else if (open.containsKey(path) && !isSizes(path) && isExpired(node)) {
+    } else if (open.containsKey(path) && !isSizes(path) && isExpired(open.get(path), node)) {
       expired.add(path);
     } else if (open.containsKey(path)) {
       SplitClaim claim = open.get(path).claim();
       long earlier = BlockNote.in(node.text()).orElseThrow(claim::refusal).block();
       List<String> ids = idsOf(open.get(path));
-      if (!claim.countsSingleBlock()
-          || (!ids.isEmpty() && ids.stream().noneMatch(found::containsKey))) {
+      if (claim.countsSingleBlock()
+          ? !ids.isEmpty() && ids.stream().noneMatch(found::containsKey)
+          : !wasAccepted(open.get(path), found)) {
         claim.check(earlier);
       }
       if (claim.continues(earlier) && !onlyChecks) {
@@ -304,10 +327,25 @@ public final class ClaimZnodes {
     }
   }
 
-  /** Claims stay for the longer of the two windows. The ids of a claim are younger than it is. */
-  private boolean isExpired(Znode claim) {
+  /** Whether the same blocks came before. A longer insert may have replaced their claim of rows. */
+  private boolean wasAccepted(Wanted wanted, Map<String, Znode> found) {
+    return wanted
+        .sizes()
+        .map(found::get)
+        .filter(node -> !isExpired(wanted, node))
+        .flatMap(node -> BlockNote.in(node.text()))
+        .filter(note -> note.block() == wanted.claim().note())
+        .isPresent();
+  }
+
+  /**
+   * Claims stay for the longer of the two windows. The ids of a claim are younger than it is. But a
+   * token is free for other rows as soon as its window ends.
+   */
+  private boolean isExpired(Wanted wanted, Znode claim) {
+    int windows = wanted.claim().kind() == SplitClaim.Kind.ROWS ? 1 : 2;
     return !gathered
-        && (replica.time().wallMillis() - claim.createdMillis()) / 2
+        && (replica.time().wallMillis() - claim.createdMillis()) / windows
             > replica.settings().time(ReplicaSettings.DEDUP_SECONDS).toMillis();
   }
 }

@@ -65,6 +65,18 @@ class SplitClaimsTest {
             });
   }
 
+  /** Regression: it was refused for another hour. */
+  @Test
+  void aTokenIsFreeForOtherRowsAfterItsWindow() {
+    try (SimWorld world = new SimWorld(1)) {
+      SimReplica a = start(world, "a", same -> same, "");
+      a.sql(SIZED.formatted(4));
+      world.run(Duration.ofMinutes(70));
+      a.sql(SIZED.formatted(4).replace("(12)", "(12, 10)"));
+      assertThat(a.sql(COUNTS)).containsExactly("22\t22");
+    }
+  }
+
   /** Regression: the window had room for five of the six claims of such an insert. */
   @Test
   void claimsStayAsLongAsTheirIds() {

@@ -134,7 +134,11 @@ public record KnownIds(
   }
 
   private void check(SplitClaim claim, String partition) {
-    notes.apply(claim.id()).forEach(claim::check);
+    Set<Long> earlier = notes.apply(claim.id());
+    // Beside its own note, there are only those of inserts that continue it, or that it continues.
+    if (claim.kind() != SplitClaim.Kind.ROWS || !claim.binds() || !earlier.contains(claim.note())) {
+      earlier.forEach(claim::check);
+    }
     if (claim.rival().flatMap(token -> find(PartIds.Id.ofToken(partition, token, 0))).isPresent()) {
       throw claim.refusal();
     }
