@@ -553,7 +553,9 @@ public final class Session {
     read =
         new ReadProgress(
             cancellation, client.map(Caller::progress).orElse(() -> {}), Optional.of(statistics));
-    if (runsQuery(statement) || statement instanceof Explain) {
+    // Another server may store the rows that it asks for.
+    if ((runsQuery(statement) || statement instanceof Explain)
+        && client.map(Caller::distributedDepth).orElse(0) == 0) {
       read.noteOnlyAnswers();
     }
     memory = Optional.empty();

@@ -153,13 +153,14 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
 
   /**
    * Partitions would take each row once for each grouping set, so subtotals go on while they fit.
+   * That changes the order of the groups, which must stay for rows that go into a table.
    */
-  private boolean hasManySets() {
-    return subtotals != null && subtotals.setCount() > FEW_SETS;
+  private boolean avoidsPartitions() {
+    return subtotals != null && subtotals.setCount() > FEW_SETS && !resources.read().mayStoreRows();
   }
 
   private GroupTrial trial(long inputRows, boolean leading) {
-    return hasManySets() ? GroupTrial.lenient() : new GroupTrial(inputRows, leading);
+    return avoidsPartitions() ? GroupTrial.lenient() : new GroupTrial(inputRows, leading);
   }
 
   private boolean isMemoryShort() {
@@ -187,7 +188,7 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
    */
   private boolean mergeRuns(RunSource runs, Workers workers) throws IOException {
     boolean large =
-        grouping.keyed() && !hasManySets() && Threshold.GROUP_MANY.isExceededBy(expectedRows);
+        grouping.keyed() && !avoidsPartitions() && Threshold.GROUP_MANY.isExceededBy(expectedRows);
     try (RunReader<GroupingSink> reader =
         RunReader.numbering(
             runs,
@@ -342,7 +343,7 @@ final class ChainStates implements GroupRows.States, GroupingSink.Owner {
   @Override
   public boolean isTooLarge(GroupStates states, long grownBytes) {
     if (expectedRows < 0) {
-      return (!hasManySets() && Threshold.GROUP_MANY.isExceededBy(states.count()))
+      return (!avoidsPartitions() && Threshold.GROUP_MANY.isExceededBy(states.count()))
           || !fits(states, limitBytes / 4);
     }
     return runBytes.addAndGet(grownBytes) > limitOfSet() / 2 || !fits(states, limitBytes / 8);

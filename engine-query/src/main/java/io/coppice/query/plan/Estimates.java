@@ -42,16 +42,6 @@ public final class Estimates {
   private final Map<PlanNode, Set<String>> names = new IdentityHashMap<>();
   private final Map<PlanNode, Map<String, Optional<ValueSpread>>> domains = new IdentityHashMap<>();
 
-  private final boolean samples;
-
-  public Estimates() {
-    this(true);
-  }
-
-  Estimates(boolean samples) {
-    this.samples = samples;
-  }
-
   /** A read and the filters over it: those that the sample answers, and the others. */
   private record Table(
       TableStatistics statistics,
@@ -177,7 +167,7 @@ public final class Estimates {
   }
 
   private Optional<Table> table(PlanNode node) {
-    return samples ? tables.computeIfAbsent(node, Estimates::asTable) : Optional.empty();
+    return tables.computeIfAbsent(node, Estimates::asTable);
   }
 
   private static Optional<Table> asTable(PlanNode top) {

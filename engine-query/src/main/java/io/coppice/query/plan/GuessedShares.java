@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.DoubleStream;
 
-/** Guesses from the form of a condition which share of rows fulfils it. Stateless. */
+/**
+ * Guesses from the form of a condition which share of rows fulfils it. The figures must stay, as
+ * those of {@link GuessedRows} must. Stateless.
+ */
 final class GuessedShares {
   private static final Set<SearchKind> PATTERNS =
       Set.of(SearchKind.LIKE, SearchKind.ILIKE, SearchKind.STARTS_WITH);

@@ -12,6 +12,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -33,6 +34,9 @@ final class JoinOrder {
 
   /** A join by a guarded key comes after all others but cross joins. */
   private static final double GUARDED_COST = 1e18;
+
+  /** Where the order of rows matters, more tables are joined as written. */
+  private static final int MAX_GUESSED_TABLES = 24;
 
   private static final Set<String> TESTS =
       Set.of("equals", "in", "less", "lessOrEquals", "greater", "greaterOrEquals");
@@ -56,6 +60,9 @@ final class JoinOrder {
   private final Estimates estimates;
   private final boolean mindsOrder;
 
+  /** The unfiltered rows of the table of each column, where the order of rows matters. */
+  private final Map<String, Double> tableRows = new HashMap<>();
+
   /** The cost of joining each input with a later one. */
   private final IdentityHashMap<Input, IdentityHashMap<Input, Double>> costs =
       new IdentityHashMap<>();
@@ -63,13 +70,14 @@ final class JoinOrder {
   /**
    * Some tables, joined.
    *
+   * @param guessed their rows where the order of rows matters, and else NaN
    * @param largest the unfiltered rows of the largest of them
    */
-  private record Input(PlanNode node, Set<String> columns, double largest) {}
+  private record Input(PlanNode node, Set<String> columns, double guessed, double largest) {}
 
   private JoinOrder(JoinRewrite rewrite, PlanNode tree) {
     this.rewrite = rewrite;
-    this.estimates = rewrite.planning.estimatesFor(tree);
+    this.estimates = rewrite.planning.estimates();
     this.mindsOrder = rewrite.planning.mindsOrderOf(tree);
     this.types = tree.types();
     this.guards = new Guards(types);
@@ -112,6 +120,7 @@ final class JoinOrder {
     leaves.forEach(leaf -> inputs.add(input(leaf)));
     boolean free =
         !Threshold.PLAN_ORDERED_TABLES.isExceededBy(inputs.size())
+            && !(mindsOrder && inputs.size() > MAX_GUESSED_TABLES)
             && inputs.stream().noneMatch(one -> Double.isNaN(one.largest()))
             && inputs.stream()
                 .skip(1)
@@ -180,7 +189,12 @@ final class JoinOrder {
           .ifPresent(own::add);
     }
     PlanNode node = rewrite.pushed(leaf, own);
-    return new Input(node, columns, Math.max(1, Estimates.unfiltered(node)));
+    if (mindsOrder) {
+      double all = Math.max(1, GuessedRows.unfiltered(node));
+      columns.forEach(column -> tableRows.put(column, all));
+      return new Input(node, columns, Math.max(1, GuessedRows.of(node)), all);
+    }
+    return new Input(node, columns, Double.NaN, Math.max(1, Estimates.unfiltered(node)));
   }
 
   /** Removes some conditions, and returns them. */
@@ -217,7 +231,9 @@ final class JoinOrder {
 
   /** The cost of holding an input. The keys of a held side spare more of a larger table. */
   private double weight(Input held, Input other) {
-    return estimates.rows(held.node()) * (!mindsOrder && held.largest() > other.largest() ? 2 : 1);
+    return mindsOrder
+        ? held.guessed()
+        : estimates.rows(held.node()) * (held.largest() > other.largest() ? 2 : 1);
   }
 
   private double cost(Input a, Input b, boolean free) {
@@ -239,9 +255,35 @@ final class JoinOrder {
                 .orElse(new Estimates.Key(condition, condition)));
       }
     }
-    double pairs = free ? estimates.pairs(a.node(), b.node(), keys) : 1;
-    double rows = Double.isNaN(pairs) ? Math.max(a.largest(), b.largest()) : Math.max(1, pairs);
+    double rows = !free ? 1 : mindsOrder ? guessedPairs(a, b) : estimatedPairs(a, b, keys);
     return !keyed ? rows * Float.MAX_VALUE : hasFreeKey(a, b) ? rows : rows * GUARDED_COST;
+  }
+
+  private double estimatedPairs(Input a, Input b, List<Estimates.Key> keys) {
+    double pairs = estimates.pairs(a.node(), b.node(), keys);
+    return Double.isNaN(pairs) ? Math.max(a.largest(), b.largest()) : Math.max(1, pairs);
+  }
+
+  /** A key is taken to have as many values as the smallest table with that key has rows. */
+  private double guessedPairs(Input a, Input b) {
+    return a.guessed() * b.guessed() / Math.max(1, keyCount(a, b));
+  }
+
+  /** How many values the keys between two inputs have; 0 if there are no keys. */
+  private double keyCount(Input a, Input b) {
+    double smaller = Math.min(a.largest(), b.largest());
+    double count = 0;
+    for (Set<String> set : equal) {
+      if (connects(set, a, b)) {
+        count = Math.max(1, count) * set.stream().mapToDouble(tableRows::get).min().orElseThrow();
+      }
+    }
+    if (count == 0) {
+      return conditions.stream().anyMatch(one -> isKey(Hints.prefiltered(one).orElse(one), a, b))
+          ? smaller
+          : 0;
+    }
+    return Math.min(count, smaller);
   }
 
   private static Identifier member(Set<String> set, Input input) {
@@ -271,7 +313,7 @@ final class JoinOrder {
   }
 
   private Input joined(Input left, Input right) {
-
+    double guessed = mindsOrder ? Math.max(1, guessedPairs(left, right)) : Double.NaN;
     Set<String> columns = new HashSet<>(left.columns());
     columns.addAll(right.columns());
     List<Expression> on = new ArrayList<>();
@@ -305,6 +347,7 @@ final class JoinOrder {
             right.node(),
             guards.withoutGuardedKeys(on, written, left.columns(), right.columns())),
         columns,
+        guessed,
         Math.max(left.largest(), right.largest()));
   }
 }

@@ -379,20 +379,29 @@ public final class JoinRewrite {
         && planning.estimates().rows(groups) > MIN_GROUPS_OF_KEY * planning.estimates().rows(few);
   }
 
+  private boolean isLarger(PlanNode second, PlanNode first, double ratio) {
+    if (planning.mindsOrderOf(first)) {
+      double held = GuessedRows.of(second);
+      return Threshold.PLAN_FEW_JOINED_ROWS.isExceededBy((long) held)
+          && held > ratio * GuessedRows.of(first);
+    }
+    Estimates estimates = planning.estimates();
+    return Threshold.PLAN_FEW_JOINED_ROWS.isExceededBy((long) Estimates.unfiltered(second))
+        && (Threshold.PLAN_FEW_JOINED_ROWS.isExceededBy((long) estimates.rows(second))
+            || sparesGroups(first, second))
+        && estimates.rows(second) > ratio * estimates.rows(first);
+  }
+
   /** A join of the same kind over other sides, which change places if that pays. */
   private PlanNode holdingSmaller(
       PlanNode.Join join, PlanNode first, PlanNode second, List<Expression> conditions) {
     Kind kind = join.kind();
     // Probing is parallel in a left join only, so a right join must save more.
     double ratio = kind == Kind.LEFT ? 3 : 1;
-    Estimates estimates = planning.estimatesFor(first);
     boolean swaps =
         (kind == Kind.LEFT || kind == Kind.RIGHT)
             && join.strictness() != Strictness.ASOF
-            && Threshold.PLAN_FEW_JOINED_ROWS.isExceededBy((long) Estimates.unfiltered(second))
-            && (Threshold.PLAN_FEW_JOINED_ROWS.isExceededBy((long) estimates.rows(second))
-                || sparesGroups(first, second))
-            && estimates.rows(second) > ratio * estimates.rows(first);
+            && isLarger(second, first, ratio);
     return swaps
         ? new PlanNode.Join(
             second,

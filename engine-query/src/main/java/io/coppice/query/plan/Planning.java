@@ -19,16 +19,11 @@ record Planning(
     Runnable usedValues) {
   /**
    * Whether the order of a node's rows is likely to matter. Its outer joins then keep their kinds
-   * and places, and no sample makes sides change places.
+   * and places, and {@link GuessedRows} orders its tables.
    */
   boolean mindsOrderOf(PlanNode node) {
     return stored
         || node instanceof PlanNode.Sort
         || !node.inputs().isEmpty() && mindsOrderOf(node.inputs().get(0));
-  }
-
-  /** The estimates for the joins that begin with a node. */
-  Estimates estimatesFor(PlanNode first) {
-    return mindsOrderOf(first) ? new Estimates(false) : estimates;
   }
 }

@@ -7,8 +7,11 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.query.Caller;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
+import io.coppice.query.system.ProcessList;
+import io.coppice.query.system.ServerState;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -186,6 +189,9 @@ class EstimatedPlansTest {
             "buyers a LEFT JOIN days b ON b.id = 20000 - a.id AND b.id < 30000 WHERE yr > 0",
             "days a LEFT JOIN buyers b ON b.id = 400 - a.id WHERE yr < 1",
             "days a JOIN buyers b ON b.id = 400 - a.id WHERE yr < 1",
+            "(SELECT id FROM days WHERE 0 UNION ALL SELECT toInt32(number) FROM numbers(300)) a"
+                + " JOIN buyers b ON b.id = 400 - a.id",
+            "(SELECT DISTINCT id FROM days) a JOIN buyers b ON b.id = 400 - a.id",
             "days a LEFT JOIN days b ON b.id = 20000 - a.id WHERE a.yr < 9 AND b.yr != 0")) {
       String query = "SELECT a.id FROM " + from;
       // This also leaves a plan in the cache, which must not serve the insert.
@@ -193,6 +199,26 @@ class EstimatedPlansTest {
       session.update("INSERT INTO newest " + query);
       assertThat(text("SELECT id FROM newest FINAL")).as(from).isEqualTo(String.valueOf(last));
     }
+  }
+
+  @Test
+  void rowsForAnotherServerKeepTheirOrder() throws IOException {
+    ServerState server = new ServerState(new ProcessList(engine.config().time(), 0), List.of());
+    Session shard = session.copyFor(new Caller(server, "default", false, "q", () -> {}, 1));
+    String query = "SELECT a.id FROM days a LEFT JOIN buyers b ON b.id = 400 - a.id WHERE yr < 1";
+    assertThat(Texts.tsv(shard, engine.allocator(), query).lines().map(Integer::valueOf))
+        .hasSize(365)
+        .isSorted();
+  }
+
+  @Test
+  void anInsertOfManySubtotalsKeepsTheirOrder() throws IOException {
+    session.update(
+        "CREATE TABLE cubed ENGINE = ReplacingMergeTree ORDER BY p AS SELECT k % 7 AS p, sum(id) AS v"
+            + " FROM (SELECT number AS id, id * 7919 % 150001 AS k, k % 3 AS g FROM numbers(1500000))"
+            + " GROUP BY CUBE(k, g)");
+    // Without partitions the grand total would come last, and replace the sum of one k.
+    assertThat(text("SELECT v < 15000000 FROM cubed FINAL WHERE p = 0")).isEqualTo("1");
   }
 
   @Test
