@@ -21,9 +21,9 @@ import java.util.Map;
  * bench/run LargeTable [--rows 100000000] [--only load,queries] [--keep false] [--idle 20]
  * </pre>
  *
- * <p>Each query runs twice without the cache of columns, in one server. Then it runs eight times
- * with the cache in another, which fills the cache. A server is idle for {@code --idle} seconds
- * first. {@code --keep true} leaves the tables for {@code --only queries}.
+ * <p>Each query runs twice without the cache of columns, in one server. Then it runs ten times with
+ * the cache in another, which fills the cache. A server is idle for {@code --idle} seconds first.
+ * {@code --keep true} leaves the tables for {@code --only queries}.
  */
 public final class LargeTable {
   private static final int INSERTS = 10;
@@ -155,7 +155,7 @@ public final class LargeTable {
       print("no cache: peak memory %.0f MB", ResidentMemory.peakMegabytes(server.handle()));
     }
     try (ServerProcess server = server()) {
-      cached = measure(queries, 8, server::text);
+      cached = measure(queries, 10, server::text);
       print(
           "cache: peak memory %.0f MB; the cache has %s MB at the end",
           ResidentMemory.peakMegabytes(server.handle()),
@@ -164,7 +164,7 @@ public final class LargeTable {
                   "SELECT intDiv(value, 1000000) FROM system.metrics WHERE metric = 'ColumnsCacheBytes'")
               .strip());
     }
-    print("| ms | chDB | no cache | cache: eight runs | no cache : chDB | cache : chDB |");
+    print("| ms | chDB | no cache | cache: ten runs | no cache : chDB | cache : chDB |");
     print("|---|---|---|---|---|---|");
     for (int i = 0; i < queries.size(); i++) {
       requireEqual(queries.get(i), theirs.get(i).answer(), uncached.get(i).answer());

@@ -27,9 +27,9 @@ import java.util.function.LongSupplier;
  * itself instead of thrashing. A library's cache would decide only after the segment had been
  * compacted.
  *
- * <p>Keeping a segment doubles the cost of reading it, with the garbage collector's share. So a
- * large statement keeps only a sixteenth of what it reads, and what its hits pay for. Several runs
- * fill the cache, and each takes about as long as a run without it.
+ * <p>Keeping a segment costs nearly twice as much as reading it, with the garbage collector's
+ * share. So a large statement keeps only a sixteenth of what it reads, and what its hits pay for.
+ * Several runs fill the cache, and the average one takes about as long as a run without it.
  *
  * <p>The cache uses only memory that nothing else needs. It never counts against a statement, and
  * it {@linkplain #shrink shrinks} when statements take more. The garbage collector may drop chunks
@@ -103,10 +103,10 @@ public final class ColumnCache implements Heap.Cache {
       return this;
     }
 
-    /** Three hits save what keeping two segments costs. The caller holds the cache's lock. */
+    /** Three hits save what keeping one segment costs. The caller holds the cache's lock. */
     private boolean mayAdmit() {
       return admittedCount
-          < Math.max(freeCount, missCount / MISSES_OF_ADMISSION + hitCount.sum() * 2 / 3);
+          < Math.max(freeCount, missCount / MISSES_OF_ADMISSION + hitCount.sum() / 3);
     }
   }
 

@@ -67,7 +67,7 @@ class ColumnCacheTest {
         new ColumnCache.Segment(new Compactor().of(new Values.Longs(new long[1])), 8);
     int all = 3 * ColumnCache.FREE_ADMISSIONS;
     List<Long> percentFound = new ArrayList<>();
-    for (int run = 0; run < 9; run++) {
+    for (int run = 0; run < 10; run++) {
       ColumnCache.Column segments =
           cache.column(
               part, "c", cache.beginScan(new ColumnCache.Statement().reading(8192L * all)));
@@ -79,7 +79,7 @@ class ColumnCacheTest {
       }
       percentFound.add(Math.round(100.0 * (cache.hitCount() - before) / all));
     }
-    assertThat(percentFound).containsExactly(0L, 0L, 6L, 16L, 32L, 58L, 99L, 100L, 100L);
+    assertThat(percentFound).containsExactly(0L, 0L, 6L, 14L, 24L, 37L, 53L, 74L, 100L, 100L);
   }
 
   @Test
