@@ -14,6 +14,9 @@ final class SharedHeap {
    */
   private static final int CYCLE_COLLECTIONS = 10;
 
+  /** A small heap is collected so often that other statements free nothing in one cycle. */
+  private static final long MIN_WAIT_MILLIS = 1000;
+
   private static final int MAX_SCATTERING_STATEMENTS = 4;
 
   static final long MIN_REGION_BYTES = 1 << 20;
@@ -187,7 +190,10 @@ final class SharedHeap {
     if (arrayBytes > maxBytes - marginBytes) {
       return false;
     }
-    int rounds = collector.isConcurrent() ? CYCLE_COLLECTIONS : 2;
+    // Marking takes time in proportion to the heap.
+    long pauseMillis = Math.min(500, 10 + (maxBytes >> 24));
+    long rounds =
+        collector.isConcurrent() ? Math.max(CYCLE_COLLECTIONS, MIN_WAIT_MILLIS / pauseMillis) : 2;
     for (int round = 0; !admits(arrayBytes, marginBytes); round++) {
       if (round == rounds) {
         return false;
@@ -195,8 +201,7 @@ final class SharedHeap {
       if (round == 1) {
         freeing.run();
       }
-      // Marking takes time in proportion to the heap.
-      collector.awaitNext(Duration.ofMillis(round == 0 ? 0 : Math.min(500, 10 + (maxBytes >> 24))));
+      collector.awaitNext(Duration.ofMillis(round == 0 ? 0 : pauseMillis));
     }
     return true;
   }
