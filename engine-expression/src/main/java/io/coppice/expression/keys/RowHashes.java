@@ -44,6 +44,16 @@ public final class RowHashes {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Digested(Values dictionary, long[] digests) {}
 
+  /** Whether a wide integer that fits into 64 bits is hashed as a narrow one, which is quicker. */
+  private boolean narrows = true;
+
+  /** Hashes that decide an order of rows, and so must stay the same in every release. */
+  public static RowHashes stable() {
+    RowHashes stable = new RowHashes();
+    stable.narrows = false;
+    return stable;
+  }
+
   /**
    * Tells each row's partition, which has nothing to do with its slot in a table.
    *
@@ -115,7 +125,7 @@ public final class RowHashes {
     }
   }
 
-  private static void digestEach(Values values, int[] places, int first, int size, long[] to) {
+  private void digestEach(Values values, int[] places, int first, int size, long[] to) {
     for (int i = 0; i < size; i++) {
       to[i] = digest(values, places[first + i]);
     }
@@ -137,8 +147,8 @@ public final class RowHashes {
     return known.digests;
   }
 
-  private static void digestRange(Values values, int first, int size, long[] to) {
-    if (WideIntegers.narrowest(values) instanceof Values.Longs longs) {
+  private void digestRange(Values values, int first, int size, long[] to) {
+    if ((narrows ? WideIntegers.narrowest(values) : values) instanceof Values.Longs longs) {
       longs.buffer().read(first, to, size);
     } else if (values instanceof Values.Strings strings) {
       digestStrings(strings.bytes, strings.offsets, first, size, to);
@@ -182,7 +192,7 @@ public final class RowHashes {
   }
 
   /** A word for one value. An integer of up to 64 bits is its own. */
-  private static long digest(Values values, int row) {
+  private long digest(Values values, int row) {
     if (values.isNull(row)) {
       return OF_NULL;
     }
@@ -197,7 +207,10 @@ public final class RowHashes {
     }
     if (values instanceof Values.Bigs bigs) {
       long sign = bigs.word(row, 0) >> 63;
-      if (bigs.word(row, 1) == sign && bigs.word(row, 2) == sign && bigs.word(row, 3) == sign) {
+      if (narrows
+          && bigs.word(row, 1) == sign
+          && bigs.word(row, 2) == sign
+          && bigs.word(row, 3) == sign) {
         return bigs.word(row, 0);
       }
       long low = fold(bigs.word(row, 0) ^ A, bigs.word(row, 1) ^ B);

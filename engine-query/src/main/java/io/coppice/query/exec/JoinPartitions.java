@@ -27,7 +27,7 @@ final class JoinPartitions implements AutoCloseable {
   private final List<RowBuffer> pending = new ArrayList<>();
   private final List<List<Integer>> batches = new ArrayList<>();
   private final BufferAllocator allocator;
-  private final RowHashes hashes = new RowHashes();
+  private final RowHashes hashes = RowHashes.stable();
   private final long[] spare = new long[JoinKeys.BLOCK];
   private int[] partitions = new int[0];
   private int[] order = new int[0];

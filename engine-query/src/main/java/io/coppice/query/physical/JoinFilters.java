@@ -58,17 +58,28 @@ final class JoinFilters {
   /** A range costs an index about as much as so many constants. */
   private static final int CONSTANTS_OF_RANGE = 8;
 
+  /** Rows that may be stored are tested if a condition leaves one in so many keys at most. */
+  private static final int MIN_STORED_SELECTIVITY = 5;
+
   /** A condition for a read, and about the share of rows that pass it. */
   private record Test(Expression condition, double share) {}
 
   private final Context context;
   private final Map<PlanNode.Read, List<Test>> conditions = new IdentityHashMap<>();
   private final Set<PlanNode> excluded = Collections.newSetFromMap(new IdentityHashMap<>());
+
+  /**
+   * A filter decides whether a join below it spills, and whether groups go into partitions. Both
+   * change the order of rows, so rows that may be stored get the same filters in every release.
+   */
+  private final boolean storesRows;
+
   private boolean enabled;
   private int setCount;
 
   JoinFilters(Context context) {
     this.context = context;
+    this.storesRows = context.read().mayStoreRows();
     this.enabled =
         QueryKeys.ENABLE_JOIN_RUNTIME_FILTERS.in(context.settings())
             && QueryKeys.QUERY_PLAN_ENABLE_OPTIMIZATIONS.in(context.settings())
@@ -105,7 +116,12 @@ final class JoinFilters {
     if (!enabled || spec.keepsUnmatched(Join.Kind.LEFT)) {
       return;
     }
-    boolean filtered = ProbedRead.isFiltered(join.right()) || reach(join.right());
+    boolean filtered =
+        storesRows
+            ? ProbedRead.guessedRowsWithoutConditions(join.right()) > 0
+            : ProbedRead.isFiltered(join.right())
+                || reach(join.right())
+                || join.strictness() == Join.Strictness.SEMI;
     for (int i = 0; i < spec.keys().size(); i++) {
       JoinSpec.Key key = spec.keys().get(i);
       OutputColumn stored = spec.stored().get(key.right());
@@ -113,25 +129,15 @@ final class JoinFilters {
         continue;
       }
       List<ProbedRead> reads =
-          ProbedRead.of(join.left(), condition.keys().get(i).left()).stream()
+          ProbedRead.of(join.left(), condition.keys().get(i).left(), storesRows).stream()
               .filter(one -> !excluded.contains(one.read()))
-              .filter(
-                  one ->
-                      one.isIndexed()
-                          || (filtered || join.strictness() == Join.Strictness.SEMI)
-                              && one.testsRows())
+              .filter(one -> one.isIndexed() || filtered && one.testsRows())
               .filter(one -> typeOf(one).bare().equals(stored.type().bare()))
               .toList();
       if (!reads.isEmpty()) {
         table.build();
         if (!table.hasSpilled()) {
-          add(
-              reads,
-              table,
-              key.right(),
-              filtered || join.strictness() == Join.Strictness.SEMI
-                  ? Optional.of(join.right())
-                  : Optional.empty());
+          add(reads, table, key.right(), filtered ? Optional.of(join.right()) : Optional.empty());
         }
       }
     }
@@ -168,7 +174,10 @@ final class JoinFilters {
               : 1;
       if (share <= MAX_SHARE || read.isIndexed()) {
         // An index takes about as long for a constant as a scan for a granule.
-        long maxConstants = read.isIndexed() ? Math.max(FEW_CONSTANTS, read.granuleCount()) : 0;
+        long maxConstants =
+            storesRows
+                ? Long.MAX_VALUE
+                : read.isIndexed() ? Math.max(FEW_CONSTANTS, read.granuleCount()) : 0;
         Optional<Expression> test =
             sets.computeIfAbsent(maxConstants, max -> members(stored, keys, table.rows(), max))
                 .map(set -> FunctionCall.of("in", read.key(), set));
@@ -179,6 +188,10 @@ final class JoinFilters {
 
   /** About the share of a read's rows that have one of some keys; 1 if a test cannot pay. */
   private double share(ProbedRead read, JoinTable table, int column, PlanNode side) {
+    if (storesRows) {
+      double all = ProbedRead.guessedRowsWithoutConditions(side);
+      return table.rows() <= all / MIN_STORED_SELECTIVITY ? 0 : 1;
+    }
     if (table.rows() == 0) {
       return 0;
     }

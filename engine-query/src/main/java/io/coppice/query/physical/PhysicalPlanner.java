@@ -112,7 +112,8 @@ public final class PhysicalPlanner {
       if (QueryKeys.QUERY_PLAN_ENABLE_OPTIMIZATIONS.in(context.settings())) {
         origins = RepeatedGroups.of(plan);
         origins.keySet().forEach(filters::exclude);
-        rowOrigins = RepeatedRows.of(plan, origins);
+        // Kept rows come in other runs, which changes float sums and the order of many groups.
+        rowOrigins = context.read().mayStoreRows() ? Map.of() : RepeatedRows.of(plan, origins);
       }
       Rows rows = rows(plan);
       return new QueryRows(rows, () -> hasTotals() ? totals(plan) : rows.totals(), held(), limited);

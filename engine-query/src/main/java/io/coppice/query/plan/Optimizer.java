@@ -83,7 +83,8 @@ public final class Optimizer {
     Function<Map<String, DataType>, ExpressionCompiler> compilers = planning.compilers();
     boolean across = QueryKeys.QUERY_PLAN_ENABLE_OPTIMIZATIONS.in(settings);
     PlanNode plan = withReads(analyzed, planning, reach, across);
-    if (across && Plans.has(plan, node -> node.inputs().size() > 1)) {
+    // The operands of a UNION, even empty ones, decide the order of many groups above it.
+    if (across && !planning.stored() && Plans.has(plan, node -> node.inputs().size() > 1)) {
       plan = rewrite(plan, new EmptyBranches(planning));
       // The limit would apply to the early groups too.
       if (LimitKeys.MAX_ROWS_TO_GROUP_BY.in(settings) == 0) {

@@ -29,6 +29,11 @@ public record ProbedRead(PlanNode.Read read, Expression key) {
 
   /** The reads of large tables that give a key of a join's left side. */
   public static List<ProbedRead> of(PlanNode node, Expression key) {
+    return of(node, key, false);
+  }
+
+  /** The same. For rows that may be stored, a key passes no RIGHT join and no equality. */
+  public static List<ProbedRead> of(PlanNode node, Expression key, boolean stored) {
     if (node instanceof PlanNode.Read read) {
       return read.order().stream().allMatch(order -> order.limit() == Long.MAX_VALUE)
               && !read.dependsOnRowOrder()
@@ -43,41 +48,44 @@ public record ProbedRead(PlanNode.Read read, Expression key) {
       return List.of();
     }
     if (node instanceof PlanNode.Filter filter) {
-      return of(filter.input(), key);
+      return of(filter.input(), key, stored);
     }
     if (node instanceof PlanNode.Compute compute) {
       return new Substitution(compute.columns(), compute.expressions(), compute.input().types())
           .below(key, false)
-          .map(inner -> of(compute.input(), inner))
+          .map(inner -> of(compute.input(), inner, stored))
           .orElse(List.of());
     }
     if (node instanceof PlanNode.ArrayJoin arrays) {
-      return gives(arrays.kept(), key, node) ? of(arrays.input(), key) : List.of();
+      return gives(arrays.kept(), key, node) ? of(arrays.input(), key, stored) : List.of();
     }
     if (node instanceof PlanNode.Join join) {
-      return ofSides(join, key);
+      return ofSides(join, key, stored);
     }
     List<Passage> passages = node.inputs().isEmpty() ? List.of() : Passage.through(node);
     List<ProbedRead> reads = new ArrayList<>();
     for (int i = 0; i < passages.size(); i++) {
       PlanNode input = node.inputs().get(i);
-      passages.get(i).below(key, false).ifPresent(inner -> reads.addAll(of(input, inner)));
+      passages.get(i).below(key, false).ifPresent(inner -> reads.addAll(of(input, inner, stored)));
     }
     return reads;
   }
 
   /** Where a join gives only pairs, the column that it equates with the key has the same values. */
-  private static List<ProbedRead> ofSides(PlanNode.Join join, Expression key) {
+  private static List<ProbedRead> ofSides(PlanNode.Join join, Expression key, boolean stored) {
     boolean inner = join.kind() == Join.Kind.INNER && join.strictness() == Join.Strictness.ALL;
     boolean left = gives(join.left().columns(), key, join);
     PlanNode own = left ? join.left() : join.right();
     PlanNode other = left ? join.right() : join.left();
     if (!(inner || join.kind() == (left ? Join.Kind.LEFT : Join.Kind.RIGHT))
+        || stored && join.kind() == Join.Kind.RIGHT
         || !(left || gives(own.columns(), key, join))) {
       return List.of();
     }
-    List<ProbedRead> reads = new ArrayList<>(of(own, key));
-    if ((inner || join.strictness() == Join.Strictness.SEMI) && key instanceof Identifier column) {
+    List<ProbedRead> reads = new ArrayList<>(of(own, key, stored));
+    if (!stored
+        && (inner || join.strictness() == Join.Strictness.SEMI)
+        && key instanceof Identifier column) {
       for (Expression condition : join.conditions()) {
         if (condition instanceof FunctionCall call
             && call.name().equals("equals")
@@ -159,13 +167,18 @@ public record ProbedRead(PlanNode.Read read, Expression key) {
     return Estimates.unfiltered(side);
   }
 
+  /** The same by the figures for rows that may be stored; 0 if the side has no condition. */
+  public static double guessedRowsWithoutConditions(PlanNode side) {
+    return Plans.has(side, ProbedRead::hasCondition) ? GuessedRows.unfiltered(side) : 0;
+  }
+
+  private static boolean hasCondition(PlanNode node) {
+    return node instanceof PlanNode.Filter
+        || node instanceof PlanNode.Read read && read.condition().isPresent();
+  }
+
   /** Whether a side of a join has a filter. */
   public static boolean isFiltered(PlanNode side) {
-    return Plans.has(
-        side,
-        node ->
-            node instanceof PlanNode.Filter
-                || node instanceof PlanNode.Limit
-                || node instanceof PlanNode.Read read && read.condition().isPresent());
+    return Plans.has(side, node -> hasCondition(node) || node instanceof PlanNode.Limit);
   }
 }

@@ -221,6 +221,48 @@ class EstimatedPlansTest {
     assertThat(text("SELECT v < 15000000 FROM cubed FINAL WHERE p = 0")).isEqualTo("1");
   }
 
+  /** The tests that call this expect the sums that the build of 55c963616 gives. */
+  private String sumOfKept(String query) throws IOException {
+    session.update(
+        "CREATE OR REPLACE TABLE kept ENGINE = ReplacingMergeTree ORDER BY x % 7 AS " + query);
+    return text("SELECT sum(x) FROM kept FINAL");
+  }
+
+  @Test
+  void anInsertOfASpilledJoinOfWideKeysKeepsTheSameRows() throws IOException {
+    String query =
+        "SELECT b.id AS x FROM days d JOIN buyers b ON toUInt64(d.id) = toInt64(b.id) SETTINGS max_bytes_before_external_join = 100000";
+    assertThat(sumOfKept(query)).isEqualTo("81025");
+  }
+
+  @Test
+  void anInsertOfASpilledJoinBelowAnotherKeepsTheSameRows() throws IOException {
+    String query =
+        "SELECT d.id AS x FROM sales RIGHT JOIN days d ON bill = d.id JOIN buyers b ON b.id = d.id WHERE name LIKE '%77' SETTINGS max_bytes_before_external_join = 100000";
+    assertThat(sumOfKept(query)).isEqualTo("36939");
+  }
+
+  @Test
+  void anInsertOfGroupsOverAnEmptyBranchKeepsTheSameRows() throws IOException {
+    String query =
+        "SELECT x FROM (SELECT id AS x FROM days WHERE 0 UNION ALL SELECT bill * 10 + cents FROM sales) GROUP BY x";
+    assertThat(sumOfKept(query)).isEqualTo("927465");
+  }
+
+  @Test
+  void anInsertOfGroupsBelowAJoinKeepsTheSameRows() throws IOException {
+    String query =
+        "SELECT x FROM (SELECT toInt32(item * 9 + cents) AS x FROM sales GROUP BY x) a JOIN buyers ON id = x WHERE name LIKE '%7%'";
+    assertThat(sumOfKept(query)).isEqualTo("81165");
+  }
+
+  @Test
+  void anInsertOfGroupsOfARepeatedWindowKeepsTheSameRows() throws IOException {
+    String query =
+        "WITH w AS (SELECT bill * 10 + row_number() OVER (PARTITION BY item) AS x FROM sales) SELECT min(x) AS x FROM w UNION ALL SELECT x FROM w GROUP BY x";
+    assertThat(sumOfKept(query)).isEqualTo("521801");
+  }
+
   @Test
   void inSparesAReadTheRowsForWhichItWouldFail() throws IOException {
     String in = " WHERE k IN (SELECT item FROM sales)";
