@@ -87,6 +87,9 @@ public enum Threshold {
   /** Passing over rows of a granule costs as much as decoding so many. */
   SCAN_SKIPPED_ROWS(256, 1, 8),
 
+  /** So many rows are read without analysing a condition that no index knows. */
+  SCAN_UNANALYSED_ROWS(1 << 17, 0, 512),
+
   /** The rows of more parts are sorted, because a merge opens them all at once. */
   SCAN_MERGED_PARTS(128, 1, 3),
 

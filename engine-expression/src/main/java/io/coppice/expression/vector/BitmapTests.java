@@ -1,6 +1,9 @@
 package io.coppice.expression.vector;
 
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.bytes.Memory;
 import io.coppice.base.table.LongSet;
+import java.util.Arrays;
 
 /**
  * Narrows a selection to the rows whose integers are in a bitmap, as {@link NumberTests} does for a
@@ -16,7 +19,7 @@ public final class BitmapTests {
    */
   public static int select(
       NumberBuffer numbers, LongSet.Bitmap members, boolean others, int[] rows, int count) {
-    Bounds bounds = numbers.notedBounds();
+    Bounds bounds = members.bit(0) == 0 ? numbers.notedBoundsWithoutZero() : numbers.notedBounds();
     long last = members.first() + members.count() - 1;
     if (bounds != null && (bounds.max() < members.first() || bounds.min() > last)) {
       return others ? count : 0;
@@ -29,60 +32,78 @@ public final class BitmapTests {
         || low > min + (1L << 32) - members.count()) {
       return -1;
     }
-    int mask = (int) numbers.mask();
-    int flip = others ? 1 : 0;
-    if (numbers.ints != null) {
-      return select(numbers.ints, members, (int) low, flip, rows, count);
-    } else if (numbers.shorts != null) {
-      return select(numbers.shorts, mask, members, (int) low, flip, rows, count);
+    if (numbers.ints == null && numbers.shorts == null && numbers.bytes == null) {
+      return -1;
     }
-    return numbers.bytes == null
-        ? -1
-        : select(numbers.bytes, mask, members, (int) low, flip, rows, count);
+    // One loop for both steps takes twice as long, because each write waits for the last lookup.
+    NumberBuffer tested = count == numbers.size ? numbers : NumberPicks.of(numbers, rows, count);
+    byte[] flags = Heap.bytes((count + Long.SIZE - 1) & -Long.SIZE);
+    int mask = (int) numbers.mask();
+    if (tested.ints != null) {
+      flag(tested.ints, (int) low, members, flags, count);
+    } else if (tested.shorts != null) {
+      flag(tested.shorts, mask, (int) low, members, flags, count);
+    } else {
+      flag(tested.bytes, mask, (int) low, members, flags, count);
+    }
+    Arrays.fill(flags, count, flags.length, (byte) (others ? 1 : 0));
+    return keep(flags, others ? -1 : 0, rows);
   }
 
-  /** The bit at an index without a sign. The bitmap has a 0 after its last bit. */
+  /**
+   * The bit at an index without a sign. The bitmap has a 0 after its last bit. The highest bits of
+   * the size and the index are inverted.
+   */
   private static int bit(long[] bits, int size, int index) {
-    int at = Math.min(index + Integer.MIN_VALUE, size + Integer.MIN_VALUE) + Integer.MIN_VALUE;
+    int at = Math.min(index, size) + Integer.MIN_VALUE;
     return (int) (bits[at >>> 6] >>> at) & 1;
   }
 
-  private static int select(
-      byte[] values, int mask, LongSet.Bitmap members, int low, int flip, int[] rows, int count) {
-    long[] bits = members.bits();
-    int size = (int) members.count();
+  private static int keep(byte[] flags, long flip, int[] rows) {
     int kept = 0;
-    for (int i = 0; i < count; i++) {
-      int row = rows[i];
-      rows[kept] = row;
-      kept += bit(bits, size, (values[row] & mask) - low) ^ flip;
+    for (int first = 0; first < flags.length; first += Long.SIZE) {
+      for (long word = word(flags, first) ^ flip; word != 0; word &= word - 1) {
+        rows[kept++] = rows[first + Long.numberOfTrailingZeros(word)];
+      }
     }
     return kept;
   }
 
-  private static int select(
-      short[] values, int mask, LongSet.Bitmap members, int low, int flip, int[] rows, int count) {
-    long[] bits = members.bits();
-    int size = (int) members.count();
-    int kept = 0;
-    for (int i = 0; i < count; i++) {
-      int row = rows[i];
-      rows[kept] = row;
-      kept += bit(bits, size, (values[row] & mask) - low) ^ flip;
+  /** The 64 flags from one on as bits. */
+  private static long word(byte[] flags, int from) {
+    long word = 0;
+    for (int i = 0; i < Long.SIZE; i += 8) {
+      word |= (Memory.getLong(flags, from + i) * 0x0102040810204080L >>> 56) << i;
     }
-    return kept;
+    return word;
   }
 
-  private static int select(
-      int[] values, LongSet.Bitmap members, int low, int flip, int[] rows, int count) {
+  private static void flag(
+      byte[] values, int mask, int low, LongSet.Bitmap members, byte[] to, int count) {
     long[] bits = members.bits();
-    int size = (int) members.count();
-    int kept = 0;
+    int first = low + Integer.MIN_VALUE;
+    int size = (int) members.count() + Integer.MIN_VALUE;
     for (int i = 0; i < count; i++) {
-      int row = rows[i];
-      rows[kept] = row;
-      kept += bit(bits, size, values[row] - low) ^ flip;
+      to[i] = (byte) bit(bits, size, (values[i] & mask) - first);
     }
-    return kept;
+  }
+
+  private static void flag(
+      short[] values, int mask, int low, LongSet.Bitmap members, byte[] to, int count) {
+    long[] bits = members.bits();
+    int first = low + Integer.MIN_VALUE;
+    int size = (int) members.count() + Integer.MIN_VALUE;
+    for (int i = 0; i < count; i++) {
+      to[i] = (byte) bit(bits, size, (values[i] & mask) - first);
+    }
+  }
+
+  private static void flag(int[] values, int low, LongSet.Bitmap members, byte[] to, int count) {
+    long[] bits = members.bits();
+    int first = low + Integer.MIN_VALUE;
+    int size = (int) members.count() + Integer.MIN_VALUE;
+    for (int i = 0; i < count; i++) {
+      to[i] = (byte) bit(bits, size, values[i] - first);
+    }
   }
 }

@@ -35,7 +35,11 @@ public final class Compactor {
       Values kept = ScratchArrays.unlent(() -> copy(numbers));
       return new CompactColumn(null, new CodedValues(kept, coded.codes()));
     }
-    return of(column.values(type));
+    CompactColumn compact = of(column.values(type));
+    if (compact.values() instanceof Values.Longs numbers && numbers.nulls() != null) {
+      numbers.buffer().noteBoundsWithoutZero();
+    }
+    return compact;
   }
 
   /** A copy of values that are no constant. */

@@ -47,6 +47,9 @@ public final class NumberBuffer {
   /** Null until they are known. Threads that race here compute equal ones. */
   private Bounds bounds;
 
+  /** The bounds of the integers other than 0, which is the value under a NULL; mostly null. */
+  private Bounds withoutZero;
+
   private NumberBuffer(int layout, int size, long base, Object array) {
     this.layout = layout;
     this.size = size;
@@ -241,6 +244,28 @@ public final class NumberBuffer {
   /** The bounds that were noted or computed; null if there are none. */
   Bounds notedBounds() {
     return bounds;
+  }
+
+  /** As {@link #notedBounds}, but rows that are 0 may lie outside. */
+  Bounds notedBoundsWithoutZero() {
+    return withoutZero != null ? withoutZero : bounds;
+  }
+
+  /** Finds the least integer after 0, in a buffer that no longer changes. */
+  void noteBoundsWithoutZero() {
+    if (bounds().min() != 0 || bounds.max() == 0) {
+      return;
+    }
+    long[] block = new long[Math.min(size, 512)];
+    long least = bounds.max();
+    for (int first = 0; first < size && least > bounds.max() / 2; first += block.length) {
+      int count = Math.min(block.length, size - first);
+      read(first, block, count);
+      for (int i = 0; i < count; i++) {
+        least = Math.min(least - 1, (block[i] - 1) & Long.MAX_VALUE) + 1;
+      }
+    }
+    withoutZero = least > bounds.max() / 2 ? new Bounds(least, bounds.max()) : null;
   }
 
   /** As {@link #within}, before the rows are written. Null stands for unknown bounds. */

@@ -81,7 +81,14 @@ public final class NumberTests {
    * @param span not negative, or -1 for all numbers
    */
   private static int outsideOfAll(NumberBuffer numbers, long from, long span) {
-    Bounds bounds = numbers.knownBounds();
+    Bounds others = numbers.notedBoundsWithoutZero();
+    int ofOthers = others == null ? -1 : outsideOfAll(others, from, span);
+    return ofOthers == outside(-from, span)
+        ? ofOthers
+        : outsideOfAll(numbers.knownBounds(), from, span);
+  }
+
+  private static int outsideOfAll(Bounds bounds, long from, long span) {
     long first = bounds.min() - from;
     long last = bounds.max() - from;
     if (span == -1) {

@@ -546,7 +546,8 @@ final class GranuleReader implements AutoCloseable {
     if (!rows.equals(filter.orElseThrow())) {
       return new SelectorOrder(rows.selectors());
     }
-    learned = learned != null ? learned : new SelectorOrder(rows.selectors());
+    learned =
+        learned != null ? learned : new SelectorOrder(rows.selectors()).fittedTo(batch.part.part());
     for (int i = 0; learned.movableCount() > 1 && i < learned.movableCount(); i++) {
       ColumnPlan plan = plans.get(learned.get(i).columns().iterator().next());
       if (!batch.isAsStored(plan) || !batch.isUnconverted(plan)) {

@@ -55,7 +55,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.util.OversizedAllocationException;
@@ -1207,17 +1206,30 @@ public final class LoadedPart {
 
   /** The size of the content of a column's files; 0 if checksums.txt does not tell it. */
   long uncompressedBytes(String column) {
+    return columnBytes(column, false);
+  }
+
+  /** The size of a column's files; 0 if checksums.txt does not tell it. */
+  long compressedBytes(String column) {
+    return columnBytes(column, true);
+  }
+
+  private long columnBytes(String column, boolean compressed) {
     if (compact()
         || checksums.isEmpty()
         || !holds(column)
         || !stored(column).storedName().equals(column)) {
       return 0;
     }
-    return streams(column).stream()
-        .flatMap(stream -> fileOf(stream).stream())
-        .flatMap(stem -> Stream.ofNullable(checksums.get().files().get(stem + ".bin")))
-        .flatMap(entry -> entry.content().stream())
-        .mapToLong(ChecksumsFile.Content::sizeBytes)
-        .sum();
+    long sizeBytes = 0;
+    for (var stream : streams(column)) {
+      Optional<String> stem = fileOf(stream);
+      ChecksumsFile.Entry file =
+          stem.isEmpty() ? null : checksums.get().files().get(stem.get() + ".bin");
+      if (file != null && file.content().isPresent()) {
+        sizeBytes += compressed ? file.sizeBytes() : file.content().get().sizeBytes();
+      }
+    }
+    return sizeBytes;
   }
 }

@@ -5,6 +5,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
@@ -199,6 +200,27 @@ final class PartPruning implements Pruning {
             .map(all -> FilterSimplifier.simplify(new Predicate.Not(all), binder))
             .map(failing -> new KeyCondition(failing, primarySpace, binder))
             .filter(KeyCondition::byRanges);
+  }
+
+  /** False if a condition names only plain columns that are in no key and no index. */
+  static boolean mayKnow(TableDefinition table, Expression condition) {
+    TableDependencies dependencies = TableDependencies.of(table);
+    Set<String> indexed = new HashSet<>();
+    table.primaryKey().forEach(key -> indexed.addAll(dependencies.inputs(key)));
+    table.partitionKey().forEach(key -> indexed.addAll(dependencies.inputs(key)));
+    table.indexes().forEach(index -> indexed.addAll(dependencies.inputs(index.expression())));
+    Set<String> names = new HashSet<>();
+    condition.collectNames(names);
+    return names.isEmpty()
+        || hasHint(condition)
+        || !TableKeySpaces.of(table).stored().keySet().containsAll(names)
+        || names.stream().anyMatch(indexed::contains);
+  }
+
+  /** Only the analysis applies {@code indexHint}. */
+  private static boolean hasHint(Expression condition) {
+    return condition instanceof FunctionCall call && call.name().equalsIgnoreCase("indexHint")
+        || condition.children().stream().anyMatch(PartPruning::hasHint);
   }
 
   /** See {@link Scan#partitionTest}. */

@@ -1,11 +1,13 @@
 package io.coppice.parts.scan;
 
 import io.coppice.base.check.Internal;
+import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.statement.Column.DefaultKind;
@@ -568,6 +570,21 @@ public final class Scan {
   }
 
   /** Whether the report must describe each index. */
+  /**
+   * Of a condition that no index knows, the analysis can only find that it never holds. A small
+   * table is read sooner.
+   */
+  private boolean isWorthAnalysing(Expression condition) {
+    long rowCount = 0;
+    for (LoadedPart part : wishes.parts) {
+      rowCount += Math.max(part.rowCount(), Threshold.CACHE_SEGMENT_ROWS.size());
+      if (part.remote() || Threshold.SCAN_UNANALYSED_ROWS.isExceededBy(rowCount)) {
+        return true;
+      }
+    }
+    return describesIndexes() || PartPruning.mayKnow(wishes.table.orElseThrow(), condition);
+  }
+
   private boolean describesIndexes() {
     return wishes.explaining || observerOfChoice().isPresent();
   }
@@ -925,13 +942,14 @@ public final class Scan {
                   .filter(any -> wishes.pruning && usual)
                   .flatMap(any -> utc ? Optional.of(condition) : planner.inUtc(condition));
       Optional<Expression> indexed = filter.flatMap(forIndexes);
+      boolean analyses = indexed.filter(this::isWorthAnalysing).isPresent();
       Pruning choice =
           indexed.isPresent()
               ? planner.pruning(
-                  indexed.get(),
+                  analyses ? indexed.get() : Literal.IntegerLiteral.of(1),
                   wishes.skipIndexes,
                   wishes.marks,
-                  new PartPruning.Asking(describesIndexes(), wishes.counting && utc),
+                  new PartPruning.Asking(describesIndexes(), analyses && wishes.counting && utc),
                   child)
               : Pruning.NONE;
       Optional<Expression> ofKey = wishes.keyFilter.map(now::fixed).flatMap(forIndexes);

@@ -53,6 +53,14 @@ public final class Analysis implements AutoCloseable {
     return new Analysis(shared);
   }
 
+  /** As {@link #ofSubquery}, for one whose plan may become a part of this query's. */
+  Analysis ofJoinedSubquery() {
+    useValues(); // they decide between a join and a set
+    Analysis joined = ofSubquery();
+    joined.lookups = lookups;
+    return joined;
+  }
+
   SharedResults shared() {
     return shared;
   }

@@ -23,6 +23,9 @@ import java.util.Optional;
 
 /** The correlated subqueries of one SELECT. Each becomes a column, which a join adds. */
 final class Correlations {
+  /** No column of a subquery has an unpaired surrogate in its name. */
+  private static final String OUTER = "outer\uD800";
+
   private final Context context;
   private final QueryPlanner planner;
   private final Analysis analysis;
@@ -44,6 +47,11 @@ final class Correlations {
     this.scope = scope;
   }
 
+  /** Whether a resolved name stands for a value of the outer row. */
+  static boolean isOuterValue(Expression resolved) {
+    return resolved instanceof Identifier column && column.name().startsWith(OUTER);
+  }
+
   /** The column of a subquery that has been added. */
   Optional<Expression> known(Use use) {
     return Optional.ofNullable(all.get(use)).map(CorrelatedSubquery::column);
@@ -63,6 +71,7 @@ final class Correlations {
                         column ->
                             (column + " ").startsWith(prefix + " ")
                                 || column.startsWith(prefix + ":")));
+    analysis.useValues();
     Map<Expression, Expression> values = new LinkedHashMap<>();
     OuterNames collecting =
         (identifier, isTable) ->
@@ -73,8 +82,7 @@ final class Correlations {
                       if (AggregatePlan.in(value) || WindowAnalyzer.in(value)) {
                         throw OuterNames.refused("with an aggregate of the outer query");
                       }
-                      // No column of the subquery has an unpaired surrogate in its name.
-                      Identifier standIn = Identifier.of("outer\uD800" + identifier.name());
+                      Identifier standIn = Identifier.of(OUTER + identifier.name());
                       values.put(standIn, value);
                       return standIn;
                     });

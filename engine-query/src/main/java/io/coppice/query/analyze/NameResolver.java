@@ -299,17 +299,22 @@ public final class NameResolver {
   }
 
   private Expression subquery(Subquery subquery) {
-    subqueries.dependOnStatement();
     Correlations.Use use = new Correlations.Use(subqueries.scope(), Optional.empty());
     Optional<Expression> known = correlations.flatMap(all -> all.known(use));
     if (known.isPresent()) {
       return known.get();
     }
+    boolean isJoined = false;
     try {
       return subquery.exists() ? subqueries.exists(subquery) : subqueries.scalar(subquery);
     } catch (OuterNames.Correlated e) {
       if (subqueries.isRewritten()) {
         throw e; // the query is planned again, to run on this server
+      }
+      isJoined = true;
+    } finally {
+      if (!isJoined) {
+        subqueries.dependOnStatement();
       }
     }
     return correlated(subquery, use);
@@ -947,7 +952,6 @@ public final class NameResolver {
 
   /** See {@link Subqueries#analysedAhead}. */
   Optional<PlanNode> analysedAhead(Subquery subquery) {
-    subqueries.dependOnStatement();
     return scoped(subquery, () -> subqueries.analysedAhead(subquery));
   }
 
@@ -1098,8 +1102,13 @@ public final class NameResolver {
     }
     Optional<Expression> around = nested(parts);
     if (around.isEmpty()) {
-      subqueries.dependOnStatement();
-      around = outer.resolve(identifier, false).or(() -> byAlias(identifier).map(this::unbound));
+      try {
+        around = outer.resolve(identifier, false).or(() -> byAlias(identifier).map(this::unbound));
+      } finally {
+        if (around.filter(Correlations::isOuterValue).isEmpty()) {
+          subqueries.dependOnStatement();
+        }
+      }
     }
     if (around.isPresent()) {
       return around.get();

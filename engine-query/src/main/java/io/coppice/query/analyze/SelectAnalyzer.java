@@ -347,6 +347,7 @@ final class SelectAnalyzer {
       throws IOException {
     Relation from = from();
     subqueries = analysis.own(new Subqueries(context, planner).over(from));
+    analysis.lookups().ifPresent(lookups -> lookups.analysed(subqueries));
     scope = select.joins().isEmpty() ? from : new JoinedRelation(from);
     names = new NameResolver(scope, subqueries);
     names.inside(planner.outer());

@@ -461,7 +461,7 @@ public final class Subqueries implements AutoCloseable {
         || done.keySet().stream().anyMatch(one -> one.getKey().children().contains(subquery))) {
       return Optional.empty();
     }
-    Analysis inner = owner.get().ofSubquery();
+    Analysis inner = owner.get().ofJoinedSubquery();
     owner.get().hold(inner);
     try {
       PlanNode plan = planner().analyze((Query.Body) subquery.body(), inner);

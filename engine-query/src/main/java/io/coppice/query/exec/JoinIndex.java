@@ -86,8 +86,17 @@ final class JoinIndex {
     if (!keys.exact() || !buildBitmap(words)) {
       buildTables(words);
     }
-    // A row that is in no chain keeps its 0, and chains ascend.
-    this.unique = Arrays.stream(next).allMatch(following -> following <= 0);
+    this.unique = !hasChain(next);
+  }
+
+  /** A row that is in no chain keeps its 0, and chains ascend. */
+  private static boolean hasChain(int[] next) {
+    for (int following : next) {
+      if (following > 0) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Whether each chain has one row. */

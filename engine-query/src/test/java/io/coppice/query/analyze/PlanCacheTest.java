@@ -194,10 +194,28 @@ class PlanCacheTest {
             "currentUser()",
             "(SELECT rand())",
             "k IN (SELECT rand())",
+            "(SELECT max(v) FROM t)",
+            "EXISTS (SELECT 1 FROM t AS u WHERE u.k = t.v AND u.v < toUInt32(now()))",
+            "EXISTS (SELECT 1 FROM t AS u WHERE u.k = t.v AND u.v < (SELECT max(k) FROM t))",
+            "EXISTS (SELECT 1 FROM t AS u WHERE u.k = t.v AND u.v IN (SELECT k FROM t))",
             "arrayJoin([1, 2])")) {
       String query = "SELECT " + item + " FROM t";
       assertThat(hitsOf(query) + hitsOf(query)).as(item).isZero();
     }
+  }
+
+  @Test
+  void aSubqueryThatIsJoinedIsKeptAndReadsThePresentRows() throws IOException {
+    sql("CREATE TABLE u ENGINE = MergeTree ORDER BY k AS SELECT * FROM t WHERE k < 300");
+    String query = "SELECT count() FROM t WHERE EXISTS (SELECT 1 FROM u WHERE u.k = t.v)";
+    assertThat(sql(query)).isEqualTo("150");
+    sql("INSERT INTO u VALUES (500, 0)");
+    assertThat(hitsOf(query)).isOne();
+    assertThat(sql(query)).isEqualTo("151");
+    sql("CREATE USER ann IDENTIFIED WITH plaintext_password BY 'secret'");
+    sql("GRANT SELECT ON t TO ann");
+    session = Session.of(engine, "ann", "secret");
+    assertRefused(query, ErrorCode.ACCESS_DENIED);
   }
 
   @Test
