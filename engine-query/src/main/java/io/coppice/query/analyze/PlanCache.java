@@ -34,7 +34,7 @@ final class PlanCache {
    * Of two such bounds the rule uses the smaller, and the plan does not show which, so neither becomes a parameter.
    * A plan has no parameters if a value has emptied a branch or made an outer join an inner one.
    */
-  private static final long MAX_BYTES = Math.min(16L << 20, Heap.budgetBytes() / 64);
+  private static final long MAX_BYTES = Math.min(32L << 20, Heap.budgetBytes() / 64);
   private static final long MAX_ENTRY_BYTES = MAX_BYTES / 8;
   private static final int ENTRY_BYTES = 4096;
 

@@ -9,19 +9,23 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.rewrite.QueryRewriter;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.query.analyze.KnownColumns;
 import io.coppice.query.context.Context;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** What the binders of one statement share. */
 final class Binding {
   private static final long MAX_NODES = 2_000_000;
+  private static final long NODE_BYTES = 256;
 
   /** A translation is up to three times as deep as what was written. */
   private static final int MAX_DEPTH = Expression.MAX_DEPTH / 3;
@@ -40,6 +44,9 @@ final class Binding {
   /** How often a subquery has used a column of an outer query. */
   int correlations;
 
+  private final List<Translations.Fact> facts = new ArrayList<>();
+  private boolean repeatable = true;
+  private long columnCount;
   private int nameCount;
   private int depth;
 
@@ -56,7 +63,44 @@ final class Binding {
     this.containers = new NullContainers(calls);
   }
 
+  /** The statement, for a use that {@link #ask} cannot repeat. */
   Context context() {
+    repeatable = false;
+    return statement();
+  }
+
+  /**
+   * Asks the statement, and notes the answer.
+   *
+   * @param question captures no binder, because it is kept
+   */
+  <T> T ask(Function<Context, T> question) {
+    T answer = question.apply(statement());
+    facts.add(new Translations.Fact(question, answer));
+    return answer;
+  }
+
+  /** All that was asked; empty if the translation has depended on more. */
+  Optional<List<Translations.Fact>> facts() {
+    return repeatable && calls.areRepeatable() ? Optional.of(List.copyOf(facts)) : Optional.empty();
+  }
+
+  /** The columns of a table or a table function. */
+  KnownColumns.Typed columns(Select.Source source) {
+    KnownColumns.Typed columns =
+        source instanceof Select.Source.Table
+            ? ask(statement -> KnownColumns.typed(statement, source))
+            : KnownColumns.typed(context(), source);
+    columnCount += columns.types().size();
+    return columns;
+  }
+
+  /** About the heap that the translation and its facts take. */
+  long sizeBytes() {
+    return NODE_BYTES * (columnCount + sizes.size() + nameCount + facts.size());
+  }
+
+  private Context statement() {
     return context.orElseThrow(
         () ->
             Refusals.unsupported(
@@ -69,11 +113,15 @@ final class Binding {
   }
 
   TableName table(TableName written) {
-    List<String> ofSession = new ArrayList<>(context().scope().temporary().names());
-    context().inputs().keySet().stream()
+    return ask(statement -> table(statement, written));
+  }
+
+  private static TableName table(Context context, TableName written) {
+    List<String> ofSession = new ArrayList<>(context.scope().temporary().names());
+    context.inputs().keySet().stream()
         .filter(name -> !ofSession.contains(name))
         .forEach(ofSession::add);
-    return Names.table(context().engine(), context().database(), ofSession, written);
+    return Names.table(context.engine(), context.database(), ofSession, written);
   }
 
   /** Translates one level of an expression, within the limits on depth and size. */
@@ -117,7 +165,7 @@ final class Binding {
       }.query((Query.Body) subquery.body(), NameScope.of(source -> Optional.empty()));
     }
     expression.children().forEach(child -> size[0] += size(child));
-    Heap.taking(256);
+    Heap.taking(NODE_BYTES);
     sizes.put(expression, size[0]);
     return size[0];
   }

@@ -1,6 +1,7 @@
 package io.coppice.query.standard;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.FunctionRegistry;
 import io.coppice.expression.compile.ValueChecks;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -42,9 +43,15 @@ final class Calls {
           "divide");
 
   private final Surroundings surroundings;
+  private boolean repeatable = true;
 
   Calls(Surroundings surroundings) {
     this.surroundings = surroundings;
+  }
+
+  /** False after a call whose type may come from a dictionary, an SQL function or the clock. */
+  boolean areRepeatable() {
+    return repeatable;
   }
 
   ZoneId zone() {
@@ -146,6 +153,10 @@ final class Calls {
     ExpressionCompiler compiler = ExpressionCompiler.of(columns).in(surroundings);
     boolean ofRows = AggregatePlan.aggregates(probe) || function.equals("arrayJoin");
     DataType type = ofRows ? ofRows(probe, compiler) : compiler.typeOf(probe);
+    repeatable &=
+        ofRows
+            || FunctionRegistry.instance().find(ExpressionCompiler.canonicalName(function)) != null
+                && ExpressionCompiler.deterministic(function);
     return new Value(
         new FunctionCall(
             function,

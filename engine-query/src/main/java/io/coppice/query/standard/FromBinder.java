@@ -17,6 +17,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.query.analyze.KnownColumns;
 import io.coppice.query.analyze.TableFilters;
+import io.coppice.query.context.Context;
 import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -82,7 +83,7 @@ final class FromBinder {
     }
     TableName table = binding.table(name);
     if (table.database().isEmpty()
-        && binding.context().inputs().containsKey(table.table())
+        && binding.ask(context -> context.inputs().containsKey(table.table()))
         && binding.context().inputs().get(table.table()).objects().isEmpty()) {
       throw Refusals.unsupported("an input that is a stream");
     }
@@ -92,7 +93,7 @@ final class FromBinder {
         written
             .alias()
             .map(alias -> List.of(List.of(alias)))
-            .orElse(Scope.qualifiers(table.in(binding.context().database()))),
+            .orElse(Scope.qualifiers(table.in(binding.ask(Context::database)))),
         written.alias());
   }
 
@@ -131,11 +132,13 @@ final class FromBinder {
       Select.Source source, String name, List<List<String>> qualifiers, Optional<String> written) {
     String alias = binding.fresh(written.orElse(name));
     if (written.isPresent()
-        && !TableFilters.of(binding.context(), source.as(written.get()))
-            .equals(TableFilters.of(binding.context(), source))) {
+        && !binding.ask(
+            context ->
+                TableFilters.of(context, source.as(written.get()))
+                    .equals(TableFilters.of(context, source)))) {
       throw Refusals.unsupported("a filter of additional_table_filters for an alias");
     }
-    KnownColumns.Typed columns = KnownColumns.typed(binding.context(), source);
+    KnownColumns.Typed columns = binding.columns(source);
     Map<String, DataType> hidden = new LinkedHashMap<>(columns.types());
     List<Field> fields = new ArrayList<>();
     for (OutputColumn column : columns.visible()) {

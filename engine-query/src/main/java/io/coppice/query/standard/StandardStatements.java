@@ -185,7 +185,10 @@ public final class StandardStatements {
     RowChanges rows = new RowChanges(binding);
     if (statement instanceof Query query) {
       return new Query(
-          result(binding, query.body()), query.outfile(), query.settings(), query.format());
+          Translations.of(context, query.body()),
+          query.outfile(),
+          query.settings(),
+          query.format());
     } else if (statement instanceof Insert insert) {
       return rows.insert(insert);
     } else if (statement instanceof UpdateRows update) {

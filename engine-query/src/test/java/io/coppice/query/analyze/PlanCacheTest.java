@@ -219,6 +219,27 @@ class PlanCacheTest {
   }
 
   @Test
+  void aRepeatedStandardQueryFollowsEachChange() throws IOException {
+    String query = "SELECT * FROM T WHERE k = 1";
+    sql("SET standard_sql = 1");
+    assertEachRun(query, "1\t2");
+    sql("ALTER TABLE t ADD COLUMN w INTEGER DEFAULT 7");
+    assertEachRun(query, "1\t2\t7");
+    sql("CREATE TEMPORARY TABLE T AS SELECT 1 AS k");
+    assertEachRun(query, "1");
+    sql("CREATE USER ann IDENTIFIED WITH plaintext_password BY 'secret'");
+    session = Session.of(engine, "ann", "secret");
+    sql("SET standard_sql = 1");
+    assertRefused(query, ErrorCode.ACCESS_DENIED);
+  }
+
+  private void assertEachRun(String query, String expected) throws IOException {
+    for (int run = 0; run < 4; run++) {
+      assertThat(sql(query)).isEqualTo(expected);
+    }
+  }
+
+  @Test
   void aKeptPlanDoesNotPassALowerLimitOnElements() throws IOException {
     String query = "SELECT k + v FROM t WHERE k = 1 AND v = 2";
     assertThat(hitsOf(query) + hitsOf(query)).isOne();
