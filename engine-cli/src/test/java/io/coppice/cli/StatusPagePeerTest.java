@@ -50,6 +50,11 @@ class StatusPagePeerTest {
             .allMatch(line -> line.matches(".*ERR_INCOMPLETE_CHUNKED_ENCODING .*query_id=ui-.*"))
             .hasSizeLessThanOrEqualTo(2);
         showsErrorsAtTheirPosition();
+        browser.run(
+            "await page.fill('[name=user]', 'default'); await page.keyboard.press('Enter')");
+        keepsTotalsApartFromRows();
+        showsALateErrorWithoutItsFrame();
+        runsSeveralStatements();
       } finally {
         servers.forEach(CoppiceServer::close);
       }
@@ -230,6 +235,60 @@ class StatusPagePeerTest {
             browser.run(
                 "return errors.filter(e => !e.startsWith('Failed to load resource')).join()"))
         .isEmpty();
+  }
+
+  private String cells() throws IOException {
+    return browser.run("return (await page.locator('#output td').allTextContents()).join('|')");
+  }
+
+  /** Regression: the totals and the empty line before them counted as rows. */
+  private void keepsTotalsApartFromRows() throws IOException {
+    run(
+        "SELECT repeat('a', count() - 1) AS s FROM numbers(3) GROUP BY number % 2 WITH TOTALS ORDER BY s");
+    sees("#state", "2 rows in");
+    sees("#output th", "Totals");
+    assertThat(cells()).isEqualTo("|a|aa");
+    run("SELECT number FROM numbers(3) SETTINGS extremes = 1");
+    sees("#state", "3 rows in");
+    assertThat(cells()).isEqualTo("0|1|2|0|2");
+  }
+
+  /** Regression: the lines around the error showed as rows, and in the message. */
+  private void showsALateErrorWithoutItsFrame() throws IOException {
+    for (String format : List.of("", " FORMAT CSV")) {
+      run(
+          "SELECT repeat('first ', 1000), throwIf(number = 399) FROM numbers(400) SETTINGS max_block_size = 100, max_threads = 1"
+              + format);
+      sees("#state", "Failed after");
+      assertThat(text("#output .error")).startsWith("Code: 395.").endsWith("_IS_NON_ZERO)");
+      assertThat(text("#output")).contains("first").doesNotContain("__exception__");
+    }
+  }
+
+  private void runsSeveralStatements() throws IOException {
+    run(
+        """
+        CREATE TABLE `a;b` (format String) ORDER BY format;  -- it's a comment;
+        INSERT INTO `a;b` VALUES ('1;\\';'), ('2'';');; /* ; /* ; */ ' */
+        INSERT INTO `a;b` FORMAT JSONEachRow {"format": "3\\";"};
+        INSERT INTO `a;b` SELECT format FROM (SELECT $x$4;'$x$ AS format);
+        INSERT INTO `a;b` FORMAT TSV
+        5; DROP TABLE `a;b`
+        """);
+    sees("#state", "Statement 5: Done");
+    run(
+        """
+        SELECT * FROM `a;b` ORDER BY 1; SET standard_sql = 1; SELECT '\\', '; SELECT 7';
+        SET standard_sql = 0; -- the end""");
+    sees("#state", "Statement 4: Done");
+    assertThat(cells()).isEqualTo("1;';|2';|3\";|4;'|5; DROP TABLE `a;b`|\\|; SELECT 7");
+    String failing = "SELECT 1;\nSELECT 2 FORM wrong; SELECT 3";
+    run(failing);
+    sees("#state", "Later statements were not run.");
+    assertThat(cells()).isEqualTo("1");
+    assertThat(browser.run("return page.$eval('textarea', editor => editor.selectionStart)"))
+        .isEqualTo(String.valueOf(failing.indexOf("wrong")));
+    screenshots("script");
   }
 
   /** Also checks that a narrow window has no horizontal scroll bar. */

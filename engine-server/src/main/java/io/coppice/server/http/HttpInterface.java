@@ -41,7 +41,7 @@ import org.eclipse.jetty.util.Callback;
  */
 public final class HttpInterface implements AutoCloseable {
   private static final List<String> METHODS = List.of("GET", "HEAD", "OPTIONS", "POST");
-  private static final Duration TIME_TO_DECOMPRESS = Duration.ofSeconds(10);
+  private static final Duration TIME_TO_REACH_ERROR = Duration.ofSeconds(10);
   private static final String OK = "Ok.\n";
 
   private final Engine engine;
@@ -258,13 +258,15 @@ public final class HttpInterface implements AutoCloseable {
 
   /**
    * Cuts the connection; Jetty does not log an EofException. Node's client drops what it has not
-   * yet decompressed when that happens, so it gets time to reach the error. It stops reading there.
+   * yet decompressed when that happens, and a browser what the SQL page has not yet read. So they
+   * get time to reach the error, and stop reading there.
    */
   private static void cut(Request request, Response response, Runnable cut) {
-    if (response.getHeaders().contains(HttpHeader.CONTENT_ENCODING)
-        && String.valueOf(request.getHeaders().get(HttpHeader.USER_AGENT))
-            .contains("clickhouse-js/")) {
-      request.getComponents().getScheduler().schedule(cut, TIME_TO_DECOMPRESS);
+    if (request.getHeaders().contains("X-Coppice-Page")
+        || response.getHeaders().contains(HttpHeader.CONTENT_ENCODING)
+            && String.valueOf(request.getHeaders().get(HttpHeader.USER_AGENT))
+                .contains("clickhouse-js/")) {
+      request.getComponents().getScheduler().schedule(cut, TIME_TO_REACH_ERROR);
     } else {
       cut.run();
     }

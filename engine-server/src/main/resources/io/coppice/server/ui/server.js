@@ -15,7 +15,7 @@ export async function logIn(user, password) {
 async function send(path, parameters, options, basic = JSON.parse(sessionStorage.getItem(KEY)).basic) {
   const response = await fetch(`${path}?${new URLSearchParams(parameters)}`, {
     ...options,
-    headers: { Authorization: `Basic ${basic}` },
+    headers: { Authorization: `Basic ${basic}`, ...options?.headers },
   });
   if (!response.ok) throw new Error((await response.text()).trim());
   return response;
@@ -23,7 +23,7 @@ async function send(path, parameters, options, basic = JSON.parse(sessionStorage
 
 export const data = async (route, parameters = {}) => (await send(`ui/${route}`, parameters)).json();
 
-export const post = (body, parameters, signal) => send('./', parameters, { method: 'POST', body, signal });
+export const post = (body, parameters, signal, headers) => send('./', parameters, { method: 'POST', body, signal, headers });
 
 /** The rows of a query as objects. Values are bound to its {name:Type}, in TSV's escapes. */
 export async function rows(sql, values) {

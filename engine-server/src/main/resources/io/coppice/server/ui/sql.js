@@ -1,7 +1,8 @@
 // The SQL editor: history, progress, cancelling, and errors at their position.
 
-import { bytes, count, counted, html } from './dom.js';
+import { bytes, count, counted, faint, html } from './dom.js';
 import { FORMAT, showResult } from './result.js';
+import { statements } from './script.js';
 import { poll, post, rows, user } from './server.js';
 
 const MAX_KEPT = 50;
@@ -21,7 +22,7 @@ export function sqlView(main) {
 }
 
 function create() {
-  const session = randomId();
+  const session = { session_id: randomId(), session_timeout: 3600 };
   const editor = html('textarea', { spellcheck: 'false', 'aria-label': 'SQL', placeholder: 'SELECT * FROM system.tables', keydown: key });
   const runButton = html('button', { id: 'run', click: run }, 'Run');
   const cancelButton = html('button', { id: 'cancel', class: 'plain', disabled: '', click: cancel }, 'Cancel');
@@ -54,42 +55,72 @@ function create() {
     running?.abort();
   }
 
+  /** Runs the statements in order, until one fails or is cancelled. */
   async function run() {
-    const start = editor.selectionStart < editor.selectionEnd ? editor.selectionStart : 0;
-    const sql = editor.value.slice(start, editor.selectionStart < editor.selectionEnd ? editor.selectionEnd : undefined);
-    if (running || !sql.trim()) return;
+    const from = editor.selectionStart < editor.selectionEnd ? editor.selectionStart : 0;
+    const text = editor.value.slice(from, editor.selectionStart < editor.selectionEnd ? editor.selectionEnd : undefined);
+    if (running || !text.trim()) return;
     running = new AbortController();
     runButton.disabled = true;
     cancelButton.disabled = false;
     output.replaceChildren();
+    remember(text);
+    let outcome = { text: 'There is no statement.', whole: true };
+    let number = 0;
+    try {
+      for await (const { sql, start } of statements(text, () => outcome.whole && isStandard())) {
+        if (!outcome.whole) {
+          outcome.text += ' Later statements were not run.';
+          break;
+        }
+        if (number > 0) output.append(faint(`Statement ${number}: ${outcome.text}`));
+        number++;
+        outcome = await runStatement(sql, from + start);
+      }
+    } catch (error) {
+      outcome.text = `${number > 0 ? outcome.text : ''} The rest was not run: ${error.message}`;
+    }
+    state.textContent = number > 1 ? `Statement ${number}: ${outcome.text}` : outcome.text;
+    running = undefined;
+    runButton.disabled = false;
+    cancelButton.disabled = true;
+  }
+
+  async function isStandard() {
+    const response = await post("SELECT toUInt8(getSetting('standard_sql')) FORMAT TSV", session, running.signal);
+    return (await response.text()).startsWith('1');
+  }
+
+  /** Resolves to a sentence on the outcome, and whether the statement ran to its end. */
+  async function runStatement(sql, start) {
+    const place = output.appendChild(html('div', { class: 'stack' }));
     state.textContent = 'Running…';
-    remember(sql);
     const id = randomId();
     const began = performance.now();
     const took = () => `${((performance.now() - began) / 1000).toFixed(3)} s`;
     const following = new AbortController();
     setTimeout(() => poll(500, following.signal, () => progress(id, following.signal)), 300);
-    let outcome;
-    let ended = false;
+    let text;
+    let whole = false;
     try {
-      const parameters = { query_id: id, session_id: session, session_timeout: 3600, default_format: FORMAT };
-      parameters.cancel_http_readonly_queries_on_client_close = 1;
-      const shown = await showResult(await post(sql, parameters, running.signal), output);
-      ended = shown.whole;
+      const parameters = { ...session, query_id: id, default_format: FORMAT, cancel_http_readonly_queries_on_client_close: 1 };
+      // With this header, the server leaves time to read a late error before it cuts the connection.
+      const shown = await showResult(await post(sql, parameters, running.signal, { 'X-Coppice-Page': 'sql' }), place);
+      whole = shown.whole;
       const what = shown.rows === undefined ? 'Done' : counted(shown.rows, 'row');
-      outcome = ended ? `${what} in ${took()}.` : `${what} shown; the rest was cancelled.`;
+      text = whole ? `${what} in ${took()}.` : `${what} shown; the rest was cancelled.`;
     } catch (error) {
       const cancelled = running.signal.aborted;
-      outcome = cancelled ? `Cancelled after ${took()}. A change that was already committed stays.` : `Failed after ${took()}.`;
-      if (!cancelled) output.prepend(failure(error.message, sql, start));
+      text = cancelled ? `Cancelled after ${took()}. A change that was already committed stays.` : `Failed after ${took()}.`;
+      if (!cancelled) place.prepend(failure(error.message, sql, start));
     }
     following.abort();
-    running.abort();
-    if (!ended) await kill(id).catch((error) => output.prepend(failure(`It may still be running: ${error.message}`, '', 0)));
-    state.textContent = outcome;
-    running = undefined;
-    runButton.disabled = false;
-    cancelButton.disabled = true;
+    if (!whole) {
+      running.abort();
+      await kill(id).catch((error) => place.prepend(failure(`It may still be running: ${error.message}`, '', 0)));
+    }
+    if (!place.hasChildNodes()) place.remove();
+    return { text, whole };
   }
 
   const kill = (id) => post(`KILL QUERY WHERE query_id = '${id}' SYNC`, {}).then((response) => response.text());
