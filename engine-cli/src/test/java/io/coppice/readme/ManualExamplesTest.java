@@ -26,11 +26,11 @@ class ManualExamplesTest {
   private static final Pattern TESTED_BY = Pattern.compile("<!-- tested by \\w+Test\\b");
   private static final Pattern LINK = Pattern.compile("\\]\\(([^)#: ]*)#([^) ]*)\\)");
 
-  /** Pages that tests generate, and pages that describe the code and its tests. */
+  /** Generated pages, and those that describe the code, its tests or its history. */
   private static final Pattern NOT_ABOUT_USE =
       Pattern.compile(
           "docs/(reference/(functions|settings|unsupported-settings)|testing/.*|development/.*"
-              + "|ARCHITECTURE)\\.md|CONTRIBUTING\\.md");
+              + "|operations/(upgrading|data-warnings)|ARCHITECTURE)\\.md|CONTRIBUTING\\.md");
 
   @TempDir Path directory;
 
