@@ -30,6 +30,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -185,13 +186,49 @@ class ManyPartitionsTest {
     assertThat(sql("SELECT sum(w), sum(p) FROM t")).isEqualTo("19\t183");
   }
 
+  /** Regression: the last ALTER failed if the UPDATE came first. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3})
+  void aPatchDoesNotBlockAnAlterBehindAStoppedOne(int place) throws IOException {
+    create(20);
+    sql(
+        "ALTER TABLE t MODIFY SETTING enable_block_number_column = 1, enable_block_offset_column = 1");
+    List<String> steps =
+        new ArrayList<>(
+            List.of(
+                "ALTER TABLE t DELETE WHERE a = 7",
+                "ALTER TABLE t DELETE WHERE a = 8",
+                "SYSTEM STOP MERGES t",
+                "ALTER TABLE t MODIFY COLUMN v Int32 SETTINGS alter_sync = 0",
+                "ALTER TABLE t MODIFY COLUMN a UInt32 ALIAS p + 1"));
+    steps.add(place, "UPDATE t SET v = 101 WHERE p = 3");
+    for (String step : steps) {
+      sql(step);
+    }
+    assertThat(sql("SELECT sum(v), sum(a) FROM t")).isEqualTo("118\t193");
+    cutPower();
+    engine.runBackgroundWork();
+    assertThat(sql(UNFINISHED)).isEqualTo("0");
+    assertThat(sql("SELECT sum(v), sum(a) FROM t")).isEqualTo("118\t193");
+  }
+
   @Test
   void aPartDoesNotSkipItsPatchTogetherWithAFinishedMutation() throws IOException {
     create(20);
     sql(
         "ALTER TABLE t MODIFY SETTING enable_block_number_column = 1, enable_block_offset_column = 1");
     sql("UPDATE t SET v = 101 WHERE p = 3");
-    sql("ALTER TABLE t DELETE WHERE a = 7");
+    sql("ALTER TABLE t DELETE WHERE a = 7 SETTINGS mutations_sync = 0");
+    // An earlier release left the partition of the patch out.
+    for (var file :
+        storage().state().mutations().all().get(0).within(Set.of("7")).files().entrySet()) {
+      AtomicFile.write(
+          storage().state().directory(),
+          file.getKey(),
+          file.getValue().getBytes(StandardCharsets.UTF_8));
+    }
+    cutPower();
+    engine.runBackgroundWork();
     sql("SYSTEM STOP MERGES t");
     sql("ALTER TABLE t MODIFY COLUMN v Int32 SETTINGS alter_sync = 0");
     String alter = "ALTER TABLE t MODIFY COLUMN a UInt32 ALIAS p + 1";

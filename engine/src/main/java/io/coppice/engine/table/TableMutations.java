@@ -138,6 +138,8 @@ public final class TableMutations {
     // Whoever has waited for a mutation has also waited for the earlier ones.
     Map<String, Boolean> touched = new HashMap<>();
     waiting.all().forEach(part -> touched.put(part.partition(), true));
+    // A part with an older patch could not skip the mutation later.
+    table.partSet().patchedPartitions().forEach(partition -> touched.put(partition, true));
     long spared = 0;
     for (Part part : table.partSet().active()) {
       if (!touched.computeIfAbsent(
