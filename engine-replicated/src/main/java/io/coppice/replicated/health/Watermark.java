@@ -224,6 +224,23 @@ public final class Watermark {
     return older(session);
   }
 
+  /** Forgets the changes that the znodes lack. {@link NewerParts} still looks at the parts. */
+  public void lower(Coordinator session) {
+    session
+        .get(replica.own().parts())
+        .flatMap(
+            parts ->
+                seen()
+                    .map(
+                        mark ->
+                            new Mark(
+                                mark.createdMillis(),
+                                parts.childrenVersion(),
+                                mark.changedMillis())))
+        .ifPresent(mark -> start = new Start(Optional.of(mark), Optional.empty()));
+    store();
+  }
+
   /** Whether the file is up to date. */
   public boolean isStored() {
     return seen().equals(stored);

@@ -8,8 +8,11 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.SequentialName;
 import io.coppice.coordination.Znode;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.LogEntry;
+import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.TablePaths;
@@ -17,6 +20,7 @@ import io.coppice.replicated.replica.Znodes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -53,6 +57,41 @@ final class OutdatedZnodes {
             peer.name());
       }
     }
+  }
+
+  /**
+   * Whether an active replica has this one's rows and definition, so that the copy lacks only its
+   * fetches and merges. Names tell that only after {@link #requireDeletable}.
+   */
+  static boolean lackNoChange(Replica replica, Coordinator session, long seenCreatedMillis) {
+    Optional<Znode> own = session.read(List.of(Read.children(replica.own().parts()))).get(0);
+    if (replica.shared().isPresent()
+        || own.filter(node -> node.createdMillis() == seenCreatedMillis).isEmpty()
+        || session
+            .get(replica.paths().metadata())
+            .filter(node -> node.version() >= replica.local().history().version())
+            .isEmpty()) {
+      return false;
+    }
+    List<PartName> local = replica.parts().active().stream().map(Part::name).toList();
+    VirtualParts here = VirtualParts.of(local);
+    if (Replica.partNames(Znodes.names(own)).stream()
+        .map(here::holding)
+        .anyMatch(Optional::isEmpty)) {
+      return false; // it has dropped a part
+    }
+    List<Peer> serving =
+        Peer.all(session, replica.paths()).stream()
+            .filter(peer -> peer.serving() && !peer.loader() && !peer.name().equals(replica.name()))
+            .toList();
+    return Peer.parts(session, serving).values().stream()
+        .map(VirtualParts::of)
+        .anyMatch(
+            theirs ->
+                local.stream()
+                    .map(theirs::holding)
+                    .collect(Collectors.toSet())
+                    .equals(theirs.names().stream().map(Optional::of).collect(Collectors.toSet())));
   }
 
   private static boolean hasNewRows(Replica replica, Coordinator session, long changedMillis) {

@@ -107,7 +107,8 @@ public final class Restoration {
   }
 
   /**
-   * Records the request, unless a restore is under way.
+   * Records the request, unless a restore is under way. A replica that cannot be the first, and has
+   * nothing to add, goes on with the outdated znodes instead.
    *
    * @return whether the request is new
    * @throws EngineException BAD_ARGUMENTS if the replica has its current znodes; as {@link
@@ -133,7 +134,15 @@ public final class Restoration {
             if (outdated) {
               OutdatedZnodes.requireDeletable(replica, session, watermark.changedMillis());
               if (joined(session)) {
-                RestoredPartners.ofClaim(replica, session).taking(forced);
+                RestoredPartners partners = RestoredPartners.ofClaim(replica, session);
+                if (!forced
+                    && partners.mayBeTorn()
+                    && OutdatedZnodes.lackNoChange(replica, session, watermark.createdMillis())) {
+                  watermark.lower(session);
+                  refusal = Optional.empty();
+                  return false;
+                }
+                partners.taking(forced);
               }
             }
             refusal = Optional.empty();

@@ -44,6 +44,7 @@ final class RestoredPartners {
   private final Set<String> sources = new TreeSet<>();
 
   private Optional<String> awaited = Optional.empty();
+  private boolean mayBeTorn;
 
   private RestoredPartners(Replica replica, Coordinator session) {
     this.replica = replica;
@@ -104,13 +105,20 @@ final class RestoredPartners {
         inspect(new TablePaths(path), Optional.ofNullable(reserved.get(path)));
       }
     }
-    if (group.stream().filter(open::containsKey).map(open::get).anyMatch(Member::mayBeTorn)) {
+    mayBeTorn = group.stream().filter(open::containsKey).map(open::get).anyMatch(Member::mayBeTorn);
+    if (mayBeTorn) {
       objections.add(
           "it may have only a part of a transaction. Restore the transaction's tables on another replica first"
               + (replica.registry().hasUndecided()
                   ? ", or restart this server, which then reads the parts of its unanswered commit"
-                  : ""));
+                  : "")
+              + adviceIfAlone());
     }
+  }
+
+  /** Whether the only objection is that the replica may have a part of a transaction. */
+  boolean mayBeTorn() {
+    return mayBeTorn && objections.size() == 1;
   }
 
   private boolean isForeign(RestoreReservation reservation) {
@@ -130,12 +138,15 @@ final class RestoredPartners {
         "%s was restored from %s, so the two may get only a part of a transaction. Restore this table there first"
             .formatted(
                 other.root(), claim.map(one -> "replica " + one.replica()).orElse("elsewhere"));
-    if (session.get(replica.own().host()).isPresent()) { // only this replica may find them outdated
-      objection +=
-          ". If there is nothing to restore, run SYSTEM DROP REPLICA '%s' FROM ZKPATH '%s' there and try again"
-              .formatted(replica.name(), own);
-    }
-    objections.add(objection);
+    objections.add(objection + adviceIfAlone());
+  }
+
+  /** Perhaps only this replica finds the znodes outdated. */
+  private String adviceIfAlone() {
+    return session.get(replica.own().host()).isEmpty()
+        ? ""
+        : ". If there is nothing to restore, run SYSTEM DROP REPLICA '%s' FROM ZKPATH '%s' there and try again"
+            .formatted(replica.name(), own);
   }
 
   private void inspect(TablePaths other, Optional<RestoreReservation> reserved) {

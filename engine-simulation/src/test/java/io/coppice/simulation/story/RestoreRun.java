@@ -1,7 +1,6 @@
 package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -96,9 +95,6 @@ final class RestoreRun {
       machines.forEach(machine -> TABLES.forEach(table -> restore(machine, table)));
     }
     world.run(Duration.ofSeconds(10));
-    if (setBack && !lagging) {
-      forceWhereNoOtherReplicaCan();
-    }
     reading = false;
     readers.forEach(SimWorld.Task::join);
     if (!lagging) {
@@ -220,30 +216,6 @@ final class RestoreRun {
   private void restore(SimReplica machine, String table) {
     attempt(machine, "SYSTEM RESTORE REPLICA " + table);
     read(machine, TABLES);
-  }
-
-  /**
-   * A replica that alone finds ZooKeeper older is told to restore another first, which has nothing
-   * to restore. Only the setting ends that, and it must neither lose nor tear a transaction.
-   */
-  private void forceWhereNoOtherReplicaCan() {
-    String readOnly = "SELECT table FROM system.replicas WHERE is_readonly";
-    List<SimReplica> waiting =
-        machines.stream().filter(machine -> !machine.sql(readOnly).isEmpty()).toList();
-    if (waiting.size() != 1) {
-      return;
-    }
-    for (String table : waiting.get(0).sql(readOnly)) {
-      try (SimClient client = waiting.get(0).connect()) {
-        assertThatThrownBy(() -> client.sql("SYSTEM RESTORE REPLICA " + table))
-            .hasMessageContaining("Restore the transaction's tables on another replica first");
-        client.sql("SET coppice_allow_row_loss = 1");
-        client.sql("SYSTEM RESTORE REPLICA " + table);
-      }
-      world.run(Duration.ofSeconds(60));
-      machines.forEach(machine -> restore(machine, table));
-    }
-    world.run(Duration.ofSeconds(10));
   }
 
   /** Whatever was refused, the setting brings all tables back. */

@@ -551,6 +551,52 @@ class RestoredTransactionsTest extends TwoTables {
     allShow(101, 1);
   }
 
+  /** Only u on b finds ZooKeeper older. Its partner t is behind, and waits for it. */
+  private void setBackBeforeAFetch(String... laterOnB) {
+    b.sql("SYSTEM STOP FETCHES u");
+    commit(a, 1);
+    seconds(10);
+    ZnodeTree copy = world.keeper().copy();
+    b.sql("SYSTEM START FETCHES u");
+    world.settle();
+    a.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    Stream.of(laterOnB).forEach(b::sql);
+    seconds(120);
+    world.restoreZnodes(copy);
+    seconds(60);
+    a.sql("SYSTEM START PULLING REPLICATION LOG");
+    ruin(b, b.parts("t").get(0));
+    staysBehind(b);
+    refused(ErrorCode.BAD_ARGUMENTS, () -> restore(a, "u"));
+  }
+
+  /** Regression: it was told to wait for replicas that had nothing to restore. */
+  @Test
+  void aReplicaThatCannotBeFirstFollowsOneWithTheSameRows() {
+    setBackBeforeAFetch();
+    restore(b, "u");
+    commit(b, 10);
+    seconds(10);
+    allShow(11, 11);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "INSERT INTO u VALUES (0, 100, 0)",
+        "TRUNCATE TABLE u",
+        "ALTER TABLE u ADD COLUMN w UInt8"
+      })
+  void aReplicaThatCannotBeFirstKeepsItsOwnChangeUntilItIsDropped(String change) {
+    setBackBeforeAFetch(change);
+    String drop = "SYSTEM DROP REPLICA 'b' FROM ZKPATH '/u'";
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "u"))).contains(drop);
+    a.sql(drop);
+    restore(b, "u");
+    seconds(10);
+    allShow(1, 1);
+  }
+
   @Test
   void theTargetOfAViewIsRestoredWithItsSource() {
     world.everywhere("CREATE MATERIALIZED VIEW copy TO u AS SELECT * FROM t");
