@@ -503,8 +503,10 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                 !builder.reuses(),
                 position,
                 ids,
-                deduplicated ? claims(sourceHolders) : List.of(),
-                sizes()));
+                deduplicated
+                    ? claims(sourceHolders).stream().map(this::besideViews).toList()
+                    : List.of(),
+                sizes().map(this::besideViews)));
     InsertResult result = committed.counted(written, statistics);
     if (result.duplicateRows() > 0 && mayConflict()) {
       if (guarded) {
@@ -521,6 +523,10 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       }
     }
     return result;
+  }
+
+  private SplitClaim besideViews(SplitClaim claim) {
+    return views().isPresent() ? claim.feedingViews() : claim;
   }
 
   /** Several blocks that commit together may have any sizes. */

@@ -45,7 +45,10 @@ public record BlockClaims(List<List<SplitClaim>> blocks) {
                         new SplitClaim.Run(
                             Integer.parseInt(run.group(1)), Long.parseLong(run.group(2))))
                 .toList();
-        claims.add(claims.remove(claims.size() - 1).withRuns(runs));
+        // The runs before one that is too long would look like a shorter insert.
+        if (runs.size() == item.chars().filter(c -> c == ',').count()) {
+          claims.add(claims.remove(claims.size() - 1).withRuns(runs));
+        }
       } else {
         claims.add(SplitClaim.parse(item));
       }

@@ -14,10 +14,12 @@ import java.util.regex.Pattern;
  * take pieces of two splits. It remembers the first claim for a token, and refuses another.
  *
  * @param depth how many Distributed tables the rows had passed before the split
- * @param note what a table remembers: a hash of the split, and in the lowest bit {@link #binds}
+ * @param note a hash of the split, and in the lowest bit {@link #binds}
  * @param runs the sizes of the first blocks, or of all; {@link #text} lacks them
+ * @param feedsViews whether views may take a block that the table drops; {@link #text} lacks it
  */
-public record SplitClaim(Kind kind, long depth, String token, long note, List<Run> runs) {
+public record SplitClaim(
+    Kind kind, long depth, String token, long note, List<Run> runs, boolean feedsViews) {
   private static final Pattern TEXT =
       Pattern.compile(
           "(SHARDS|SEED|BLOCKS|SIZES|PARTITIONS):([0-9]{1,9}):([0-9]{1,15}):(.*)", Pattern.DOTALL);
@@ -62,23 +64,53 @@ public record SplitClaim(Kind kind, long depth, String token, long note, List<Ru
   }
 
   public SplitClaim(Kind kind, long depth, String token, long note) {
-    this(kind, depth, token, note, List.of());
+    this(kind, depth, token, note, List.of(), false);
   }
 
   public SplitClaim withRuns(List<Run> sizes) {
-    return new SplitClaim(kind, depth, token, note, List.copyOf(sizes));
+    return new SplitClaim(kind, depth, token, note, List.copyOf(sizes), feedsViews);
+  }
+
+  public SplitClaim feedingViews() {
+    return new SplitClaim(kind, depth, token, note, runs, true);
+  }
+
+  /** What a table remembers: the sizes themselves if they are {@link EvenBlocks}, or the note. */
+  public long storedNote() {
+    return evenBlocks().map(EvenBlocks::note).orElse(note);
+  }
+
+  private Optional<EvenBlocks> evenBlocks() {
+    return kind == Kind.ROWS ? EvenBlocks.of(runs) : Optional.empty();
+  }
+
+  private static long hashIn(long stored) {
+    return EvenBlocks.in(stored).map(even -> even.hash() & HASH_MASK).orElse(stored >> 1);
+  }
+
+  /** Whether an earlier insert was split in the same way. */
+  public boolean repeats(long earlier) {
+    return earlier == storedNote() || hashIn(earlier) == note >> 1;
+  }
+
+  /** Whether an earlier insert had more rows, in blocks of the same size. */
+  public boolean isShorterThan(long earlier) {
+    return EvenBlocks.in(earlier)
+        .flatMap(other -> evenBlocks().filter(own -> own.isShorterThan(other)))
+        .isPresent();
   }
 
   /** Whether its insert has the blocks of an earlier one, and then more. */
   public boolean continues(long earlier) {
-    if (kind != Kind.ROWS || earlier >> 1 == note >> 1) {
+    if (kind != Kind.ROWS || repeats(earlier)) {
       return false;
     }
+    long known = hashIn(earlier);
     long hash = 0;
     for (Run run : runs) {
       for (int i = 0; i < run.blocks(); i++) {
         hash = SipHash.combine(hash, run.rows());
-        if ((hash & HASH_MASK) == earlier >> 1) {
+        if ((hash & HASH_MASK) == known) {
           return true;
         }
       }
@@ -142,7 +174,8 @@ public record SplitClaim(Kind kind, long depth, String token, long note, List<Ru
         depth,
         kind == Kind.SEED ? "token-" + token + ":block-0:view-" + view : token + ":to-" + view,
         note,
-        runs);
+        runs,
+        false);
   }
 
   /**
@@ -158,13 +191,27 @@ public record SplitClaim(Kind kind, long depth, String token, long note, List<Ru
                 depth,
                 counted.group(1) + ":in-" + partition + counted.group(2),
                 note,
-                runs))
+                runs,
+                feedsViews))
         : Optional.empty();
   }
 
   /** Throws {@link #refusal} unless this agrees with the note of an earlier claim. */
   public void check(long earlier) {
-    if (earlier >> 1 != note >> 1 && ((earlier | note) & 1) != 0 && !continues(earlier)) {
+    check(earlier, false);
+  }
+
+  /**
+   * The same for rows that the table may know. A shorter insert that ends within a block must not
+   * store that block, because a retry of the longer one would then lose the rest of it.
+   *
+   * @param dropped whether the table drops the rows as duplicates
+   */
+  public void check(long earlier, boolean dropped) {
+    if (isShorterThan(earlier) && (runs.size() == 1 || (dropped && !feedsViews))) {
+      return;
+    }
+    if (!repeats(earlier) && ((earlier | note) & 1) != 0 && !continues(earlier)) {
       throw refusal();
     }
   }

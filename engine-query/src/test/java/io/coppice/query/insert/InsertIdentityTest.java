@@ -762,6 +762,109 @@ class InsertIdentityTest {
     expect(100, "truncated");
   }
 
+  private static String inBlocksOf40(int rows) {
+    return inBlocks(0, 40).replace(", 100)", ", " + rows + ")");
+  }
+
+  /** Regression: it was refused, and its spool files were set aside. */
+  @ParameterizedTest
+  @MethodSource("routesAndFixedPartitions")
+  void aTokenMayComeBackWithFewerRows(Route chosen, String partitionKey) throws IOException {
+    create(chosen, "k UInt32", partitionKey, "k");
+    for (int rows :
+        chosen == Route.VIEW_TO_SHARDS
+            ? List.of(130, 80, 40, 130)
+            : List.of(130, 80, 40, 10, 100, 125, 130)) {
+      insertTwice("", inBlocksOf40(rows));
+      expect(130, rows + " rows");
+    }
+    assertThat(value("SELECT sum(broken_data_files) FROM system.distribution_queue"))
+        .isEqualTo("0");
+    refused(inBlocksOf40(135), "other sizes");
+    refused(inBlocks(0, 20).replace(", 100)", ", 60)"), "other sizes");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REPLICATED", "FOREGROUND"})
+  void viewsGetOnlyTheWholeBlocksOfAShorterInsert(Route chosen) throws IOException {
+    views = true;
+    create(chosen, "k UInt32", "tuple()", "k");
+    insertTwice("", inBlocksOf40(130));
+    insertTwice("", inBlocksOf40(80));
+    refused(inBlocksOf40(100), "other sizes");
+    expect(130, "shorter");
+  }
+
+  private void dropPartWith(int k) throws IOException {
+    run(
+        "ALTER TABLE s1.t DROP PART '%s'"
+            .formatted(value("SELECT _part FROM s1.t WHERE k = " + k)));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REPLICATED"})
+  void aShorterBlockDoesNotTakeThePlaceOfAMissingOne(Route chosen) throws IOException {
+    create(chosen, "k UInt32", "tuple()", "k");
+    run("SYSTEM STOP MERGES");
+    insertTwice("", inBlocksOf40(130));
+    insertTwice("", inBlocksOf40(100));
+    dropPartWith(80);
+    refused(inBlocksOf40(100), "other sizes");
+    insertTwice("", inBlocksOf40(130));
+    expect(130, "refilled");
+  }
+
+  /** Regression: the first part of a partition took the claims of the others along. */
+  @ParameterizedTest
+  @CsvSource({
+    "PLAIN, tuple()",
+    "REPLICATED, tuple()",
+    "REPLICATED, k < 999",
+    "REPLICATED, d > 0",
+    "ASYNCHRONOUS, tuple()"
+  })
+  void dropPartKeepsTheClaimsOfOtherParts(Route chosen, String partitionKey) throws IOException {
+    create(chosen, "k UInt32, d UInt64 DEFAULT rand64()", partitionKey, "k");
+    run("SYSTEM STOP MERGES");
+    insertTwice("(k)", inBlocks(0, 40));
+    dropPartWith(0);
+    for (String other :
+        List.of(inBlocks(0, 1000) + ", (100)", inBlocks(0, 1000), inBlocks(0, 20))) {
+      assertThatThrownBy(() -> insertTwice("(k)", other)).hasMessageContaining("other sizes");
+    }
+    insertTwice("(k)", inBlocks(0, 40));
+    expect(100, "refilled");
+    for (int k : List.of(0, 40, 80)) {
+      dropPartWith(k);
+    }
+    insertTwice("(k)", inBlocks(0, 20));
+    expect(100, "the last part has freed the token");
+  }
+
+  /** Regression: a retry in one block found no id, and doubled the rows of the other parts. */
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "REPLICATED"})
+  void dropPartOfBlocksThatWereCommittedTogetherDoublesNoRows(Route chosen) throws IOException {
+    create(chosen, "k UInt32", "tuple()", "k");
+    run(
+        "CREATE TABLE source ENGINE = MergeTree ORDER BY k AS SELECT number AS k FROM numbers(100)",
+        "SYSTEM STOP MERGES");
+    String unordered = inBlocks(0, 40).replace("number FROM numbers(0, 100)", "k FROM source");
+    insertTwice("", unordered);
+    dropPartWith(0);
+    refused(inBlocks(0, 1000), "could lose or double rows");
+    if (chosen == Route.REPLICATED) {
+      refused(unordered, "deduplicate_insert = 'disable'");
+    } else {
+      insertTwice("", unordered);
+    }
+    expect(60, "refused or dropped whole");
+    dropPartWith(40);
+    dropPartWith(80);
+    insertTwice("", unordered);
+    expect(100, "the last part has freed the token");
+  }
+
   static Stream<Arguments> routesAndFixedPartitions() {
     return Stream.of(Route.values())
         .flatMap(one -> Stream.of("tuple()", "intDiv(k, 50)").map(key -> Arguments.of(one, key)));

@@ -18,6 +18,7 @@ import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartState;
 import io.coppice.replicated.execute.Downloads;
 import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.insert.DroppedIds;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
@@ -136,6 +137,7 @@ public final class Recovery {
       setAside(part, unexplained.contains(part));
     }
     registry.trust();
+    DroppedIds.delete(tenure.session(), replica.paths()); // other programs would trust them
     for (PartName part :
         Replica.partNames(tenure.session().children(replica.paths().quorumFailed()))) {
       if (active(part)) {

@@ -28,6 +28,7 @@ import java.util.Set;
 public final class ClaimZnodes {
   private static final String BLOCKS = "blocks";
   private static final String SIZES = "_sizes-1-";
+  private static final String SEVERAL = SIZES + "several-";
 
   /** Of one transaction. */
   private static final int MAX_CLAIMS = 400;
@@ -45,7 +46,7 @@ public final class ClaimZnodes {
   /** By the paths of their claims. */
   private final Map<String, BlockPaths> sized = new LinkedHashMap<>();
 
-  /** By partition, the paths of the ids by which a single block is dropped there. */
+  /** By partition, the paths of the ids by which the last block is dropped there. */
   private final Map<String, List<String>> blockIds = new LinkedHashMap<>();
 
   private final Replica replica;
@@ -67,7 +68,8 @@ public final class ClaimZnodes {
     }
 
     String text() {
-      return new PartName(partition, 0, 0, 0).text() + new BlockNote(claim.note(), false).text();
+      return new PartName(partition, 0, 0, 0).text()
+          + new BlockNote(claim.storedNote(), false).text();
     }
   }
 
@@ -105,9 +107,9 @@ public final class ClaimZnodes {
     }
   }
 
-  /** Names a part's ids. A single block of a known token is refused unless one of them exists. */
+  /** Names the next part's ids. A last block of another size is refused unless one exists. */
   public void addIds(String partition, DedupIds.Ids ids) {
-    blockIds.computeIfAbsent(partition, any -> List.copyOf(ids.all()));
+    blockIds.put(partition, ids.all());
   }
 
   /** Comes before the claim of sizes, whose znode thus proves that the rows were accepted. */
@@ -134,7 +136,11 @@ public final class ClaimZnodes {
   public void addSizes(
       SplitClaim claim, String id, String partition, String first, List<String> later) {
     String path = DedupIds.unified(id);
-    addRowCount(claim, path, id.substring(0, id.indexOf(SIZES)), partition);
+    String partitionOfIds = id.substring(0, id.indexOf(SIZES));
+    addRowCount(claim, path, partitionOfIds, partition);
+    waiting.put(
+        DedupIds.unified(severalBlocksId(partitionOfIds, claim)),
+        new Wanted(claim.inPartition(partitionOfIds).orElseThrow(), partition, Optional.of(path)));
     waiting.put(path, new Wanted(claim, partition));
     if (!later.isEmpty()) {
       sized.put(
@@ -144,21 +150,15 @@ public final class ClaimZnodes {
   }
 
   /**
-   * Adds the mark of a partition that the first of several blocks lacks. A single block would find
-   * no id there.
+   * The name among the ids that marks a token of several blocks, whatever their rows. It refuses a
+   * single block that finds no id, because the first block lacked the partition or was dropped.
    */
-  public void addWithoutFirstBlock(SplitClaim sizes, String partition) {
-    waiting.put(
-        DedupIds.unified(withoutFirstBlockId(partition, sizes)),
-        new Wanted(
-            sizes.inPartition(partition).orElseThrow(),
-            partition,
-            Optional.of(DedupIds.unified(sizesId(partition, sizes)))));
+  public static String severalBlocksId(String partition, SplitClaim sizes) {
+    return partition + SEVERAL + sizes.inPartition(partition).orElseThrow().id();
   }
 
-  /** The name of that mark among the ids. It does not depend on the number of rows. */
-  public static String withoutFirstBlockId(String partition, SplitClaim sizes) {
-    return sizesId(partition, sizes.inPartition(partition).orElseThrow());
+  static boolean isOfSeveralBlocks(String id) {
+    return id.contains(SEVERAL);
   }
 
   /** The name that a claim of sizes has among the ids. */
@@ -166,7 +166,7 @@ public final class ClaimZnodes {
     return partition + SIZES + claim.id();
   }
 
-  /** Whether an id or its path is a {@link #sizesId}. */
+  /** Whether an id or its path is a {@link #sizesId} or a {@link #severalBlocksId}. */
   static boolean isSizes(String id) {
     return id.contains(SIZES);
   }
@@ -244,7 +244,7 @@ public final class ClaimZnodes {
     if (!sought.isEmpty()) {
       tenure.requireGoing();
       sought.add(TablePaths.CLAIMS);
-      Map<String, Znode> found = Znodes.data(tenure.session(), paths.root(), List.copyOf(sought));
+      Map<String, Znode> found = DroppedIds.readLive(tenure, List.copyOf(sought));
       inserts.forEach(insert -> found.keySet().forEach(path -> insert.check(path, found)));
       inserts.forEach(insert -> insert.checkSingleBlock(found.keySet()));
       if (!found.containsKey(TablePaths.CLAIMS)) {
@@ -296,7 +296,7 @@ public final class ClaimZnodes {
   }
 
   private List<String> idsOf(Wanted wanted) {
-    return wanted.claim().countsSingleBlock()
+    return wanted.claim().kind() == SplitClaim.Kind.ROWS
         ? blockIds.getOrDefault(wanted.partition(), List.of())
         : List.of();
   }
@@ -314,10 +314,11 @@ public final class ClaimZnodes {
       SplitClaim claim = open.get(path).claim();
       long earlier = BlockNote.in(node.text()).orElseThrow(claim::refusal).block();
       List<String> ids = idsOf(open.get(path));
+      boolean dropped = ids.stream().anyMatch(found::containsKey);
       if (claim.countsSingleBlock()
-          ? !ids.isEmpty() && ids.stream().noneMatch(found::containsKey)
-          : !wasAccepted(open.get(path), found)) {
-        claim.check(earlier);
+          ? !ids.isEmpty() && !dropped
+          : claim.isShorterThan(earlier) || !wasAccepted(open.get(path), found)) {
+        claim.check(earlier, dropped);
       }
       if (claim.continues(earlier) && !onlyChecks) {
         expired.add(path);

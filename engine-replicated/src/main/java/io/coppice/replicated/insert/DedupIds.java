@@ -14,6 +14,7 @@ import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -187,7 +189,7 @@ public final class DedupIds {
   /**
    * The operations that forget the ids of the rows in a range, for the transaction that takes these
    * away. That includes their ids on the shards that they were moved from. Where they are too many
-   * for one request, the oldest are forgotten here and now.
+   * for one request, the transaction leaves them to {@link DroppedIds#deleteAfter}.
    */
   public static List<Op> forgetting(Tenure tenure, PartName range) {
     return forgetting(tenure, List.of(range)).orElseThrow();
@@ -195,23 +197,30 @@ public final class DedupIds {
 
   /** The same for ranges. It is empty, and forgets nothing, if several have too many ids. */
   public static Optional<List<Op>> forgetting(Tenure tenure, List<PartName> ranges) {
-    Found found = find(tenure.session(), origins(tenure, ranges), id -> true);
-    return ranges.size() > 1 && tenure.pieces(found.deletions()).size() > 1
-        ? Optional.empty()
-        : Optional.of(forgetting(tenure, found));
+    List<MovedParts.Origin> origins = origins(tenure, ranges);
+    Found found = findDropped(tenure.session(), origins);
+    if (tenure.pieces(found.changes()).size() <= 1) {
+      return Optional.of(found.guarded(found.changes(), 0));
+    }
+    if (ranges.size() > 1) {
+      return Optional.empty();
+    }
+    List<Op> notes = new ArrayList<>();
+    for (TablePaths table : found.versions().keySet()) {
+      DroppedIds.delete(tenure.session(), table); // if there were any, the guard asks for a retry
+      notes.add(DroppedIds.noting(table, origins));
+    }
+    return Optional.of(found.guarded(notes, 0));
   }
 
   /**
    * The same for a part that no statement has dropped. {@link ClaimZnodes} stay: they name block 0,
-   * but guard the rows of other parts too.
+   * but guard the rows of other parts too. Where the ids are too many for one request, the oldest
+   * are forgotten here and now.
    */
   public static List<Op> forgettingAbandoned(Tenure tenure, PartName part) {
-    return forgetting(
-        tenure, find(tenure.session(), origins(tenure, List.of(part)), id -> !isClaim(id)));
-  }
-
-  private static List<Op> forgetting(Tenure tenure, Found found) {
-    List<List<Op>> pieces = tenure.pieces(found.deletions());
+    Found found = findIds(tenure.session(), origins(tenure, List.of(part)));
+    List<List<Op>> pieces = tenure.pieces(found.changes());
     int done = 0;
     while (pieces.size() > 1
         && tenure.multi(found.guarded(pieces.get(pieces.size() - 1), done)) instanceof Committed) {
@@ -233,7 +242,7 @@ public final class DedupIds {
   /**
    * As {@link #forgettingAbandoned}, for a part that is lost. The ids of other parts of the same
    * commit are first written again, so that their version tells a retry of the loss: twice within
-   * its group, and else once. Nothing else changes an id. The lost part's id may be the only one
+   * its group, and else once. Only DROP PART does the same. The lost part's id may be the only one
    * that a retry has, so it then names another part of the group, and stays as long as that does.
    */
   public static List<Op> forgettingLost(Tenure tenure, PartName lost) {
@@ -292,11 +301,13 @@ public final class DedupIds {
    */
   private record Group(long zxid, String partition) {
     static Group of(String id, Znode node) {
-      boolean ofTransaction =
-          !BlockNote.holderIn(node.text()).equals(BlockNote.partIn(node.text()));
       return new Group(
-          node.createdZxid(), ofTransaction ? TablePaths.name(id).split("_", 2)[0] : "");
+          node.createdZxid(), isOfTransaction(node) ? TablePaths.name(id).split("_", 2)[0] : "");
     }
+  }
+
+  private static boolean isOfTransaction(Znode id) {
+    return !BlockNote.holderIn(id.text()).equals(BlockNote.partIn(id.text()));
   }
 
   private static boolean isClaim(String id) {
@@ -317,32 +328,37 @@ public final class DedupIds {
   public static void forgetMoved(Coordinator session, TablePaths table) {
     List<MovedParts.Origin> origins = MovedParts.all(session, table);
     for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
-      Found found = find(session, origins, id -> true);
-      if (found.deletions().isEmpty()) {
+      Found found = findDropped(session, origins);
+      if (found.changes().isEmpty()) {
         return;
       }
-      int done = 0;
-      for (List<Op> piece : Op.split(found.deletions(), session.requestLimitBytes() / 2)) {
-        if (!(Znodes.answered(session.multi(found.guarded(piece, done++))) instanceof Committed)) {
-          break;
-        }
-      }
+      found.commitInPieces(session);
     }
     throw Znodes.overtaken("forget the deduplication ids of the rows of " + table.root());
   }
 
   /** Whether an id still names one of these parts. */
   static boolean anyLeft(Coordinator session, List<MovedParts.Origin> origins) {
-    return !find(session, origins, id -> true).deletions().isEmpty();
+    return !findIds(session, origins).changes().isEmpty();
   }
 
   /**
    * The ids of some parts.
    *
-   * @param deletions the newest first
+   * @param changes that forget them; the newest of a table are deleted first
    * @param versions of each table's {@code blocks}, before its ids were read
    */
-  private record Found(List<Op> deletions, Map<TablePaths, Integer> versions) {
+  record Found(List<Op> changes, Map<TablePaths, Integer> versions) {
+    /** Stops when another change of the ids has come between. */
+    void commitInPieces(Coordinator session) {
+      int done = 0;
+      for (List<Op> piece : Op.split(changes, session.requestLimitBytes() / 2)) {
+        if (!(Znodes.answered(session.multi(guarded(piece, done++))) instanceof Committed)) {
+          break;
+        }
+      }
+    }
+
     /** Some of the deletions, after so many transactions with others. */
     List<Op> guarded(List<Op> piece, int done) {
       List<Op> ops = new ArrayList<>();
@@ -352,12 +368,73 @@ public final class DedupIds {
     }
   }
 
+  /** The ids and claims that a table has in the partitions of some parts. */
+  private record Listing(
+      TablePaths table, Map<String, Znode> nodes, List<MovedParts.Origin> parts) {
+    boolean isIdOfParts(String id) {
+      return !isClaim(id) && names(nodes.get(id), parts);
+    }
+
+    List<Op> deleting(Predicate<String> wanted) {
+      return nodes.keySet().stream()
+          .filter(wanted)
+          .sorted(Comparator.comparingLong(id -> -nodes.get(id).createdZxid()))
+          .map(id -> Op.delete(table.of(id)))
+          .toList();
+    }
+
+    /**
+     * A range takes all along. A single part must leave what guards the rows of others: the claims
+     * of its partition while that has ids, and the ids of its group, as in {@link #forgettingLost}.
+     */
+    List<Op> dropping() {
+      if (parts.stream().allMatch(one -> VirtualParts.range(one.part()))) {
+        return deleting(id -> names(nodes.get(id), parts));
+      }
+      Map<String, Long> emptied = new HashMap<>();
+      parts.forEach(one -> emptied.merge(one.part().partition(), one.zxid(), Math::max));
+      Map<String, Znode> grouped = new TreeMap<>();
+      nodes.forEach(
+          (id, node) -> {
+            if (!isClaim(id) && !isIdOfParts(id)) {
+              emptied.remove(partitionIn(node));
+            }
+            // A transaction and ATTACH PARTITION FROM also commit parts that may come back alone.
+            if (!isClaim(id) && id.startsWith(unified("")) && !isOfTransaction(node)) {
+              grouped.put(id, node);
+            }
+          });
+      List<Op> ops = new ArrayList<>(marks(table, grouped, parts));
+      Set<String> kept = ops.stream().map(Op::path).collect(Collectors.toSet());
+      ops.addAll(
+          deleting(
+              id ->
+                  isClaim(id)
+                      ? nodes.get(id).createdZxid()
+                          < emptied.getOrDefault(partitionIn(nodes.get(id)), 0L)
+                      : isIdOfParts(id) && !kept.contains(table.of(id))));
+      return ops;
+    }
+
+    private static String partitionIn(Znode id) {
+      return id.text().split("_", 2)[0];
+    }
+  }
+
+  static Found findDropped(Coordinator session, List<MovedParts.Origin> origins) {
+    return find(session, origins, Listing::dropping);
+  }
+
+  private static Found findIds(Coordinator session, List<MovedParts.Origin> origins) {
+    return find(session, origins, listing -> listing.deleting(listing::isIdOfParts));
+  }
+
   private static Found find(
-      Coordinator session, List<MovedParts.Origin> origins, Predicate<String> wanted) {
+      Coordinator session, List<MovedParts.Origin> origins, Function<Listing, List<Op>> changing) {
     Map<TablePaths, List<MovedParts.Origin>> tables = new LinkedHashMap<>();
     origins.forEach(one -> tables.computeIfAbsent(one.table(), any -> new ArrayList<>()).add(one));
     Map<TablePaths, Integer> versions = new LinkedHashMap<>();
-    Map<String, Long> zxids = new TreeMap<>();
+    List<Op> changes = new ArrayList<>();
     tables.forEach(
         (table, parts) -> {
           Optional<Znode> blocks = session.get(table.blocks());
@@ -365,20 +442,11 @@ public final class DedupIds {
             return; // the table is dropped
           }
           versions.put(table, blocks.get().version());
-          Znodes.data(session, table.root(), list(session, table, parts))
-              .forEach(
-                  (id, node) -> {
-                    if (wanted.test(id) && names(node, parts)) {
-                      zxids.put(table.of(id), node.createdZxid());
-                    }
-                  });
+          Map<String, Znode> nodes =
+              Znodes.data(session, table.root(), list(session, table, parts));
+          changes.addAll(changing.apply(new Listing(table, nodes, parts)));
         });
-    return new Found(
-        zxids.keySet().stream()
-            .sorted(Comparator.comparingLong(id -> -zxids.get(id)))
-            .map(Op::delete)
-            .toList(),
-        versions);
+    return new Found(changes, versions);
   }
 
   /** The ids that a table has in the partitions of some parts. 1 RTT. */

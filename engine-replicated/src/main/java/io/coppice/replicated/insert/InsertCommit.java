@@ -304,7 +304,7 @@ public final class InsertCommit {
       EngineException refusal =
           replica.error(
               ErrorCode.DUPLICATE_DATA_PART,
-              "the retry could lose or double rows: the table has some parts of an earlier attempt, and has lost a part since; look for the missing rows, and insert only those");
+              "the retry could lose or double rows: the table has some parts of an earlier attempt, and has lost a part since, or dropped one; look for the missing rows and insert only those, or store all rows again with deduplicate_insert = 'disable'");
       throw all.stream().allMatch(PartCommit::open) ? new Unfit(refusal) : refusal;
     }
   }
@@ -404,12 +404,17 @@ public final class InsertCommit {
   /** Finds out where the rows are. If that part still waits for a quorum it may yet fail. */
   private List<Map<String, String>> readKnown(Tenure tenure, List<List<String>> idsOfParts) {
     List<Read> reads = new ArrayList<>(Quorums.reads(replica.paths()));
+    reads.add(Read.data(replica.paths().of(DroppedIds.NODE)));
     reads.add(LostPartCount.total(replica.paths())); // before the ids, which a loss deletes
     reads.add(Read.children(replica.paths().quorumFailed()));
     int first = reads.size();
     idsOfParts.forEach(ids -> ids.forEach(id -> reads.add(Read.data(replica.paths().of(id)))));
     roundTrips++;
     List<Optional<Znode>> nodes = tenure.session().read(reads); // 1 RTT
+    if (nodes.get(first - 3).isPresent()) {
+      DroppedIds.delete(tenure.session(), replica.paths());
+      return readKnown(tenure, idsOfParts);
+    }
     Set<String> waiting = new HashSet<>(Znodes.names(nodes.get(2)));
     nodes.get(1).ifPresent(status -> waiting.add(QuorumEntry.parse(status.text()).part().text()));
     Set<String> failed = Set.copyOf(Znodes.names(nodes.get(first - 1)));
@@ -431,7 +436,8 @@ public final class InsertCommit {
         node.ifPresent(one -> texts.put(id, one.text()));
         node.filter(DedupIds::isOfPartlyLost).ifPresent(this::notePartlyLost);
       }
-      if (texts.keySet().stream().anyMatch(ClaimZnodes::isSizes)) {
+      boolean several = texts.keySet().removeIf(ClaimZnodes::isOfSeveralBlocks);
+      if ((several && texts.isEmpty()) || texts.keySet().stream().anyMatch(ClaimZnodes::isSizes)) {
         throw new Unfit(SplitClaim.Kind.SIZES.refusal());
       }
       // A server that gives a part up deletes only the id that its entry names.

@@ -12,6 +12,7 @@ import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.insert.DroppedIds;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.LogEntry;
@@ -173,6 +174,7 @@ public final class Partitions {
         return Optional.empty();
       }
       locks.usedAll();
+      DroppedIds.deleteAfter(tenure, ops);
       tenure.log().wake();
       return Optional.of(
           IntStream.range(first, ops.size())
@@ -247,7 +249,10 @@ public final class Partitions {
                     ErrorCode.PART_IS_TEMPORARILY_LOCKED, "can't drop it now: %s", against.get());
               }
               ops.addAll(forgetting(tenure, part));
-              return predicate.commit(tenure, ops, List.of(new Action.DropRange(part, detach)));
+              Optional<Waiting.Logged> logged =
+                  predicate.commit(tenure, ops, List.of(new Action.DropRange(part, detach)));
+              logged.ifPresent(any -> DroppedIds.deleteAfter(tenure, ops));
+              return logged;
             })
         .ifPresent(new Waiting(tenures, awaited)::forEntry);
   }
@@ -324,7 +329,7 @@ public final class Partitions {
                   copying.of(new PartName(partition, 0, Long.MAX_VALUE, PartName.MAX_LEVEL))) {
                 String id =
                     "blocks/" + partition + "_replace_from_" + part.header().totalChecksumHex();
-                if (replace || tenure.session().get(paths.of(id)).isEmpty()) {
+                if (replace || DroppedIds.readLive(tenure, List.of(id)).isEmpty()) {
                   parts.add(
                       replace || !ids.add(id)
                           ? part
@@ -496,7 +501,10 @@ public final class Partitions {
                     parts.stream().map(part -> part.header().totalChecksumHex()).toList(),
                     tenure.require(Read.data(paths.columns())).version()))));
     Optional<Committed> result = swap(tenure, parts, names, dropped, ops);
-    result.ifPresent(committed -> locks.usedAll());
+    if (result.isPresent()) {
+      locks.usedAll();
+      DroppedIds.deleteAfter(tenure, ops);
+    }
     return result;
   }
 
@@ -603,7 +611,11 @@ public final class Partitions {
                     Op.delete(paths.blockNumbers(partition)),
                     tenure.forgotten().noting(lock),
                     Op.set(paths.blockNumbers(), "")));
-            return Optional.of(tenure.multi(ops)).filter(Committed.class::isInstance);
+            if (!(tenure.multi(ops) instanceof Committed committed)) {
+              return Optional.empty();
+            }
+            DroppedIds.deleteAfter(tenure, ops);
+            return Optional.of(committed);
           }
         });
   }

@@ -182,6 +182,62 @@ class OperatorStoriesTest extends TwoReplicas {
     endsWith(1, 1, 1);
   }
 
+  private static final String FIFTY_BLOCKS =
+      "INSERT INTO t SETTINGS insert_deduplication_token = 'a', max_block_size = 1, min_insert_block_size_rows = 1 SELECT 0, number, 0 FROM numbers(50)";
+
+  private void insertMoreIdsThanFitARequest() {
+    create("max_replicated_merges_in_queue = 0");
+    world.everywhere(table("u"));
+    a.sql("INSERT INTO u VALUES (0, -2, 0)");
+    insert(a, -1);
+    a.sql(FIFTY_BLOCKS);
+    world.settle();
+    a.ensemble().setRequestLimitBytes(6000);
+  }
+
+  /** Regression: the ids that did not fit were deleted before the commit. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "TRUNCATE TABLE t",
+        "ALTER TABLE t DROP PARTITION 0",
+        "ALTER TABLE t REPLACE PARTITION 0 FROM u"
+      })
+  void aFailedDropKeepsAllIds(String drop) {
+    insertMoreIdsThanFitARequest();
+    a.ensemble().failNext(Fault.LOSE_REQUEST, COMMIT);
+    assertThat(SeededRuns.succeeds(a, drop)).isFalse();
+    insert(b, -1);
+    b.sql(FIFTY_BLOCKS);
+    seconds(60);
+    assertThat(rows(b)).hasSize(51);
+    a.sql(drop);
+    assertThat(world.keeper().children("/t/deduplication_hashes")).isEmpty();
+    assertThat(world.keeper().children("/t/temp")).doesNotContain("coppice_dropped_ids");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"id", "claim", "recovery"})
+  void theIdsThatACommittedDropHasLeftDropNoRows(String firstReader) {
+    insertMoreIdsThanFitARequest();
+    a.ensemble().afterNext(COMMIT, () -> a.ensemble().setReachable(false));
+    SeededRuns.succeeds(a, "TRUNCATE TABLE t SETTINGS alter_sync = 0");
+    assertThat(world.keeper().children("/t/deduplication_hashes")).isNotEmpty();
+    if (firstReader.equals("id")) {
+      insert(b, -1);
+    } else if (firstReader.equals("recovery")) {
+      a.ensemble().setReachable(true);
+      seconds(60);
+      assertThat(world.keeper().children("/t/deduplication_hashes")).isEmpty();
+    }
+    b.sql(FIFTY_BLOCKS.replace("= 1", "= 2").replace("50", "3"));
+    a.ensemble().setReachable(true);
+    seconds(60);
+    assertThat(rows(a)).hasSize(firstReader.equals("id") ? 4 : 3);
+    insert(a, -1);
+    endsWith(-1, 0, 1, 2);
+  }
+
   @Test
   void aNewTenureGivesBackTheNumbersOfASessionThatLingers() {
     create();

@@ -151,8 +151,9 @@ public final class InsertIds {
     PartIds all =
         own.orKnownAs(ofOneForm(acrossBlocks(part, token, 0).former().unified()))
             .orKnownAs(ofOneForm(ClaimZnodes.sizesId(fixedPartition(part), sizes)));
-    return part.block().partitions() == BlockIdentity.Partitions.FIXED
-        ? all.orKnownAs(ofOneForm(ClaimZnodes.withoutFirstBlockId(part.partition(), sizes)))
+    // Of parts that are dropped together, only the first is sure to find an id.
+    return own.moving().isEmpty() || own.moving().contains(first(DedupIds.ANY_PARTITION, token))
+        ? all.orKnownAs(ofOneForm(ClaimZnodes.severalBlocksId(fixedPartition(part), sizes)))
         : all;
   }
 

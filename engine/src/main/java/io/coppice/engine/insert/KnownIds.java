@@ -1,5 +1,7 @@
 package io.coppice.engine.insert;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.TableInsert;
 import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.parts.name.PartName;
@@ -7,6 +9,7 @@ import io.coppice.parts.sent.SplitClaim;
 import io.coppice.replicated.insert.DedupIds;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,9 +54,26 @@ public record KnownIds(
 
     /** What the log is to remember of the new parts, if these have some names. */
     public List<DeduplicationLog.Entry> entries(List<PartName> names, List<SplitClaim> claims) {
+      return entriesByPart(names, claims).stream().flatMap(List::stream).toList();
+    }
+
+    /** The same, with a list for each new part. */
+    public List<List<DeduplicationLog.Entry>> entriesByPart(
+        List<PartName> names, List<SplitClaim> claims) {
+      Map<Integer, List<SplitClaim>> ofGroups = new HashMap<>();
+      for (List<Integer> group : PartIds.groups(ids)) {
+        List<SplitClaim> all = new ArrayList<>(claims);
+        ids.get(group.get(0)).moving().forEach(first -> all.add(groupOf(first)));
+        group.stream().skip(1).forEach(place -> ofGroups.put(place, all));
+      }
       return IntStream.range(0, fresh.size())
-          .boxed()
-          .flatMap(i -> entriesOf(ids.get(fresh.get(i)), names.get(i), claims))
+          .mapToObj(
+              i ->
+                  entriesOf(
+                          ids.get(fresh.get(i)),
+                          names.get(i),
+                          ofGroups.getOrDefault(fresh.get(i), claims))
+                      .toList())
           .toList();
     }
   }
@@ -64,7 +84,7 @@ public record KnownIds(
     for (int i = 0; i < written.size(); i++) {
       for (SplitClaim claim : claimsOf(ids.get(i), written.get(i), claims)) {
         if (!claim.countsSingleBlock() || earlier.get(i).isEmpty()) {
-          check(claim, written.get(i).partition());
+          check(claim, written.get(i).partition(), earlier.get(i).isPresent());
         }
       }
     }
@@ -77,10 +97,25 @@ public record KnownIds(
                   id -> find(id).map(PartName::text),
                   earlier.get(i).map(PartName::text).orElse("")));
       if (earlier.get(i).isEmpty()) {
+        requireNoRestOfGroup(ids.get(i));
         fresh.add(i);
       }
     }
     return new Sifted(ids, fresh, holders);
+  }
+
+  /** The claim by which the later parts of a group name the id of its first. */
+  private static SplitClaim groupOf(PartIds.Id first) {
+    return SplitClaim.of(SplitClaim.Kind.BLOCKS, 0, "group-1:" + first.unified(), 0, true);
+  }
+
+  /** A retry in fewer parts may have only the ids that a drop has taken away. */
+  private void requireNoRestOfGroup(PartIds part) {
+    if (part.all().stream().anyMatch(id -> !notes.apply(groupOf(id).id()).isEmpty())) {
+      throw EngineException.of(
+          ErrorCode.DUPLICATE_DATA_PART,
+          "the retry could lose or double rows: the table knows only some parts of an earlier attempt; look for the missing rows and insert only those, or store all rows again with deduplicate_insert = 'disable'");
+    }
   }
 
   /** Looks for the ids of some parts. */
@@ -93,14 +128,14 @@ public record KnownIds(
   }
 
   /** What the log is to remember of a part. */
-  public static Stream<DeduplicationLog.Entry> entriesOf(
+  private static Stream<DeduplicationLog.Entry> entriesOf(
       PartIds ids, PartName part, List<SplitClaim> claims) {
     Map<String, Long> notes =
         claimsOf(ids, part, claims).stream()
             .filter(SplitClaim::isRemembered)
             .collect(
                 Collectors.toUnmodifiableMap(
-                    SplitClaim::id, SplitClaim::note, (first, second) -> first));
+                    SplitClaim::id, SplitClaim::storedNote, (first, second) -> first));
     List<PartIds.Id> own = ids.written();
     // The last id of a part stays longest in the window.
     return IntStream.range(0, own.size())
@@ -133,11 +168,13 @@ public record KnownIds(
     return all;
   }
 
-  private void check(SplitClaim claim, String partition) {
+  private void check(SplitClaim claim, String partition, boolean dropped) {
     Set<Long> earlier = notes.apply(claim.id());
     // Beside its own note, there are only those of inserts that continue it, or that it continues.
-    if (claim.kind() != SplitClaim.Kind.ROWS || !claim.binds() || !earlier.contains(claim.note())) {
-      earlier.forEach(claim::check);
+    if (claim.kind() != SplitClaim.Kind.ROWS
+        || !claim.binds()
+        || earlier.stream().noneMatch(claim::repeats)) {
+      earlier.forEach(note -> claim.check(note, dropped));
     }
     if (claim.rival().flatMap(token -> find(PartIds.Id.ofToken(partition, token, 0))).isPresent()) {
       throw claim.refusal();

@@ -5,9 +5,9 @@ import io.coppice.parts.sent.SplitClaim;
 import io.coppice.replicated.insert.BlockNote;
 import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.insert.DroppedIds;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
-import io.coppice.replicated.replica.Znodes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -125,8 +125,7 @@ public final class ReplicaIds {
             .distinct()
             .toList();
     Map<String, String> known = new HashMap<>(staged);
-    Znodes.data(tenure.session(), tenure.paths().root(), paths)
-        .forEach((path, node) -> known.put(path, node.text()));
+    DroppedIds.readLive(tenure, paths).forEach((path, node) -> known.put(path, node.text()));
     boolean former = parts.stream().anyMatch(part -> find(part.former(), known).isPresent());
     // The ids that come from files were not asked for.
     boolean certain = byIdentity && !replica.shard().hasOldIds();
@@ -178,17 +177,17 @@ public final class ReplicaIds {
   /** The znodes for all claims of an insert, whose parts have these partitions. */
   public ClaimZnodes claims(TableInsert.Blocks blocks, List<String> partitions) {
     ClaimZnodes znodes = claims(blocks.claims(), new LinkedHashSet<>(partitions));
-    for (int i = 0; !znodes.isEmpty() && i < blocks.parts().size(); i++) {
-      PartIds part = blocks.parts().get(i);
-      if (part.moving().isEmpty()) {
-        znodes.addIds(partitions.get(i), of(part, Optional.empty()));
-      }
-    }
     if (byIdentity && !replica.loader()) {
       blocks
           .sizes()
           .filter(SplitClaim::binds)
           .ifPresent(claim -> addSizes(znodes, claim, blocks, partitions));
+    }
+    for (int i = 0; !znodes.isEmpty() && i < blocks.parts().size(); i++) {
+      PartIds part = blocks.parts().get(i);
+      if (part.moving().isEmpty()) {
+        znodes.addIds(partitions.get(i), of(part, Optional.empty()));
+      }
     }
     return znodes;
   }
@@ -212,12 +211,5 @@ public final class ReplicaIds {
                     .filter(i -> blocks.blocks().get(i).number() > 0)
                     .map(i -> blocks.parts().get(i).written().get(0).unified())
                     .toList()));
-    places.forEach(
-        (partition, own) -> {
-          if (!partition.equals(DedupIds.ANY_PARTITION)
-              && own.stream().allMatch(i -> blocks.blocks().get(i).number() > 0)) {
-            znodes.addWithoutFirstBlock(claim, partition);
-          }
-        });
   }
 }

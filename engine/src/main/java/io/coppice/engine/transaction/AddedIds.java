@@ -151,11 +151,10 @@ final class AddedIds {
   TableInsert.Committed add(KnownIds.Sifted sifted, List<PartName> names, List<SplitClaim> claims) {
     List<PartIds> ids = sifted.ofFresh(sifted.ids());
     List<PartName> holders = new ArrayList<>();
+    List<List<DeduplicationLog.Entry>> entries = sifted.entriesByPart(names, claims);
     for (int i = 0; i < names.size(); i++) {
       List<DeduplicationLog.Entry> own =
-          KnownIds.entriesOf(ids.get(i), names.get(i), claims)
-              .map(DeduplicationLog.Entry::keepingHolder)
-              .toList();
+          entries.get(i).stream().map(DeduplicationLog.Entry::keepingHolder).toList();
       Added part = new Added(names.get(i), ids.get(i), claims, own);
       added.add(part);
       index(part);
