@@ -213,7 +213,7 @@ public final class NumberBuffer {
     Bounds exact = NumberFolds.bounds(this);
     int narrowest = layout == FLAGS ? FLAGS : narrowest(exact);
     long least = narrowest == FLAGS || narrowest == INT64 ? 0 : exact.min();
-    return Loops.copy(this, allocate(narrowest, size, least)).within(exact);
+    return NumberWidths.narrow(this, allocate(narrowest, size, least)).within(exact);
   }
 
   private static int narrowest(Bounds of) {

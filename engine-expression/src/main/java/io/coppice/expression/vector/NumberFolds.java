@@ -121,8 +121,11 @@ public final class NumberFolds {
     long min = Long.MAX_VALUE;
     long max = Long.MIN_VALUE;
     for (int i = from; i < to; i++) {
-      min = Math.min(min, values[i]);
-      max = Math.max(max, values[i]);
+      long value = values[i];
+      if (value < min || value > max) {
+        min = Math.min(min, value);
+        max = Math.max(max, value);
+      }
     }
     return new Bounds(min, max);
   }

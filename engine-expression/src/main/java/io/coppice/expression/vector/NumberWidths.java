@@ -92,6 +92,44 @@ final class NumberWidths {
     NotInlined.run(() -> writeIntegers(from, to, at, count));
   }
 
+  /** Copies all integers into a buffer that can hold them, in one pass for the usual widths. */
+  static NumberBuffer narrow(NumberBuffer from, NumberBuffer to) {
+    // Only the low bits are stored, so the sign of an element does not matter.
+    int shift = (int) (to.base - from.base);
+    if (from.layout == INT64) {
+      write(from.longs, to, 0, to.size);
+    } else if (from.layout == to.layout && from.base == to.base) {
+      System.arraycopy(from.array(), 0, to.array(), 0, to.size);
+    } else if (from.ints != null && to.ints != null) {
+      narrow(from.ints, shift, to.ints);
+    } else if (from.ints != null && to.shorts != null) {
+      narrow(from.ints, shift, to.shorts);
+    } else if (from.ints != null && to.bytes != null) {
+      narrow(from.ints, shift, to.bytes);
+    } else {
+      Loops.copy(from, to);
+    }
+    return to;
+  }
+
+  private static void narrow(int[] from, int shift, int[] to) {
+    for (int i = 0; i < to.length; i++) {
+      to[i] = from[i] - shift;
+    }
+  }
+
+  private static void narrow(int[] from, int shift, short[] to) {
+    for (int i = 0; i < to.length; i++) {
+      to[i] = (short) (from[i] - shift);
+    }
+  }
+
+  private static void narrow(int[] from, int shift, byte[] to) {
+    for (int i = 0; i < to.length; i++) {
+      to[i] = (byte) (from[i] - shift);
+    }
+  }
+
   private static void writeIntegers(long[] from, NumberBuffer to, int at, int count) {
     switch (to.layout) {
       case INT8, UINT8 -> write(from, to.base, to.bytes, at, count);

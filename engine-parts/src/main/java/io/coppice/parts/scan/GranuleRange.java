@@ -35,7 +35,11 @@ public record GranuleRange(int from, int to) {
 
   /** How many granules some ranges have. */
   static int count(List<GranuleRange> ranges) {
-    return ranges.stream().mapToInt(GranuleRange::size).sum();
+    int count = 0;
+    for (GranuleRange range : ranges) {
+      count += range.size();
+    }
+    return count;
   }
 
   private static BitSet granules(List<GranuleRange> ranges) {

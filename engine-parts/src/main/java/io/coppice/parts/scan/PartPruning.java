@@ -615,6 +615,7 @@ final class PartPruning implements Pruning {
 
   private Keys readPartition(LoadedPart part) throws IOException {
     List<FieldVector> values = vectors(partitionSpace);
+    values.forEach(vector -> vector.setInitialCapacity(2));
     boolean done = false;
     try {
       PartitionFile.read(
@@ -633,15 +634,16 @@ final class PartPruning implements Pruning {
 
   private Keys readMinMax(LoadedPart part) throws IOException {
     List<FieldVector> values = vectors(minMaxSpace);
+    values.forEach(vector -> vector.setInitialCapacity(2));
     Set<Integer> known = new HashSet<>();
     boolean done = false;
     try {
       for (int i = 0; i < minMaxSpace.size(); i++) {
+        Expression bounded = minMaxSpace.expressions().get(i);
         String file =
-            MinMaxFile.nameAmong(part.files().keySet(), minMaxSpace.expressions().get(i).text());
-        if (minMaxSpace.expressions().get(i) instanceof Identifier column) {
-          file = MinMaxFile.nameAmong(part.files().keySet(), column.name());
-        }
+            MinMaxFile.nameAmong(
+                part.files().keySet(),
+                bounded instanceof Identifier column ? column.name() : bounded.text());
         if (part.files().containsKey(file)) {
           MinMaxFile.read(
               part.readKept(file, MinMaxFile.LIMIT_BYTES),

@@ -10,7 +10,6 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.values.TypePredicates;
 import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -53,12 +52,16 @@ final class JoinKeys {
 
   /** The bits of each key in an exact word; null if the keys need a hash. */
   static int[] bitsOf(List<DataType> types, List<Boolean> nullSafe) {
-    int[] bits = types.stream().mapToInt(type -> Byte.SIZE * type.bare().widthBytes()).toArray();
-    boolean fit =
-        types.stream().allMatch(TypePredicates::heldAsLongs)
-            && !nullSafe.contains(true)
-            && Arrays.stream(bits).sum() <= Long.SIZE;
-    return fit ? bits : null;
+    int[] bits = new int[types.size()];
+    int sum = 0;
+    for (int i = 0; i < bits.length; i++) {
+      if (!TypePredicates.heldAsLongs(types.get(i))) {
+        return null;
+      }
+      bits[i] = Byte.SIZE * types.get(i).bare().widthBytes();
+      sum += bits[i];
+    }
+    return sum <= Long.SIZE && !nullSafe.contains(true) ? bits : null;
   }
 
   /** The keys of the build side of a join. They stay valid while the memory is not released. */
