@@ -18,7 +18,7 @@ final class BlockAccumulator implements AutoCloseable {
 
   private final List<FieldVector> vectors = new ArrayList<>();
   private int rows;
-  private boolean sized;
+  private int expectedRows;
 
   BlockAccumulator(List<Field> fields, BufferAllocator allocator) {
     for (Field field : fields) {
@@ -30,22 +30,28 @@ final class BlockAccumulator implements AutoCloseable {
   void append(List<FieldVector> batch, int from, int count, Workers workers) throws IOException {
     workers
         .forValues((long) count * vectors.size() / VALUES_PER_UNIT)
-        .each(
-            vectors.size(),
-            i -> Gather.appendRange(batch.get(i), from, count, vectors.get(i), rows));
+        .each(vectors.size(), i -> append(batch.get(i), from, count, vectors.get(i)));
     rows += count;
+  }
+
+  private void append(FieldVector column, int from, int count, FieldVector to) {
+    // A full block has a little over a power of two of rows, so doubling would overshoot it.
+    if (rows + count > expectedRows / 4 && to instanceof BaseFixedWidthVector) {
+      Vectors.reserve(to, expectedRows);
+    }
+    Gather.appendRange(column, from, count, to, rows);
   }
 
   /**
    * Makes room for so many rows, so that the columns are not copied each time they double. The
-   * bytes of strings, and Nullable and nested columns, still double, because Arrow fills their new
-   * memory with zeros.
+   * bytes of strings and nested columns still double, because Arrow fills their new memory with
+   * zeros. So do Nullable numbers, up to a quarter of the rows.
    */
   void expect(int rowCount) {
-    if (sized) {
+    if (expectedRows > 0) {
       return;
     }
-    sized = true;
+    expectedRows = rowCount;
     for (FieldVector vector : vectors) {
       if (vector.getField().isNullable()) {
         continue;

@@ -3,6 +3,8 @@ package io.coppice.engine.runtime;
 import io.coppice.base.bytes.Memory;
 import java.lang.reflect.Constructor;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.arrow.memory.AllocationManager;
@@ -20,10 +22,15 @@ import org.apache.arrow.memory.RootAllocator;
  */
 public final class BufferPool implements AllocationManager.Factory, AutoCloseable {
   /** Smaller buffers are as quickly had elsewhere. */
-  private static final int MIN_SHIFT = 14;
+  private static final long MIN_BYTES = 16 << 10;
 
   /** Larger ones are rare, and would crowd out the others. */
-  private static final int MAX_SHIFT = 25;
+  private static final long MAX_BYTES = 32 << 20;
+
+  /** Arrow rounds smaller sizes up to a power of two. The pool rounds larger ones up to a step. */
+  private static final long ROUNDED_BYTES = 16 << 20;
+
+  private static final long STEP_BYTES = 1 << 20;
 
   /** So many calls of {@link #age} make a period. */
   static final int PERIOD_ROUNDS = 5;
@@ -36,19 +43,22 @@ public final class BufferPool implements AllocationManager.Factory, AutoCloseabl
   private final AtomicLong rounds = new AtomicLong();
   private volatile long budget;
   private final AtomicLong held = new AtomicLong();
-  private final Deque<Long>[] free;
+
+  /** By {@link #keptBytes}. The map does not change. */
+  private final Map<Long, Deque<Long>> free = new HashMap<>();
+
   private volatile boolean closed;
   private volatile Runnable growing = () -> {};
 
   /**
    * @param budget bytes that allocations and kept buffers may take together
    */
-  @SuppressWarnings({"unchecked", "rawtypes"}) // there are no arrays of generic types
   private BufferPool(long budget) {
     this.budget = budget;
-    free = new Deque[MAX_SHIFT + 1];
-    for (int shift = MIN_SHIFT; shift <= MAX_SHIFT; shift++) {
-      free[shift] = new ConcurrentLinkedDeque<>();
+    for (long size = MIN_BYTES;
+        size <= MAX_BYTES;
+        size += size < ROUNDED_BYTES ? size : STEP_BYTES) {
+      free.put(size, new ConcurrentLinkedDeque<>());
     }
   }
 
@@ -91,11 +101,11 @@ public final class BufferPool implements AllocationManager.Factory, AutoCloseabl
   public AllocationManager create(BufferAllocator accounting, long sizeBytes) {
     growing.run();
     long address = 0;
-    int shift = shift(sizeBytes);
-    if (shift > 0) {
-      Long kept = free[shift].pollFirst();
+    long keptBytes = keptBytes(sizeBytes);
+    if (keptBytes > 0) {
+      Long kept = free.get(keptBytes).pollFirst();
       if (kept != null) {
-        unusedBytes.accumulateAndGet(held.addAndGet(-sizeBytes), Math::min);
+        unusedBytes.accumulateAndGet(held.addAndGet(-keptBytes), Math::min);
         address = kept;
       }
     }
@@ -103,39 +113,45 @@ public final class BufferPool implements AllocationManager.Factory, AutoCloseabl
       if (held.get() > 0 && accounting.getRoot().getAllocatedMemory() + held.get() > budget) {
         drop();
       }
-      address = Memory.allocate(sizeBytes);
+      address = Memory.allocate(Math.max(sizeBytes, keptBytes));
     }
     return new Block(accounting, address, sizeBytes);
   }
 
-  /** Which buffers a buffer is kept with; 0 for what is not kept. */
-  private static int shift(long sizeBytes) {
-    int shift = Long.numberOfTrailingZeros(sizeBytes);
-    return Long.bitCount(sizeBytes) == 1 && shift >= MIN_SHIFT && shift <= MAX_SHIFT ? shift : 0;
+  /** The size at which a buffer is allocated and kept; 0 if it is not kept. */
+  private static long keptBytes(long sizeBytes) {
+    if (sizeBytes < MIN_BYTES || sizeBytes > MAX_BYTES) {
+      return 0;
+    }
+    if (sizeBytes > ROUNDED_BYTES) {
+      return (sizeBytes + STEP_BYTES - 1) & -STEP_BYTES;
+    }
+    return Long.bitCount(sizeBytes) == 1 ? sizeBytes : 0;
   }
 
   private void giveBack(BufferAllocator accounting, long address, long sizeBytes) {
-    int shift = shift(sizeBytes);
+    long keptBytes = keptBytes(sizeBytes);
     boolean fits =
-        shift > 0
+        keptBytes > 0
             && !closed
-            && held.get() + sizeBytes <= budget / 4
+            && held.get() + keptBytes <= budget / 4
             && accounting.getRoot().getAllocatedMemory() + held.get() <= budget;
     if (!fits) {
       Memory.free(address);
       return;
     }
-    held.addAndGet(sizeBytes);
-    free[shift].addFirst(address);
+    held.addAndGet(keptBytes);
+    free.get(keptBytes).addFirst(address);
     if (closed) {
       drop();
     }
   }
 
   private void drop() {
-    for (int shift = MIN_SHIFT; shift <= MAX_SHIFT; shift++) {
-      for (Long kept = free[shift].pollFirst(); kept != null; kept = free[shift].pollFirst()) {
-        held.addAndGet(-(1L << shift));
+    for (Map.Entry<Long, Deque<Long>> ofSize : free.entrySet()) {
+      Deque<Long> buffers = ofSize.getValue();
+      for (Long kept = buffers.pollFirst(); kept != null; kept = buffers.pollFirst()) {
+        held.addAndGet(-ofSize.getKey());
         Memory.free(kept);
       }
     }
