@@ -31,6 +31,8 @@ one brand: WITH chosen AS (SELECT * FROM products WHERE brand = 'Brand 7'), fact
   flat: SELECT channel, sum(price * quantity), max(order_id), max(customer_id) FROM sales WHERE product_id IN (SELECT id FROM products WHERE brand = 'Brand 7') GROUP BY channel ORDER BY channel
 latest row of each customer: WITH numbered AS (SELECT *, row_number() OVER (PARTITION BY customer_id ORDER BY order_id DESC, price DESC) AS n FROM sales) SELECT count(*), sum(price) FROM numbered WHERE n = 1
 top three of each store: SELECT store_id, price FROM (SELECT store_id, order_id, price, row_number() OVER (PARTITION BY store_id ORDER BY price DESC) AS place FROM sales) AS ranked WHERE place <= 3 ORDER BY store_id, price
+top two of each order: SELECT count(*), sum(price) FROM (SELECT price, row_number() OVER (PARTITION BY order_id ORDER BY price DESC) AS place FROM sales) AS ranked WHERE place <= 2
+top two of each customer: SELECT count(*), sum(price) FROM (SELECT price, row_number() OVER (PARTITION BY customer_id ORDER BY price DESC) AS place FROM sales) AS ranked WHERE place <= 2
 running total of one store: WITH daily AS (SELECT store_id, day, sum(price) AS revenue FROM sales GROUP BY store_id, day), running AS (SELECT store_id, day, sum(revenue) OVER (PARTITION BY store_id ORDER BY day) AS total FROM daily) SELECT day, total FROM running WHERE store_id = 12 ORDER BY day
   flat: SELECT day, sum(sum(price)) OVER (ORDER BY day) FROM sales WHERE store_id = 12 GROUP BY day ORDER BY day
 an unused window: WITH numbered AS (SELECT *, rank() OVER (PARTITION BY customer_id ORDER BY day) AS visit FROM sales) SELECT channel, count(*) FROM numbered GROUP BY channel ORDER BY channel

@@ -9,6 +9,8 @@ import java.util.Arrays;
  * and a filter turns most absent keys away. One thread adds; afterwards any thread may look up.
  */
 public final class LongSet {
+  private static final int MAX_SPARSE_BITS = 1 << 21;
+
   private static final int FIRST_SLOTS = 16;
   private static final int AHEAD = 32;
 
@@ -28,6 +30,9 @@ public final class LongSet {
   private long min = Long.MAX_VALUE;
   private long max = Long.MIN_VALUE;
   private volatile Bitmap dense;
+
+  /** The bits that a bitmap may have for any number of keys. Threads may lose an update. */
+  private int sparseBits = 1 << 16;
 
   @SuppressWarnings("UnusedVariable") // written so that the reads ahead are not optimized away
   private long touched;
@@ -178,7 +183,15 @@ public final class LongSet {
 
   /** The longs as a bitmap, or null if it would be much larger than the table. */
   public Bitmap dense() {
-    long limit = Threshold.SET_BITMAP_BITS.cap(Math.max(1 << 16, 64L * numbers.length));
+    return dense(0);
+  }
+
+  /** As {@link #dense()}, before so many searches. Many searches pay for a sparser bitmap. */
+  public Bitmap dense(int searches) {
+    if (dense == null && searches > 0 && sparseBits < MAX_SPARSE_BITS) {
+      sparseBits = (int) Math.min(MAX_SPARSE_BITS, sparseBits + 32L * searches);
+    }
+    long limit = Threshold.SET_BITMAP_BITS.cap(Math.max(sparseBits, 64L * numbers.length));
     if (dense == null && min <= max && Long.compareUnsigned(max - min, limit) < 0) {
       long[] bits = Heap.longs((int) ((max - min + 1) >>> 6) + 1);
       for (long key : numbers) {

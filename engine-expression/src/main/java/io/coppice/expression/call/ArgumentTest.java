@@ -127,7 +127,7 @@ public sealed interface ArgumentTest {
     @Override
     public int select(Values values, int[] rows, int count) {
       NumberBuffer all = ((Values.Longs) values).buffer();
-      LongSet.Bitmap bitmap = members.dense();
+      LongSet.Bitmap bitmap = members.dense(count);
       int passed = bitmap == null ? -1 : BitmapTests.select(all, bitmap, others, rows, count);
       if (passed >= 0) {
         return passed;

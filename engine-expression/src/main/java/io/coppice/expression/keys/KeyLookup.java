@@ -253,6 +253,11 @@ public final class KeyLookup {
     return numbers.dense();
   }
 
+  /** See {@link LongSet#dense(int)}. */
+  public LongSet.Bitmap dense(int searches) {
+    return numbers.dense(searches);
+  }
+
   /** Adds a string of bytes; false if it was there. */
   public boolean add(byte[] key, int from, int to) {
     if (spilled != null) {

@@ -41,6 +41,20 @@ class BufferPoolTest {
   }
 
   @Test
+  void aLargeBufferServesTheNextOfAboutItsSize() {
+    BufferPool.Pooled pooled = BufferPool.allocator(1024 * MEGABYTE);
+    try (BufferPool pool = pooled.pool();
+        BufferAllocator allocator = pooled.allocator()) {
+      allocator.buffer(17 * MEGABYTE + 8).close();
+      assertThat(pool.heldBytes()).isEqualTo(18 * MEGABYTE);
+      try (ArrowBuf next = allocator.buffer(18 * MEGABYTE)) {
+        next.setZero(0, next.capacity());
+        assertThat(pool.heldBytes()).isZero();
+      }
+    }
+  }
+
+  @Test
   void keptBuffersGiveWayToTheBudget() {
     BufferPool.Pooled pooled = BufferPool.allocator(16 * MEGABYTE);
     try (BufferPool pool = pooled.pool();
