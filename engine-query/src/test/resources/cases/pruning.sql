@@ -200,3 +200,30 @@ SELECT count() FROM t WHERE toStartOfMonth(t) = '2020-05-01';
 -- 2
 -- 2
 -- 2
+
+-- case small_table_and_decided_condition: rows that need not be read cause no error
+CREATE TABLE t (k UInt32, v Int32, s String) ENGINE = MergeTree PARTITION BY k % 2 ORDER BY k;
+INSERT INTO t SELECT number, number % 10, 'x' FROM numbers(100);
+SELECT count() FROM t WHERE toInt32(s) IN (SELECT v FROM t WHERE k > 100);
+SELECT count() FROM t WHERE toInt32(s) = NULL;
+SELECT count() FROM t WHERE v IN () SETTINGS max_rows_to_read = 10;
+SELECT count() FROM t WHERE v IN () SETTINGS max_bytes_to_read = 10;
+SELECT count() FROM t WHERE v IN () SETTINGS max_partitions_to_read = 1;
+ALTER TABLE t ADD COLUMN n Int32 DEFAULT toInt32(s);
+SELECT count() FROM t WHERE n IN ();
+-- expect:
+-- 0
+-- 0
+-- 0
+-- 0
+-- 0
+-- 0
+
+-- case test_of_runs_goes_first: it keeps the rows, and a condition that can fail stays behind its guard
+CREATE TABLE t (k UInt32, v UInt32, run Nullable(UInt16)) ENGINE = MergeTree ORDER BY k SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO t SELECT number, if(number < 5000, 0, number), nullIf(intDiv(number, 5000), 3) FROM numbers(20000);
+SELECT count(), min(k), max(k) FROM t WHERE v > 7000 AND run IN (0, 1, 3);
+SELECT count() FROM t WHERE v > 0 AND run < 3 AND intDiv(2, run) = 1;
+-- expect:
+-- 2999	7001	9999
+-- 5000

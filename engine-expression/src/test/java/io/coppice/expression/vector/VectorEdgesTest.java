@@ -7,7 +7,9 @@ import io.coppice.base.bytes.Memory;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
+import io.coppice.base.table.LongSet;
 import io.coppice.expression.call.ArgumentTest;
+import io.coppice.expression.keys.KeyLookup;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Values;
@@ -73,6 +75,87 @@ class VectorEdgesTest {
       assertThat(one).isBetween(numbers.knownBounds().min(), numbers.knownBounds().max());
     }
     return all;
+  }
+
+  @Test
+  void narrowingKeepsTheIntegersOfEachLayout() {
+    for (NumberBuffer numbers : buffers()) {
+      for (int first = 0; first < numbers.size; first++) {
+        for (int second = 0; second < numbers.size; second++) {
+          NumberBuffer pair = NumberPicks.of(numbers, new int[] {first, second}, 2);
+          assertThat(integers(new Values.Longs(pair.narrowed(), null)))
+              .containsExactly(numbers.get(first), numbers.get(second));
+        }
+      }
+    }
+  }
+
+  @Test
+  void boundsWithoutZeroChangeNoTest() {
+    for (long edge : EDGES) {
+      long[] values = new long[600];
+      Arrays.setAll(values, row -> row == 599 ? edge - 1 : row % 3 == 0 ? 0 : edge);
+      NumberBuffer numbers = NumberBuffer.of(values, false).narrowed();
+      numbers.noteBoundsWithoutZero();
+      if (edge > 2) {
+        assertThat(numbers.notedBoundsWithoutZero()).isEqualTo(new Bounds(edge - 1, edge));
+      }
+      long[] ends = {-1, 0, 1, edge - 2, edge - 1, edge, edge + 1};
+      for (long from : ends) {
+        for (long to : ends) {
+          for (boolean others : new boolean[] {false, true}) {
+            int[] rows = rows(values.length, row -> true);
+            int count = NumberTests.between(numbers, from, to, others, rows, rows.length);
+            assertThat(Arrays.copyOf(rows, count))
+                .isEqualTo(rows(values.length, row -> within(values[row], from, to) != others));
+          }
+          assertMembersAreFound(numbers, from, to);
+        }
+      }
+    }
+  }
+
+  @Test
+  void aSparseSetGetsABitmapAfterManySearches() {
+    LongSet set = new LongSet();
+    set.add(-5);
+    set.add(2_000_000);
+    assertThat(set.dense(100)).isNull();
+    LongSet.Bitmap bitmap = set.dense(100_000);
+    assertThat(LongStream.range(-100, 2_000_100).filter(key -> bitmap.bit(key) == 1))
+        .containsExactly(-5L, 2_000_000L);
+  }
+
+  @Test
+  void bitmapsFindTheirMembersInEachLayout() {
+    for (NumberBuffer few : buffers()) {
+      for (int size : new int[] {63, 64, 129}) {
+        NumberBuffer numbers = NumberPicks.of(few, random.ints(size, 0, few.size).toArray(), size);
+        for (long distance : new long[] {-100_000, -1, 63, 100_000}) {
+          long member = numbers.get(random.nextInt(size));
+          assertMembersAreFound(numbers, member, member + distance);
+          assertMembersAreFound(numbers, member + (1L << 32), member + (1L << 32) + distance);
+        }
+      }
+    }
+  }
+
+  private static void assertMembersAreFound(NumberBuffer numbers, long one, long another) {
+    KeyLookup set = new KeyLookup();
+    set.add(one);
+    set.add(another);
+    set.dense(100_000);
+    IntPredicate isMember = row -> numbers.get(row) == one || numbers.get(row) == another;
+    for (IntPredicate asked : List.<IntPredicate>of(row -> true, row -> row % 2 == 1)) {
+      for (boolean others : new boolean[] {false, true}) {
+        int[] rows = rows(numbers.size, asked);
+        int count =
+            new ArgumentTest.Members(0, set, others)
+                .select(new Values.Longs(numbers, null), rows, rows.length);
+        assertThat(Arrays.copyOf(rows, count))
+            .isEqualTo(rows(numbers.size, asked.and(others ? isMember.negate() : isMember)));
+      }
+    }
   }
 
   @Test

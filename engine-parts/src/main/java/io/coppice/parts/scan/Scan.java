@@ -5,10 +5,12 @@ import io.coppice.base.check.Threshold;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.type.DataType;
@@ -31,6 +33,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -569,10 +572,9 @@ public final class Scan {
     return wishes.observer.filter(any -> !wishes.explaining && wishes.granules.isEmpty());
   }
 
-  /** Whether the report must describe each index. */
   /**
-   * Of a condition that no index knows, the analysis can only find that it never holds. A small
-   * table is read sooner.
+   * Of a condition that no index knows, the analysis can only find that it never or always holds. A
+   * small table is read sooner, unless that may fail.
    */
   private boolean isWorthAnalysing(Expression condition) {
     long rowCount = 0;
@@ -582,9 +584,33 @@ public final class Scan {
         return true;
       }
     }
-    return describesIndexes() || PartPruning.mayKnow(wishes.table.orElseThrow(), condition);
+    TableDefinition table = wishes.table.orElseThrow();
+    return describesIndexes()
+        || PartPruning.mayKnow(table, condition)
+        || isLimited()
+        || canFail(table, condition);
   }
 
+  private boolean isLimited() {
+    Map<String, Literal> settings = wishes.surroundings.settings();
+    return LimitKeys.MAX_ROWS_TO_READ.in(settings) != 0
+        || LimitKeys.MAX_BYTES_TO_READ.in(settings) != 0;
+  }
+
+  /** A column that a part lacks, or has in another type, is computed. That can fail too. */
+  private boolean canFail(TableDefinition table, Expression condition) {
+    Map<String, DataType> stored = TableKeySpaces.of(table).stored();
+    Set<String> names = new HashSet<>();
+    condition.collectNames(names);
+    for (LoadedPart part : wishes.parts) {
+      if (!names.stream().allMatch(name -> stored.get(name).equals(part.columns().get(name)))) {
+        return true;
+      }
+    }
+    return !new SafeCalls(stored).cannotFail(condition);
+  }
+
+  /** Whether the report must describe each index. */
   private boolean describesIndexes() {
     return wishes.explaining || observerOfChoice().isPresent();
   }

@@ -219,6 +219,47 @@ class PlanCacheTest {
   }
 
   @Test
+  void anInThatIsJoinedIsKeptAndFollowsTransactionsAndPolicies() throws IOException {
+    sql("CREATE TABLE u ORDER BY k AS SELECT toUInt32(number * 4) AS k FROM numbers(200000)");
+    String query = "SELECT count() FROM t WHERE v IN (SELECT k FROM u)";
+    assertThat(sql(query)).isEqualTo("500");
+    sql("BEGIN TRANSACTION");
+    sql("INSERT INTO u VALUES (2)");
+    assertThat(hitsOf(query)).isOne();
+    assertThat(sql(query)).isEqualTo("501");
+    assertThat(new Session(engine).query(Long.class, query)).containsExactly(500L);
+    sql("ROLLBACK");
+    String withScalar = query.replace("FROM u", "FROM u WHERE k > (SELECT min(v) FROM t)");
+    assertThat(hitsOf(withScalar) + hitsOf(withScalar)).isZero();
+    sql("CREATE USER ann IDENTIFIED WITH plaintext_password BY 'secret'");
+    sql("GRANT SELECT ON default.* TO ann");
+    sql("CREATE ROW POLICY p ON u USING k < 40 TO ann");
+    session = Session.of(engine, "ann", "secret");
+    assertEachRun(query, "10");
+  }
+
+  @Test
+  void aRepeatedStandardQueryFollowsTheTypesOfFunctionsAndDictionaries() throws IOException {
+    for (String type : List.of("Int32", "Float64")) {
+      sql("SET standard_sql = 0");
+      sql("CREATE OR REPLACE TABLE s (k UInt64, x " + type + ") ENGINE = Join(ANY, LEFT, k)");
+      sql("INSERT INTO s SELECT 1, 1.75");
+      sql("CREATE OR REPLACE FUNCTION f AS (x) -> to" + type + "(x + 0.75)");
+      sql(
+          "CREATE DICTIONARY d (k UInt64, x %s) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 's')) LAYOUT(HASHED()) LIFETIME(0)"
+              .formatted(type));
+      sql("SET standard_sql = 1");
+      for (String call :
+          List.of("f(k)", "dictGet('d', 'x', k)", "joinGet('s', 'x', toUInt64(k))")) {
+        assertEachRun(
+            "SELECT CAST(" + call + " AS INTEGER) FROM t WHERE k = 1",
+            type.equals("Int32") ? "1" : "2");
+      }
+      sql("DROP DICTIONARY d");
+    }
+  }
+
+  @Test
   void aRepeatedStandardQueryFollowsEachChange() throws IOException {
     String query = "SELECT * FROM T WHERE k = 1";
     sql("SET standard_sql = 1");
