@@ -41,6 +41,7 @@ public final class InsertBatch {
   private final Session session;
   private final Prepared prepared;
   private final Insert insert;
+  private final List<ColumnDefinition> columns;
   private final RowBuffer buffer;
 
   /** For each row of VALUES, what gives each column its value from those of the parameters. */
@@ -84,7 +85,7 @@ public final class InsertBatch {
                           : source(row.get(i), all.get(i).type()))
               .toList());
     }
-    List<ColumnDefinition> columns = given.stream().map(all::get).toList();
+    columns = given.stream().map(all::get).toList();
     buffer =
         new RowBuffer(
             new Schema(columns.stream().map(c -> ArrowMapping.field(c.name(), c.type())).toList()),
@@ -205,6 +206,18 @@ public final class InsertBatch {
     }
   }
 
+  /** Standard SQL has rounded the values to the types that the batch began with. */
+  private void requireSameType(ColumnDefinition now) {
+    for (ColumnDefinition column : columns) {
+      if (column.name().equals(now.name()) && !column.type().bare().equals(now.type().bare())) {
+        throw EngineException.of(
+            ErrorCode.ABORTED,
+            "column %s has another type than when the batch began; add the rows to a new batch",
+            now.name());
+      }
+    }
+  }
+
   /** The number of rows that wait. */
   public int rowCount() {
     return buffer.rowCount();
@@ -217,7 +230,11 @@ public final class InsertBatch {
           insert,
           new InsertBlocks() {
             @Override
-            public void begin(Schema expected, List<ColumnDefinition> table) {}
+            public void begin(Schema expected, List<ColumnDefinition> table) {
+              if (prepared.isStandard()) {
+                table.forEach(InsertBatch.this::requireSameType);
+              }
+            }
 
             @Override
             public Optional<VectorSchemaRoot> next() {

@@ -54,6 +54,9 @@ public final class BackupSettings {
   /** Lets a restored table or database not be a replica of the one that other servers have. */
   public static final String ALLOW_SEPARATE = "coppice_allow_separate_replica";
 
+  /** Refuses rows that have not passed each CHECK of the table that gets them. */
+  public static final String REQUIRE_CHECKS = "coppice_require_checks";
+
   private static final String RESUMABLE = "coppice_resumable";
   private static final String TAKE_OVER = "coppice_take_over";
   private static final String NAME_GENERATOR = "data_file_name_generator";
@@ -88,6 +91,7 @@ public final class BackupSettings {
           ACCESS,
           FUNCTION,
           WITHHELD,
+          REQUIRE_CHECKS,
           "shard_num_in_backup",
           "replica_num_in_backup",
           ALLOW_SEPARATE,
@@ -310,6 +314,10 @@ public final class BackupSettings {
 
   long replicaInBackup() {
     return number("replica_num_in_backup");
+  }
+
+  boolean requiresChecks() {
+    return flag(REQUIRE_CHECKS, false);
   }
 
   boolean allowNonEmpty() {

@@ -315,6 +315,9 @@ final class RestorePlan {
       create = target.withStoragePolicy(create, settings.storagePolicy().get());
     }
     List<Part> parts = settings.withData() ? parts(item, create) : List.of();
+    if (!parts.isEmpty() && settings.requiresChecks()) {
+      target.requireChecks(create);
+    }
     RestoreTarget.Wanted table =
         new RestoreTarget.Wanted(
             create, backup.key(source), !parts.isEmpty() && !settings.allowNonEmpty());

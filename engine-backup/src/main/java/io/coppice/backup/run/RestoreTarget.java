@@ -156,6 +156,9 @@ public interface RestoreTarget {
    */
   default void checkNewUuid(CreateTable stored, boolean withData) {}
 
+  /** Throws if a table exists, and has a CHECK that its definition in the backup lacks. */
+  default void requireChecks(CreateTable stored) {}
+
   /** Throws unless commands can be applied to parts. */
   void checkMutation(List<Alter.Command> commands);
 

@@ -98,6 +98,14 @@ public final class ExpectedTables extends QueryRewriter {
     return List.copyOf(tables.named);
   }
 
+  /** The tables of a catalog that a statement may read. */
+  public static List<TableVersion> in(
+      CatalogVersion catalog, Context context, Statement statement) {
+    ExpectedTables tables = new ExpectedTables(Optional.of(context), catalog, context.database());
+    tables.statement(statement);
+    return tables.all();
+  }
+
   /** Makes the snapshots of a context expect the tables of a statement. */
   public static void of(Context context, Statement statement) {
     context

@@ -8,6 +8,7 @@ import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.engine.version.JointPublications;
+import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.LookupRows;
@@ -28,6 +29,7 @@ public final class StatementSnapshot implements AutoCloseable {
   private final Map<Storage, LookupRows> loaded = new ConcurrentHashMap<>();
   private volatile Consumer<EngineSnapshot> expecting = snapshot -> {};
   private volatile Optional<EngineSnapshot> taken = Optional.empty();
+  private volatile Consumer<Routes> checking = tables -> {};
   private volatile boolean withHidden;
   private volatile boolean closed;
   private volatile Optional<Transaction> transaction = Optional.empty();
@@ -65,6 +67,17 @@ public final class StatementSnapshot implements AutoCloseable {
     expecting = step;
   }
 
+  /** Sets the check of the definitions in each new snapshot outside a transaction. */
+  public void checking(Consumer<Routes> step) {
+    checking = step;
+  }
+
+  /** Runs that check for the last time, before the statement takes its data or changes a table. */
+  public void checkLast(Routes tables) {
+    checking.accept(tables);
+    checking = any -> {};
+  }
+
   /** Begins a phase whose reads also see the rows of inserts that still commit to other tables. */
   public void includeHidden() {
     withHidden = true;
@@ -93,7 +106,8 @@ public final class StatementSnapshot implements AutoCloseable {
       taken = Optional.of(transaction.get().snapshot());
       expecting.accept(taken.get());
     } else if (taken.isEmpty()) {
-      taken = Optional.of(engine.snapshots().open(withHidden, expecting));
+      Consumer<EngineSnapshot> check = snapshot -> checking.accept(snapshot.catalog().routes());
+      taken = Optional.of(engine.snapshots().open(withHidden, check.andThen(expecting)));
     }
     return taken.get();
   }

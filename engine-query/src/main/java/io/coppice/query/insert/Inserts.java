@@ -17,6 +17,7 @@ import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.setting.InsertKeys;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Query;
@@ -95,6 +96,7 @@ public final class Inserts {
     TableName name = insert.table().orElseThrow();
     InsertRoute table =
         insert.source() instanceof Insert.Source.Rows ? routeInSnapshot(name) : route(name);
+    context.snapshot().checkLast(table.routes());
     List<ColumnDefinition> columns = columns(table, insert.columns());
     if (SettingValue.isOn(context.settings(), "insert_allow_materialized_columns")) {
       // A format with names would skip the values that the user has asked to store.
@@ -130,10 +132,20 @@ public final class Inserts {
       }
       all = Optional.of(new SequenceInputStream(new ByteArrayInputStream(head), in));
     }
-    try (StorageInsert into = begin(table, columns, true)) {
+    try (StorageInsert into = begin(table, columns, mayBeRetry(insert))) {
       read(insert, all, table.definition(context.settings()), columns, into::add);
       return into.finish();
     }
+  }
+
+  /** In standard SQL, a client's equal VALUES are new rows, unless they have a token. */
+  private boolean mayBeRetry(Insert insert) {
+    return !QueryKeys.STANDARD_SQL.in(context.settings())
+        || token().isPresent()
+        || context.distributedDepth() > 0
+        || fromSpool()
+        || insert.infile().isPresent()
+        || !insert.dataFormat().orElse("Values").equalsIgnoreCase("Values");
   }
 
   /** Takes the snapshot of INSERT SELECT, and a route in which the table has the same columns. */
@@ -180,7 +192,7 @@ public final class Inserts {
             blocks.sizeBytes(),
             token());
       }
-      try (StorageInsert into = begin(table, columns, true)) {
+      try (StorageInsert into = begin(table, columns, mayBeRetry(insert))) {
         blocks.forEach(into::add);
         return into.finish();
       }

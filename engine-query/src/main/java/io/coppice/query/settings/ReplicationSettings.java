@@ -51,6 +51,9 @@ public final class ReplicationSettings {
           "%s = 'force_enable' needs a query with ORDER BY ALL, or an insert_deduplication_token",
           InsertKeys.DEDUPLICATE_INSERT_SELECT);
     }
+    if (QueryKeys.STANDARD_SQL.in(settings) && way.equals("enable_when_possible")) {
+      return withToken; // equal rows are new rows there
+    }
     return way.equals("enable_even_for_bad_queries") || (stable && !way.equals("disable"));
   }
 

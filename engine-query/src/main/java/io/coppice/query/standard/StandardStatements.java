@@ -31,6 +31,7 @@ import io.coppice.language.statement.UpdateRows;
 import io.coppice.language.statement.UseDatabase;
 import io.coppice.query.context.Context;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -125,6 +126,10 @@ public final class StandardStatements {
       // A query with this setting would not use indexes for a condition that has a CAST.
       all.putIfAbsent(FormatKeys.INPUT_FORMAT_NULL_AS_DEFAULT.name(), OFF);
       all.putIfAbsent(FormatKeys.COPPICE_REQUIRE_VALUES.name(), ON);
+    }
+    if (StandardValues.hasRows(named)) { // they run as a query, but are none for their user
+      List.of(QueryKeys.LIMIT, QueryKeys.OFFSET, InsertKeys.DEDUPLICATE_INSERT_SELECT)
+          .forEach(key -> all.remove(key.name()));
     }
     // The types of files are found twice, and must be the same.
     all.putIfAbsent(FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name(), OFF);

@@ -10,6 +10,7 @@ import io.coppice.engine.access.AccessRules;
 import io.coppice.engine.access.Permissions;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupTable;
 import io.coppice.language.statement.OnCluster;
@@ -63,6 +64,9 @@ final class BackupStatements {
             });
     if (given.restore() && !withheld(context.access()).isEmpty()) {
       settings.put(BackupSettings.WITHHELD, new Literal.StringLiteral(withheld(context.access())));
+    }
+    if (given.restore() && QueryKeys.STANDARD_SQL.in(context.settings())) {
+      settings.putIfAbsent(BackupSettings.REQUIRE_CHECKS, Literal.IntegerLiteral.of(1));
     }
     Backup backup = given.withSettings(settings);
     Optional<String> cluster =

@@ -3,8 +3,12 @@ package io.coppice.query.statement;
 import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.language.setting.QueryKeys;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.CreateTemporaryTable;
 import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Query;
@@ -17,6 +21,7 @@ import io.coppice.query.analyze.Descriptions;
 import io.coppice.query.analyze.ExpectedTables;
 import io.coppice.query.context.BoundedRows;
 import io.coppice.query.context.Context;
+import io.coppice.query.context.StatementSnapshot;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.insert.InsertData;
 import io.coppice.query.insert.InsertQuery;
@@ -27,6 +32,7 @@ import io.coppice.query.resolve.StatementResolver;
 import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.StagedSelect;
 import io.coppice.query.standard.StandardStatements;
+import io.coppice.query.standard.TranslatedTables;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -98,16 +104,44 @@ public record Execution(
     boolean logged = new DatabaseStatements(context).logs(named);
     Context under = StandardStatements.context(context, named, logged);
     Execution execution = new Execution(under, session, transaction, data, stage, countsChanges);
-    return transaction.run(
-        under,
-        named,
-        () -> {
-          Statement bound = StandardStatements.bound(under, named, logged);
-          under
-              .snapshot()
-              .release(); // the translation's own does not expect the statement's tables
-          return execution.resolveAndRun(bound, true);
-        });
+    return transaction.run(under, named, () -> execution.runTranslated(named, logged));
+  }
+
+  /**
+   * The snapshot of a translation does not expect the statement's tables, so the run takes another.
+   * If their definitions differ, a statement that has done nothing yet is translated again.
+   */
+  private StatementResult runTranslated(Statement named, boolean logged) throws IOException {
+    StatementSnapshot snapshot = context.snapshot();
+    boolean repeats =
+        named instanceof Query
+            || named instanceof Alter
+            || (named instanceof Insert insert
+                && (insert.table().isPresent() || !insert.takesData()));
+    if (logged
+        || snapshot.transaction().isPresent()
+        || !(repeats || named instanceof CreateTable || named instanceof CreateTemporaryTable)) {
+      Statement bound = StandardStatements.bound(context, named, logged);
+      snapshot.release();
+      return resolveAndRun(bound, true);
+    }
+    for (int attempt = 1; ; attempt++) {
+      CatalogVersion seen = snapshot.get().catalog();
+      Statement bound = StandardStatements.bound(context, named, false);
+      snapshot.release();
+      TranslatedTables tables = new TranslatedTables(context, seen, bound);
+      snapshot.checking(tables::requireSame);
+      try {
+        return resolveAndRun(bound, true);
+      } catch (EngineException e) {
+        if (!repeats || !tables.areOutdated() || attempt == MAX_ATTEMPTS) {
+          throw e;
+        }
+        snapshot.checking(any -> {});
+        snapshot.release();
+        context.read().cancellation().check();
+      }
+    }
   }
 
   private StatementResult resolveAndRun(Statement given, boolean entersHere) throws IOException {

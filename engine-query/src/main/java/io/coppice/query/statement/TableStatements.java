@@ -62,6 +62,7 @@ final class TableStatements {
       long found = transaction.get().change(statement);
       return StatementResult.written(counts ? found : 0);
     }
+    context.snapshot().checkLast(engine.snapshots().catalog().routes());
     if (counts) {
       return StatementResult.written(engine.changeRows(statement));
     }

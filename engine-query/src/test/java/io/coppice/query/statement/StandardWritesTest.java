@@ -10,6 +10,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.function.JavaFunction;
 import io.coppice.language.parse.Script;
+import io.coppice.query.InsertBatch;
 import io.coppice.query.Session;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -370,6 +371,107 @@ class StandardWritesTest {
     try (function) {
       run(statement);
     }
+  }
+
+  /** Regression: the translation for integers cut the fraction off the other table's values. */
+  @Test
+  void aStatementIsTranslatedForTheTablesThatItRunsOn() throws Exception {
+    String from = " FROM t, numbers(meanwhile(1))";
+    for (String statement :
+        List.of(
+            "INSERT INTO r SELECT v * 2" + from,
+            "INSERT INTO r SELECT v * 2 FROM merge('^t$') AS m, numbers(meanwhile(1))",
+            "ALTER TABLE r UPDATE v = (SELECT v * 2" + from + ") WHERE true")) {
+      createTwins();
+      runBeside(statement, "EXCHANGE TABLES t AND twin");
+      assertThat(numbers("SELECT CAST(max(v) * 10 AS INT) FROM r")).as(statement).containsOnly(35);
+    }
+    createTwins();
+    runBeside("INSERT INTO t SELECT 2.25 FROM numbers(meanwhile(1))", "EXCHANGE TABLES t AND twin");
+    assertThat(numbers("SELECT CAST(v * 100 AS INT) FROM t")).containsOnly(175, 225);
+    createTwins();
+    runBeside(
+        "ALTER TABLE t UPDATE v = 2.25 WHERE 1 = (SELECT meanwhile(k) FROM r)",
+        "EXCHANGE TABLES t AND twin");
+    assertThat(numbers("SELECT CAST(v * 100 AS INT) FROM t")).containsOnly(225);
+    createTwins();
+    runBeside("SELECT throwIf(CAST(v AS BIGINT) = 1)" + from, "EXCHANGE TABLES t AND twin");
+    createTwins();
+    runBeside(
+        "INSERT INTO r SELECT v * 2" + from,
+        "ALTER TABLE t ALTER COLUMN v SET DATA TYPE DECIMAL(18, 2); UPDATE t SET v = 1.75");
+    assertThat(numbers("SELECT CAST(max(v) * 10 AS INT) FROM r")).containsOnly(35);
+    createTwins();
+    assertThatThrownBy(
+            () ->
+                runBeside(
+                    "CREATE TABLE c AS SELECT v * 2 AS v" + from, "EXCHANGE TABLES t AND twin"))
+        .hasMessageContaining("run it again");
+  }
+
+  private void createTwins() throws IOException {
+    run(
+        "SET mutations_sync = 1",
+        "CREATE OR REPLACE TABLE t (v INT) AS SELECT 7",
+        "CREATE OR REPLACE TABLE twin (v DECIMAL(9, 2)) AS SELECT 1.75",
+        "CREATE OR REPLACE TABLE r (v DECIMAL(9, 2), k INT NOT NULL MATERIALIZED 1) AS SELECT 0");
+  }
+
+  @Test
+  void aBatchIsNotRoundedForAFormerType() throws IOException {
+    run("CREATE TABLE t (v DECIMAL(9, 1))");
+    InsertBatch batch = session.prepare("INSERT INTO t VALUES (?)").batch();
+    run("ALTER TABLE t ALTER COLUMN v SET DATA TYPE DECIMAL(18, 3)");
+    batch.add(1.256);
+    assertThatThrownBy(batch::execute).hasMessageContaining("has another type");
+    assertThat(numbers("SELECT 1 FROM t")).isEmpty();
+  }
+
+  @Test
+  void onlyATokenMakesAnEqualInsertARetry() throws IOException {
+    run("CREATE TABLE t (v INT) SETTINGS non_replicated_deduplication_window = 100");
+    String withToken = "INSERT INTO t SETTINGS insert_deduplication_token = ";
+    for (int i = 0; i < 2; i++) {
+      run("INSERT INTO t VALUES (1)", "INSERT INTO t SELECT 2 ORDER BY ALL");
+      session.prepare("INSERT INTO t VALUES (?)").execute(3).close();
+      session.prepare(withToken + "'a' VALUES (?)").execute(4).close();
+      run(withToken + "'b', deduplicate_insert_select = 'disable' VALUES (5)");
+      run("INSERT INTO t FORMAT CSV 6");
+      run(
+          "INSERT INTO t SETTINGS deduplicate_insert_select = 'force_enable' SELECT 7 ORDER BY ALL");
+    }
+    assertThat(numbers("SELECT v FROM t ORDER BY v")).containsExactly(1, 1, 2, 2, 3, 3, 4, 5, 6, 7);
+  }
+
+  @Test
+  void theLimitOfQueriesDropsNoRowOfValues() throws IOException {
+    run(
+        "CREATE TABLE t (v INT)",
+        "SET limit = 1, offset = 1",
+        "INSERT INTO t VALUES (1), (2), (3)",
+        "SET limit = 0, offset = 0",
+        "INSERT INTO t SETTINGS limit = 1 VALUES (4), (5)");
+    assertThat(numbers("SELECT v FROM t ORDER BY v")).containsExactly(1, 2, 3, 4, 5);
+  }
+
+  @Test
+  void aRestoreBringsNoRowsThatMissedACheck(@TempDir Path backups) throws IOException {
+    String backup = "File('" + backups.resolve("b") + "')";
+    String restore = "RESTORE TABLE t FROM " + backup;
+    run(
+        "CREATE TABLE t (v INT CHECK (v < 9), s VARCHAR(3))",
+        "INSERT INTO t VALUES (-1, '')",
+        "BACKUP TABLE t TO " + backup,
+        "TRUNCATE TABLE t",
+        restore,
+        "TRUNCATE TABLE t",
+        "ALTER TABLE t ADD CONSTRAINT c CHECK (v > 0)");
+    fails(ErrorCode.CANNOT_RESTORE_TABLE, restore);
+    run("INSERT INTO t VALUES (1, '')");
+    restore += " SETTINGS allow_non_empty_tables = 1";
+    fails(ErrorCode.CANNOT_RESTORE_TABLE, restore);
+    run(restore + ", coppice_require_checks = 0");
+    assertThat(numbers("SELECT v FROM t ORDER BY v")).containsExactly(-1, 1);
   }
 
   /** Regression: the mutation stored values that the new constraint forbids. */

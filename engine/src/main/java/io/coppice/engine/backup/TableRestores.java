@@ -194,6 +194,25 @@ record TableRestores(
   }
 
   @Override
+  public void requireChecks(CreateTable stored) {
+    Optional<ManagedStorage> table = find(stored.name());
+    if (table.isPresent() && !checks(stored).containsAll(checks(table.get().create()))) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "the rows of the backup may violate a CHECK or a VARCHAR(n) of table %s; restore AS another table and use INSERT … SELECT, or set %s = 0",
+          stored.name().text(),
+          BackupSettings.REQUIRE_CHECKS);
+    }
+  }
+
+  private static List<String> checks(CreateTable table) {
+    return table.constraints().stream()
+        .filter(one -> !one.assume())
+        .map(one -> one.expression().text())
+        .toList();
+  }
+
+  @Override
   public void checkNewUuid(CreateTable stored, boolean withData) {
     if (resources.replication().isEmpty()
         || engine.ddl().databases().find(stored.database().orElseThrow()).isPresent()) {
