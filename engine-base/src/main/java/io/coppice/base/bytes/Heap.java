@@ -60,6 +60,9 @@ public final class Heap {
   private static final AtomicInteger STATEMENTS = new AtomicInteger();
   private static volatile boolean measured;
 
+  /** When the holder of {@link #TURN} asked for it, by {@link SharedHeap#pauseCount}. */
+  private static long arrivalOfTurn;
+
   /** Weak, so that the cache of an engine which nobody closes can be collected. */
   private static final List<WeakReference<Cache>> CACHES = new CopyOnWriteArrayList<>();
 
@@ -164,7 +167,8 @@ public final class Heap {
     return Shared.HEAP.admits(arrayBytes, margin)
         || inTurn(
             () ->
-                Shared.HEAP.admitsLater(arrayBytes, margin, () -> caches().forEach(Cache::clear)));
+                Shared.HEAP.admitsLater(
+                    arrayBytes, margin, arrivalOfTurn, () -> caches().forEach(Cache::clear)));
   }
 
   /** Counts a statement that begins, or with -1 one that ends. */
@@ -373,8 +377,12 @@ public final class Heap {
 
   /** So that two threads neither take the same room, nor are both refused where one is enough. */
   private static <T> T inTurn(Supplier<T> step) {
+    long arrival = Shared.HEAP.pauseCount();
     TURN.lock();
     try {
+      if (TURN.getHoldCount() == 1) {
+        arrivalOfTurn = arrival;
+      }
       return step.get();
     } finally {
       TURN.unlock();

@@ -1,6 +1,8 @@
 package io.coppice.base.bytes;
 
+import io.coppice.base.duty.Cancellation;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
@@ -17,6 +19,12 @@ final class SharedHeap {
   /** A small heap is collected so often that other statements free nothing in one cycle. */
   private static final long MIN_WAIT_MILLIS = 1000;
 
+  /**
+   * The full waits that a thread sits through, with those of the threads before it. One is too few,
+   * because a refused statement leaves room only after another cycle.
+   */
+  private static final int MAX_WAITS = 3;
+
   private static final int MAX_SCATTERING_STATEMENTS = 4;
 
   static final long MIN_REGION_BYTES = 1 << 20;
@@ -25,6 +33,7 @@ final class SharedHeap {
   private final Collector collector;
   private final long maxBytes;
   private final LongSupplier own;
+  private final AtomicLong pauses = new AtomicLong();
 
   private volatile long collections = -1;
   private volatile long hostBytes;
@@ -184,9 +193,11 @@ final class SharedHeap {
 
   /**
    * The same after further collections, since much of what was known may be garbage. If the first
-   * is not enough, it frees the caches.
+   * is not enough, it frees the caches. The end of the thread's statement ends the wait.
+   *
+   * @param arrival the {@link #pauseCount} when the thread began to wait for its turn
    */
-  boolean admitsLater(long arrayBytes, long marginBytes, Runnable freeing) {
+  boolean admitsLater(long arrayBytes, long marginBytes, long arrival, Runnable freeing) {
     if (arrayBytes > maxBytes - marginBytes) {
       return false;
     }
@@ -195,8 +206,12 @@ final class SharedHeap {
     long rounds =
         collector.isConcurrent() ? Math.max(CYCLE_COLLECTIONS, MIN_WAIT_MILLIS / pauseMillis) : 2;
     for (int round = 0; !admits(arrayBytes, marginBytes); round++) {
-      if (round == rounds) {
-        return false;
+      if (round > 0) {
+        Cancellation.spend(Duration.ofMillis(pauseMillis).toNanos());
+        if (round == rounds || pauseCount() - arrival >= MAX_WAITS * rounds) {
+          return false;
+        }
+        pauses.incrementAndGet();
       }
       if (round == 1) {
         freeing.run();
@@ -204,5 +219,10 @@ final class SharedHeap {
       collector.awaitNext(Duration.ofMillis(round == 0 ? 0 : pauseMillis));
     }
     return true;
+  }
+
+  /** How often any thread has paused for room. */
+  long pauseCount() {
+    return pauses.get();
   }
 }

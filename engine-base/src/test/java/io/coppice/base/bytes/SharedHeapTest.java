@@ -1,7 +1,9 @@
 package io.coppice.base.bytes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.duty.Cancellation;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -12,6 +14,7 @@ class SharedHeapTest implements SharedHeap.Collector {
   private long count;
   private long own;
   private long live;
+  private long pausedMillis;
   private SharedHeap.Survivors last = new SharedHeap.Survivors(0, false);
   private final SharedHeap heap = new SharedHeap(this, 1000, () -> own);
 
@@ -37,6 +40,7 @@ class SharedHeapTest implements SharedHeap.Collector {
 
   @Override
   public void awaitNext(Duration pause) {
+    pausedMillis += pause.toMillis();
     hostAfter(live, false);
   }
 
@@ -71,11 +75,37 @@ class SharedHeapTest implements SharedHeap.Collector {
     hostAfter(950, false);
     live = 800;
     assertThat(heap.admits(0, 100)).isFalse();
-    assertThat(heap.admitsLater(0, 100, clearing)).isTrue();
+    assertThat(heap.admitsLater(0, 100, 0, clearing)).isTrue();
     assertThat(live).isEqualTo(800);
-    assertThat(heap.admitsLater(100, 100, clearing)).isTrue();
+    assertThat(heap.admitsLater(100, 100, 0, clearing)).isTrue();
     assertThat(live).isEqualTo(600);
-    assertThat(heap.admitsLater(400, 100, clearing)).isFalse();
+    assertThat(heap.admitsLater(400, 100, 0, clearing)).isFalse();
+  }
+
+  @Test
+  void threadsInLineShareTheirWait() {
+    live = 950;
+    hostAfter(live, false);
+    for (int thread = 0; thread < 50; thread++) {
+      assertThat(heap.admitsLater(0, 100, 0, () -> {})).isFalse();
+    }
+    assertThat(pausedMillis).isEqualTo(3000);
+    assertThat(heap.admitsLater(0, 100, heap.pauseCount(), () -> live = 0)).isTrue();
+  }
+
+  @Test
+  void aCancelledStatementStopsWaitingUnlessItIsFinishing() {
+    live = 950;
+    hostAfter(live, false);
+    Cancellation statement = new Cancellation();
+    try (Cancellation.Binding bound = statement.bind()) {
+      assertThatThrownBy(() -> heap.admitsLater(0, 100, 0, () -> statement.cancel("killed")))
+          .hasMessageContaining("killed");
+      assertThat(heap.pauseCount()).isOne();
+      try (Cancellation.Binding finishing = Cancellation.finishing()) {
+        assertThat(heap.admitsLater(0, 100, 0, () -> live = 0)).isTrue();
+      }
+    }
   }
 
   @Test
