@@ -843,26 +843,74 @@ class InsertIdentityTest {
 
   /** Regression: a retry in one block found no id, and doubled the rows of the other parts. */
   @ParameterizedTest
-  @EnumSource(names = {"PLAIN", "REPLICATED"})
-  void dropPartOfBlocksThatWereCommittedTogetherDoublesNoRows(Route chosen) throws IOException {
+  @CsvSource({
+    "PLAIN, 0, 0",
+    "PLAIN, 80, 0",
+    "PLAIN, 40, 1",
+    "REPLICATED, 0, 0",
+    "REPLICATED, 0, 1",
+    "REPLICATED, 80, 1"
+  })
+  void dropPartOfBlocksThatWereCommittedTogetherRefusesTheRetry(
+      Route chosen, int dropped, int inTransaction) throws IOException {
     create(chosen, "k UInt32", "tuple()", "k");
     run(
         "CREATE TABLE source ENGINE = MergeTree ORDER BY k AS SELECT number AS k FROM numbers(100)",
         "SYSTEM STOP MERGES");
     String unordered = inBlocks(0, 40).replace("number FROM numbers(0, 100)", "k FROM source");
+    unordered = ", implicit_transaction = " + inTransaction + unordered;
     insertTwice("", unordered);
-    dropPartWith(0);
+    dropPartWith(dropped);
     refused(inBlocks(0, 1000), "could lose or double rows");
-    if (chosen == Route.REPLICATED) {
-      refused(unordered, "deduplicate_insert = 'disable'");
-    } else {
-      insertTwice("", unordered);
-    }
-    expect(60, "refused or dropped whole");
-    dropPartWith(40);
-    dropPartWith(80);
+    refused(unordered, "deduplicate_insert = 'disable'");
+    expect(dropped == 80 ? 80 : 60, "refused");
+    dropPartWith((dropped + 40) % 120);
+    dropPartWith((dropped + 80) % 120);
     insertTwice("", unordered);
     expect(100, "the last part has freed the token");
+  }
+
+  /** Regression: the first partition took the claims for all partitions along. */
+  @ParameterizedTest
+  @CsvSource({
+    "PLAIN, DROP PARTITION 0",
+    "REPLICATED, DROP PARTITION 0",
+    "REPLICATED, MOVE PARTITION 0 TO TABLE s1.u",
+    "THROUGH_NULL, DROP PARTITION 0"
+  })
+  void aPartitionThatADefaultChoseLeavesTheClaimsOfOthers(Route chosen, String removal)
+      throws IOException {
+    String columns = "k UInt32, d UInt64 DEFAULT rand64()";
+    String key = "intDiv(k, 40) + (d = 0)";
+    create(chosen, columns, key, "k");
+    insertTwice("(k)", inBlocks(0, 40));
+    run(table("s1.u", columns, key), "ALTER TABLE s1.t " + removal);
+    for (String other :
+        List.of(inBlocks(0, 1000), inBlocks(0, 20), inBlocks(0, 20).replace(", 100)", ", 110)"))) {
+      assertThatThrownBy(() -> insertTwice("(k)", other)).hasMessageContaining("other sizes");
+    }
+    insertTwice("(k)", inBlocks(0, 40));
+    expect(100, "refilled");
+    for (int partition : List.of(1, 0, 2)) {
+      run("ALTER TABLE s1.t DROP PARTITION " + partition);
+    }
+    insertTwice("(k)", inBlocks(0, 20));
+    expect(100, "the last partition has freed the token");
+  }
+
+  /** Regression: the retry was dropped whole, although the table lacked some of its rows. */
+  @ParameterizedTest
+  @CsvSource({"PLAIN, 0", "PLAIN, 1", "REPLICATED, 0", "REPLICATED, 1", "ASYNCHRONOUS, 0"})
+  void aBlockIsRefusedAfterADropOfOneOfItsRandomPartitions(Route chosen, int partition)
+      throws IOException {
+    create(chosen, "k UInt32, d UInt64 DEFAULT rand64()", "d % 2", "k");
+    insertTwice("(k)", inBlocks(0, 1000));
+    run("ALTER TABLE s1.t DROP PARTITION " + partition, "DETACH TABLE s1.t", "ATTACH TABLE s1.t");
+    assertThatThrownBy(() -> insertTwice("(k)", inBlocks(0, 1000)))
+        .hasMessageContaining("some parts of an earlier attempt");
+    run("TRUNCATE TABLE s1.t");
+    insertTwice("(k)", inBlocks(0, 1000));
+    expect(100, "truncated");
   }
 
   static Stream<Arguments> routesAndFixedPartitions() {

@@ -171,6 +171,16 @@ public final class ClaimZnodes {
     return id.contains(SIZES);
   }
 
+  /**
+   * Whether a claim for any partition may guard rows of this one. All but those among the ids have
+   * a copy for each of their partitions.
+   */
+  static boolean mayGuard(String path, String partition, Set<String> allPaths) {
+    return isSizes(path)
+        || allPaths.contains(
+            path.replace("/" + DedupIds.ANY_PARTITION + "_", "/" + partition + "_"));
+  }
+
   private static String path(String partition, SplitClaim claim) {
     return TablePaths.CLAIMS + "/" + partition + "_" + claim.id();
   }

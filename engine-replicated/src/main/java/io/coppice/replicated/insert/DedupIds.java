@@ -13,6 +13,7 @@ import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -189,7 +191,8 @@ public final class DedupIds {
   /**
    * The operations that forget the ids of the rows in a range, for the transaction that takes these
    * away. That includes their ids on the shards that they were moved from. Where they are too many
-   * for one request, the transaction leaves them to {@link DroppedIds#deleteAfter}.
+   * for one request, the transaction leaves them to {@link DroppedIds#deleteAfter}. If a replica
+   * would trust them meanwhile, the oldest are forgotten here and now instead.
    */
   public static List<Op> forgetting(Tenure tenure, PartName range) {
     return forgetting(tenure, List.of(range)).orElseThrow();
@@ -205,6 +208,10 @@ public final class DedupIds {
     if (ranges.size() > 1) {
       return Optional.empty();
     }
+    if (!found.versions().keySet().stream()
+        .allMatch(table -> DroppedIds.isKnownToAll(tenure.session(), table))) {
+      return Optional.of(commitAllButNewest(tenure, found));
+    }
     List<Op> notes = new ArrayList<>();
     for (TablePaths table : found.versions().keySet()) {
       DroppedIds.delete(tenure.session(), table); // if there were any, the guard asks for a retry
@@ -219,16 +226,24 @@ public final class DedupIds {
    * are forgotten here and now.
    */
   public static List<Op> forgettingAbandoned(Tenure tenure, PartName part) {
-    Found found = findIds(tenure.session(), origins(tenure, List.of(part)));
-    List<List<Op>> pieces = tenure.pieces(found.changes());
+    return commitAllButNewest(tenure, findIds(tenure.session(), origins(tenure, List.of(part))));
+  }
+
+  /** Returns the changes that are left, which fit in one request. */
+  private static List<Op> commitAllButNewest(Tenure tenure, Found found) {
+    Map<Boolean, List<Op>> byDeleting =
+        found.changes().stream()
+            .collect(Collectors.partitioningBy(op -> op.kind() == Op.Kind.DELETE));
+    List<List<Op>> pieces = new ArrayList<>(tenure.pieces(byDeleting.get(true)));
+    Collections.reverse(pieces);
+    pieces.addAll(0, tenure.pieces(byDeleting.get(false)));
     int done = 0;
-    while (pieces.size() > 1
-        && tenure.multi(found.guarded(pieces.get(pieces.size() - 1), done)) instanceof Committed) {
+    while (done < pieces.size() - 1
+        && tenure.multi(found.guarded(pieces.get(done), done)) instanceof Committed) {
       done++;
-      pieces.remove(pieces.size() - 1);
     }
     // If some are left over, another has come between: the last piece that was tried says so again.
-    return found.guarded(pieces.isEmpty() ? List.of() : pieces.get(pieces.size() - 1), done);
+    return found.guarded(pieces.isEmpty() ? List.of() : pieces.get(done), done);
   }
 
   private static List<MovedParts.Origin> origins(Tenure tenure, List<PartName> ranges) {
@@ -242,7 +257,7 @@ public final class DedupIds {
   /**
    * As {@link #forgettingAbandoned}, for a part that is lost. The ids of other parts of the same
    * commit are first written again, so that their version tells a retry of the loss: twice within
-   * its group, and else once. Only DROP PART does the same. The lost part's id may be the only one
+   * its group, and else once. Only a drop does the same. The lost part's id may be the only one
    * that a retry has, so it then names another part of the group, and stays as long as that does.
    */
   public static List<Op> forgettingLost(Tenure tenure, PartName lost) {
@@ -251,8 +266,7 @@ public final class DedupIds {
     for (TablePaths table : origins.stream().map(MovedParts.Origin::table).distinct().toList()) {
       List<MovedParts.Origin> parts =
           origins.stream().filter(one -> one.table().equals(table)).toList();
-      List<String> listed =
-          list(session, table, id -> true).stream().filter(id -> !isClaim(id)).toList();
+      List<String> listed = list(session, table).stream().filter(id -> !isClaim(id)).toList();
       List<Op> marks = marks(table, Znodes.data(session, table.root(), listed), parts);
       for (List<Op> piece : tenure.pieces(marks)) {
         if (!(tenure.multi(piece) instanceof Committed)) {
@@ -301,8 +315,7 @@ public final class DedupIds {
    */
   private record Group(long zxid, String partition) {
     static Group of(String id, Znode node) {
-      return new Group(
-          node.createdZxid(), isOfTransaction(node) ? TablePaths.name(id).split("_", 2)[0] : "");
+      return new Group(node.createdZxid(), isOfTransaction(node) ? partitionOf(id) : "");
     }
   }
 
@@ -368,9 +381,16 @@ public final class DedupIds {
     }
   }
 
-  /** The ids and claims that a table has in the partitions of some parts. */
+  /**
+   * The ids and claims that a table has in the partitions of some parts.
+   *
+   * @param allPaths also those of other partitions
+   */
   private record Listing(
-      TablePaths table, Map<String, Znode> nodes, List<MovedParts.Origin> parts) {
+      TablePaths table,
+      Map<String, Znode> nodes,
+      List<MovedParts.Origin> parts,
+      Set<String> allPaths) {
     boolean isIdOfParts(String id) {
       return !isClaim(id) && names(nodes.get(id), parts);
     }
@@ -384,35 +404,63 @@ public final class DedupIds {
     }
 
     /**
-     * A range takes all along. A single part must leave what guards the rows of others: the claims
-     * of its partition while that has ids, and the ids of its group, as in {@link #forgettingLost}.
+     * A drop must leave what guards the rows of other parts: their claims, and the ids of their
+     * group, as in {@link #forgettingLost}.
      */
     List<Op> dropping() {
-      if (parts.stream().allMatch(one -> VirtualParts.range(one.part()))) {
-        return deleting(id -> names(nodes.get(id), parts));
-      }
-      Map<String, Long> emptied = new HashMap<>();
-      parts.forEach(one -> emptied.merge(one.part().partition(), one.zxid(), Math::max));
-      Map<String, Znode> grouped = new TreeMap<>();
-      nodes.forEach(
-          (id, node) -> {
-            if (!isClaim(id) && !isIdOfParts(id)) {
-              emptied.remove(partitionIn(node));
-            }
-            // A transaction and ATTACH PARTITION FROM also commit parts that may come back alone.
-            if (!isClaim(id) && id.startsWith(unified("")) && !isOfTransaction(node)) {
-              grouped.put(id, node);
-            }
-          });
+      Map<String, Znode> grouped = new TreeMap<>(nodes);
+      // ATTACH PARTITION FROM also commits parts together, but these may come back alone.
+      grouped.keySet().removeIf(id -> isClaim(id) || !id.startsWith(unified("")));
       List<Op> ops = new ArrayList<>(marks(table, grouped, parts));
+      Set<String> claims = claimsOfEmptiedPartitions();
+      ops.addAll(handingOver(claims));
       Set<String> kept = ops.stream().map(Op::path).collect(Collectors.toSet());
       ops.addAll(
-          deleting(
+          deleting(id -> (claims.contains(id) || isIdOfParts(id)) && !kept.contains(table.of(id))));
+      return ops;
+    }
+
+    private Set<String> claimsOfEmptiedPartitions() {
+      Set<String> filled =
+          nodes.keySet().stream()
+              .filter(id -> !isClaim(id) && !isIdOfParts(id))
+              .map(id -> partitionIn(nodes.get(id)))
+              .collect(Collectors.toSet());
+      Map<String, Long> emptied = new HashMap<>();
+      parts.stream()
+          .filter(one -> VirtualParts.range(one.part()) || !filled.contains(one.part().partition()))
+          .forEach(one -> emptied.merge(one.part().partition(), one.zxid(), Math::max));
+      return nodes.keySet().stream()
+          .filter(DedupIds::isClaim)
+          .filter(
               id ->
-                  isClaim(id)
-                      ? nodes.get(id).createdZxid()
-                          < emptied.getOrDefault(partitionIn(nodes.get(id)), 0L)
-                      : isIdOfParts(id) && !kept.contains(table.of(id))));
+                  nodes.get(id).createdZxid()
+                      < emptied.getOrDefault(partitionIn(nodes.get(id)), 0L))
+          .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Makes each claim for any partition name another one, if that has ids which it may guard. */
+    private List<Op> handingOver(Set<String> claims) {
+      Map<String, Long> newest = new TreeMap<>();
+      nodes.forEach(
+          (id, node) -> {
+            if (!isClaim(id) && partitionOf(id).equals(ANY_PARTITION)) {
+              newest.merge(partitionIn(node), node.createdZxid(), Math::max);
+            }
+          });
+      parts.forEach(one -> newest.remove(one.part().partition()));
+      List<Op> ops = new ArrayList<>();
+      for (String id : claims) {
+        Znode claim = nodes.get(id);
+        if (partitionOf(id).equals(ANY_PARTITION)) {
+          newest.keySet().stream()
+              .filter(other -> newest.get(other) > claim.createdZxid())
+              .filter(other -> ClaimZnodes.mayGuard(id, other, allPaths))
+              .findFirst()
+              .map(other -> other + claim.text().substring(partitionIn(claim).length()))
+              .ifPresent(text -> ops.add(Op.set(table.of(id), text, claim.version())));
+        }
+      }
       return ops;
     }
 
@@ -442,24 +490,25 @@ public final class DedupIds {
             return; // the table is dropped
           }
           versions.put(table, blocks.get().version());
+          Set<String> partitions = new HashSet<>(Set.of(ANY_PARTITION));
+          parts.forEach(one -> partitions.add(one.part().partition()));
+          List<String> all = list(session, table);
           Map<String, Znode> nodes =
-              Znodes.data(session, table.root(), list(session, table, parts));
-          changes.addAll(changing.apply(new Listing(table, nodes, parts)));
+              Znodes.data(
+                  session,
+                  table.root(),
+                  all.stream().filter(id -> partitions.contains(partitionOf(id))).toList());
+          changes.addAll(changing.apply(new Listing(table, nodes, parts, new HashSet<>(all))));
         });
     return new Found(changes, versions);
   }
 
-  /** The ids that a table has in the partitions of some parts. 1 RTT. */
-  private static List<String> list(
-      Coordinator session, TablePaths table, List<MovedParts.Origin> parts) {
-    Set<String> partitions = new HashSet<>(Set.of(ANY_PARTITION));
-    parts.forEach(one -> partitions.add(one.part().partition()));
-    return list(
-        session, table, id -> partitions.contains(id.substring(0, Math.max(0, id.indexOf('_')))));
+  private static String partitionOf(String id) {
+    return TablePaths.name(id).split("_", 2)[0];
   }
 
-  private static List<String> list(
-      Coordinator session, TablePaths table, Predicate<String> wanted) {
+  /** The ids and claims of a table. 1 RTT. */
+  private static List<String> list(Coordinator session, TablePaths table) {
     Iterator<Optional<Znode>> listed =
         session
             .read(
@@ -467,9 +516,7 @@ public final class DedupIds {
             .iterator();
     List<String> ids = new ArrayList<>();
     for (String directory : TablePaths.WINDOW_DIRECTORIES) {
-      Znodes.names(listed.next()).stream()
-          .filter(wanted)
-          .forEach(id -> ids.add(directory + "/" + id));
+      Znodes.names(listed.next()).forEach(id -> ids.add(directory + "/" + id));
     }
     return ids;
   }

@@ -6,9 +6,11 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.znode.ReplicaMark;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +34,13 @@ public final class DroppedIds {
   private static final String HEAD = "coppice dropped ids 1\n";
 
   private DroppedIds() {}
+
+  /** Whether all replicas look for the znode, as the releases with transactions do. 2 RTT. */
+  static boolean isKnownToAll(Coordinator session, TablePaths table) {
+    return Peer.all(session, table).stream()
+        .allMatch(
+            peer -> peer.loader() || peer.mark().filter(ReplicaMark::transactions).isPresent());
+  }
 
   /** The operation that drops a table's ids of some parts. It must be {@link DedupIds#guarded}. */
   static Op noting(TablePaths table, List<MovedParts.Origin> origins) {

@@ -161,6 +161,9 @@ final class ReplicatedInsertBatch {
     if (!entry.claims().isEmpty()) {
       ClaimZnodes own = znodes.claims(entry.claims(), member.ids.keySet());
       member.ids.forEach(own::addIds);
+      identities.stream()
+          .filter(part -> part.block().moves())
+          .forEach(part -> znodes.addMoving(own, entry.claims(), part.partition()));
       claims.add(own);
     }
     member.ids.forEach(

@@ -27,6 +27,7 @@ import java.util.stream.Stream;
  */
 public record KnownIds(
     Function<String, Optional<DeduplicationLog.Entry>> entries, Function<String, Set<Long>> notes) {
+  private static final int PLACE_BITS = 24;
 
   /**
    * The parts of an insert, told from those whose rows are known.
@@ -61,10 +62,16 @@ public record KnownIds(
     public List<List<DeduplicationLog.Entry>> entriesByPart(
         List<PartName> names, List<SplitClaim> claims) {
       Map<Integer, List<SplitClaim>> ofGroups = new HashMap<>();
+      Set<Integer> stored = Set.copyOf(fresh);
       for (List<Integer> group : PartIds.groups(ids)) {
-        List<SplitClaim> all = new ArrayList<>(claims);
-        ids.get(group.get(0)).moving().forEach(first -> all.add(groupOf(first)));
-        group.stream().skip(1).forEach(place -> ofGroups.put(place, all));
+        List<Integer> members = group.stream().filter(stored::contains).toList();
+        for (int place = 0; place < members.size(); place++) {
+          List<SplitClaim> all = new ArrayList<>(claims);
+          for (PartIds.Id first : ids.get(group.get(0)).moving()) {
+            all.add(groupOf(first, members.size(), place));
+          }
+          ofGroups.put(members.get(place), all);
+        }
       }
       return IntStream.range(0, fresh.size())
           .mapToObj(
@@ -96,22 +103,28 @@ public record KnownIds(
               .holders(
                   id -> find(id).map(PartName::text),
                   earlier.get(i).map(PartName::text).orElse("")));
+      ids.get(i).all().forEach(this::requireWholeGroup);
       if (earlier.get(i).isEmpty()) {
-        requireNoRestOfGroup(ids.get(i));
         fresh.add(i);
       }
     }
     return new Sifted(ids, fresh, holders);
   }
 
-  /** The claim by which the later parts of a group name the id of its first. */
-  private static SplitClaim groupOf(PartIds.Id first) {
-    return SplitClaim.of(SplitClaim.Kind.BLOCKS, 0, "group-1:" + first.unified(), 0, true);
+  /** The claim by which each part of a group names the first id, the size, and its own place. */
+  private static SplitClaim groupOf(PartIds.Id first, long size, int place) {
+    return SplitClaim.of(
+        SplitClaim.Kind.BLOCKS,
+        0,
+        "group-1:" + first.unified(),
+        (size << PLACE_BITS) | place,
+        true);
   }
 
-  /** A retry in fewer parts may have only the ids that a drop has taken away. */
-  private void requireNoRestOfGroup(PartIds part) {
-    if (part.all().stream().anyMatch(id -> !notes.apply(groupOf(id).id()).isEmpty())) {
+  /** A retry cannot tell which of its rows a drop has taken from a group. */
+  private void requireWholeGroup(PartIds.Id first) {
+    Set<Long> members = notes.apply(groupOf(first, 0, 0).id());
+    if (members.stream().anyMatch(note -> note >> (PLACE_BITS + 1) > members.size())) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
           "the retry could lose or double rows: the table knows only some parts of an earlier attempt; look for the missing rows and insert only those, or store all rows again with deduplicate_insert = 'disable'");

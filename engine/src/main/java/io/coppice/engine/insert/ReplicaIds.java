@@ -187,9 +187,19 @@ public final class ReplicaIds {
       PartIds part = blocks.parts().get(i);
       if (part.moving().isEmpty()) {
         znodes.addIds(partitions.get(i), of(part, Optional.empty()));
+      } else {
+        addMoving(znodes, blocks.claims(), partitions.get(i));
       }
     }
     return znodes;
+  }
+
+  /** Adds the claims of rows for a part whose ids a later insert meets in any partition. */
+  public void addMoving(ClaimZnodes znodes, List<SplitClaim> claims, String partition) {
+    claims.stream()
+        .filter(claim -> byIdentity && claim.binds())
+        .flatMap(claim -> claim.inPartition(DedupIds.ANY_PARTITION).stream())
+        .forEach(claim -> znodes.add(claim, partition));
   }
 
   private static void addSizes(
