@@ -60,7 +60,7 @@ public final class Heap {
   private static final AtomicInteger STATEMENTS = new AtomicInteger();
   private static volatile boolean measured;
 
-  /** When the holder of {@link #TURN} asked for it, by {@link SharedHeap#pauseCount}. */
+  /** When the holder of {@link #TURN} asked for it, by {@link SharedHeap#refusalCount}. */
   private static long arrivalOfTurn;
 
   /** Weak, so that the cache of an engine which nobody closes can be collected. */
@@ -377,7 +377,7 @@ public final class Heap {
 
   /** So that two threads neither take the same room, nor are both refused where one is enough. */
   private static <T> T inTurn(Supplier<T> step) {
-    long arrival = Shared.HEAP.pauseCount();
+    long arrival = Shared.HEAP.refusalCount();
     TURN.lock();
     try {
       if (TURN.getHoldCount() == 1) {

@@ -20,10 +20,10 @@ final class SharedHeap {
   private static final long MIN_WAIT_MILLIS = 1000;
 
   /**
-   * The full waits that a thread sits through, with those of the threads before it. One is too few,
-   * because a refused statement leaves room only after another cycle.
+   * A thread stops waiting if so many were refused while it stood in line. One is too few, because
+   * a refused statement leaves room only after another cycle.
    */
-  private static final int MAX_WAITS = 3;
+  private static final int MAX_REFUSALS_AHEAD = 3;
 
   private static final int MAX_SCATTERING_STATEMENTS = 4;
 
@@ -33,7 +33,7 @@ final class SharedHeap {
   private final Collector collector;
   private final long maxBytes;
   private final LongSupplier own;
-  private final AtomicLong pauses = new AtomicLong();
+  private final AtomicLong refusals = new AtomicLong();
 
   private volatile long collections = -1;
   private volatile long hostBytes;
@@ -195,7 +195,7 @@ final class SharedHeap {
    * The same after further collections, since much of what was known may be garbage. If the first
    * is not enough, it frees the caches. The end of the thread's statement ends the wait.
    *
-   * @param arrival the {@link #pauseCount} when the thread began to wait for its turn
+   * @param arrival the {@link #refusalCount} when the thread began to wait for its turn
    */
   boolean admitsLater(long arrayBytes, long marginBytes, long arrival, Runnable freeing) {
     if (arrayBytes > maxBytes - marginBytes) {
@@ -208,10 +208,10 @@ final class SharedHeap {
     for (int round = 0; !admits(arrayBytes, marginBytes); round++) {
       if (round > 0) {
         Cancellation.spend(Duration.ofMillis(pauseMillis).toNanos());
-        if (round == rounds || pauseCount() - arrival >= MAX_WAITS * rounds) {
+        if (round == rounds || refusalCount() - arrival >= MAX_REFUSALS_AHEAD) {
+          refusals.incrementAndGet();
           return false;
         }
-        pauses.incrementAndGet();
       }
       if (round == 1) {
         freeing.run();
@@ -221,8 +221,8 @@ final class SharedHeap {
     return true;
   }
 
-  /** How often any thread has paused for room. */
-  long pauseCount() {
-    return pauses.get();
+  /** How often any thread has waited for room in vain. */
+  long refusalCount() {
+    return refusals.get();
   }
 }

@@ -89,8 +89,8 @@ class SharedHeapTest implements SharedHeap.Collector {
     for (int thread = 0; thread < 50; thread++) {
       assertThat(heap.admitsLater(0, 100, 0, () -> {})).isFalse();
     }
-    assertThat(pausedMillis).isEqualTo(3000);
-    assertThat(heap.admitsLater(0, 100, heap.pauseCount(), () -> live = 0)).isTrue();
+    assertThat(pausedMillis).isEqualTo(3 * 990);
+    assertThat(heap.admitsLater(0, 100, heap.refusalCount(), () -> live = 0)).isTrue();
   }
 
   @Test
@@ -101,7 +101,7 @@ class SharedHeapTest implements SharedHeap.Collector {
     try (Cancellation.Binding bound = statement.bind()) {
       assertThatThrownBy(() -> heap.admitsLater(0, 100, 0, () -> statement.cancel("killed")))
           .hasMessageContaining("killed");
-      assertThat(heap.pauseCount()).isOne();
+      assertThat(pausedMillis).isEqualTo(10);
       try (Cancellation.Binding finishing = Cancellation.finishing()) {
         assertThat(heap.admitsLater(0, 100, 0, () -> live = 0)).isTrue();
       }
