@@ -14,6 +14,8 @@ import io.coppice.engine.access.Login;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
 import io.coppice.engine.access.UserLimits;
+import io.coppice.language.access.Privilege;
+import io.coppice.language.access.Right;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Dialect;
 import io.coppice.language.parse.Script;
@@ -57,6 +59,7 @@ import io.coppice.query.statement.SessionState;
 import io.coppice.query.statement.SessionTransaction;
 import io.coppice.query.statement.StatementDeclarations;
 import io.coppice.query.statement.StatementResult;
+import io.coppice.query.system.AccessPaths;
 import io.coppice.query.system.SystemTables;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -768,9 +771,21 @@ public final class Session {
     }
   }
 
-  /** A temporary table, or one of the catalog. */
+  /** The table of a batch: a temporary one, or one of the catalog. */
   Storage storage(TableName name) {
-    return temporary.find(name).orElseGet(() -> engine.storage(name.in(database())));
+    return temporary.find(name).orElseGet(() -> shownStorage(name.in(database())));
+  }
+
+  /** The errors of a batch name columns and types, and come before the check of its INSERT. */
+  private Storage shownStorage(TableName name) {
+    Permissions access = permissions();
+    List<String> path = AccessPaths.of(engine, name);
+    if (!access.shows(path)) {
+      EngineException denied = access.denied(new Right(Privilege.INSERT, path));
+      transaction.open().ifPresent(open -> open.fail(denied)); // as the INSERT would
+      throw denied;
+    }
+    return engine.storage(name);
   }
 
   /** As {@link #storage}, for a name whose case does not count. */

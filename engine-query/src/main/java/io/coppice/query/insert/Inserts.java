@@ -140,12 +140,15 @@ public final class Inserts {
 
   /** In standard SQL, a client's equal VALUES are new rows, unless they have a token. */
   private boolean mayBeRetry(Insert insert) {
-    return !QueryKeys.STANDARD_SQL.in(context.settings())
-        || token().isPresent()
-        || context.distributedDepth() > 0
-        || fromSpool()
-        || insert.infile().isPresent()
-        || !insert.dataFormat().orElse("Values").equalsIgnoreCase("Values");
+    return !hasStandardValues(insert) || token().isPresent();
+  }
+
+  private boolean hasStandardValues(Insert insert) {
+    return QueryKeys.STANDARD_SQL.in(context.settings())
+        && context.distributedDepth() == 0
+        && !fromSpool()
+        && insert.infile().isEmpty()
+        && insert.dataFormat().orElse("Values").equalsIgnoreCase("Values");
   }
 
   /** Takes the snapshot of INSERT SELECT, and a route in which the table has the same columns. */
@@ -276,9 +279,14 @@ public final class Inserts {
     return !InsertKeys.COPPICE_BLOCK_IDS.in(context.settings()).isEmpty();
   }
 
-  /** A Distributed table needs no async inserts: its sender batches. */
+  /**
+   * A Distributed table needs no async inserts: its sender batches. Standard VALUES skip a queue
+   * that would ignore their token, or deduplicate them without one.
+   */
   private boolean queues(Insert insert, InsertRoute table) {
     return QueuedInsert.wanted(insert, context)
+        && (!hasStandardValues(insert)
+            || token().isPresent() == InsertKeys.ASYNC_INSERT_DEDUPLICATE.in(context.settings()))
         && table.transaction().isEmpty()
         && table.table().table().isPresent()
         && !fromSpool()

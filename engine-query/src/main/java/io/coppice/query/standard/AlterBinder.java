@@ -11,6 +11,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
 import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.Column.DefaultKind;
@@ -23,9 +24,11 @@ import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.analyze.QueryPlanner;
+import io.coppice.query.context.Context;
 import io.coppice.query.exec.Rows;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -418,10 +421,21 @@ final class AlterBinder {
     return constraint;
   }
 
+  /** Looks at all rows, whichever of them the session's queries would read. */
   private boolean hasRow(Expression condition) {
+    Context context = binding.context();
+    List<String> path = context.accessPath(alter.table());
+    if (!context.isOfSession(alter.table()) && context.access().rowFilter(path).isPresent()) {
+      context.access().requireNoPolicy(path, "a change of the table");
+      throw Refusals.unsupported("an ALTER that must check rows which a row policy may hide");
+    }
+    Map<String, Literal> settings = new LinkedHashMap<>(context.settings());
+    settings.remove(QueryKeys.FINAL.name());
+    settings.remove(QueryKeys.ADDITIONAL_TABLE_FILTERS.name());
+
     Select all = Select.of(List.of(), new Select.Source.Table(alter.table(), Optional.empty()));
     Select found = BoundQuery.filtered(all, List.of(Literal.IntegerLiteral.of(1)), condition);
-    try (Rows rows = QueryPlanner.of(binding.context()).plan(found)) {
+    try (Rows rows = QueryPlanner.of(context.under(settings).readingWhole()).plan(found)) {
       return rows.next();
     } catch (IOException e) {
       throw new EngineException(

@@ -86,9 +86,12 @@ final class CreateBinder {
             .toList();
     List<CreateTable.Constraint> constraints =
         new ArrayList<>(create.constraints().stream().map(binder::constraint).toList());
-    if (create.view().isEmpty()) {
-      create.columns().forEach(column -> ColumnBinder.length(column).ifPresent(constraints::add));
+    List<CreateTable.Constraint> lengths =
+        create.columns().stream().flatMap(column -> ColumnBinder.length(column).stream()).toList();
+    if (!lengths.isEmpty() && create.view().filter(view -> !view.hasInnerTable()).isPresent()) {
+      throw Refusals.unsupported("VARCHAR(n) in the columns of a view without a table of its own");
     }
+    constraints.addAll(lengths);
     boolean unique = create.primaryKey().isPresent() && create.engine().isEmpty();
     if (unique) {
       requireUniqueKey(types);

@@ -143,7 +143,7 @@ public final class StandardStatements {
             .isPresent()) {
       all.put(ChangeKeys.IMPLICIT_TRANSACTION.name(), ON);
     }
-    return context.under(all);
+    return StandardValues.hasRows(named) ? context.under(all).readingWhole() : context.under(all);
   }
 
   static boolean isPlain(CreateTable table) {

@@ -444,6 +444,75 @@ class StandardWritesTest {
   }
 
   @Test
+  void onlyATokenMakesAnAsynchronousInsertARetry() throws IOException {
+    for (int on = 0; on < 2; on++) {
+      run(
+          "CREATE OR REPLACE TABLE t (v INT) SETTINGS non_replicated_deduplication_window = 100",
+          "SET async_insert = 1, async_insert_deduplicate = " + on);
+      for (int i = 0; i < 2; i++) {
+        session.prepare("INSERT INTO t VALUES (?)").execute(1).close();
+        session
+            .prepare("INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (?)")
+            .execute(2)
+            .close();
+      }
+      assertThat(numbers("SELECT v FROM t ORDER BY v")).containsExactly(1, 1, 2);
+    }
+  }
+
+  @Test
+  void aLimitOfReadsDropsNoRowOfValues() throws IOException {
+    run("CREATE TABLE t (v INT)", "SET max_rows_to_read = 1, read_overflow_mode = 'break'");
+    assertFails("INSERT INTO t VALUES ((SELECT 1)), (2), (3)", "max_rows_to_read");
+    run("SET max_rows_to_read = 100", "INSERT INTO t VALUES ((SELECT 1)), (2), (3)");
+    assertThat(numbers("SELECT v FROM t ORDER BY v")).containsExactly(1, 2, 3);
+  }
+
+  @Test
+  void aNewColumnIsCheckedOnRowsThatTheSessionHides() throws IOException {
+    run(
+        "CREATE TABLE t (k INT, s VARCHAR) ENGINE = ReplacingMergeTree ORDER BY k",
+        "INSERT INTO t VALUES (1, 'long')",
+        "INSERT INTO t VALUES (1, 'a')",
+        "SET final = 1");
+    fails(ErrorCode.VIOLATED_CONSTRAINT, "ALTER TABLE t ADD COLUMN c VARCHAR(1) MATERIALIZED s");
+    String add = "ALTER TABLE t ADD COLUMN r BIGINT DEFAULT rand()";
+    run("SET additional_table_filters = {'t': 'k > 9'}");
+    assertFails(add, "would differ at each read");
+    Session ann = user("ALL ON t");
+    run("CREATE ROW POLICY p ON t USING k > 9 TO ann");
+    assertThatThrownBy(() -> ann.update(add)).hasMessageContaining("a row policy may hide");
+  }
+
+  @Test
+  void theLengthOfAViewsColumnHolds() throws IOException {
+    String query = " AS SELECT s FROM t";
+    run(
+        "CREATE TABLE t (s VARCHAR)",
+        "CREATE TABLE target (s VARCHAR)",
+        "CREATE MATERIALIZED VIEW v (s VARCHAR(2)) ENGINE = MergeTree ORDER BY tuple()" + query,
+        "INSERT INTO t VALUES ('ab')");
+    fails(ErrorCode.VIOLATED_CONSTRAINT, "INSERT INTO t VALUES ('abc')");
+    assertThat(numbers("SELECT CAST(length(s) AS INT) FROM v")).containsExactly(2);
+    assertFails("CREATE MATERIALIZED VIEW w TO target (s VARCHAR(2))" + query, "VARCHAR(n)");
+    assertFails("CREATE VIEW w (s VARCHAR(2))" + query, "VARCHAR(n)");
+  }
+
+  @Test
+  void aBatchNamesNoColumnOfAHiddenTable() throws IOException {
+    run("CREATE TABLE t (a INT, secret INT NOT NULL)");
+    Session ann = user();
+    for (int on = 0; on < 2; on++) {
+      ann.update("SET standard_sql = " + on);
+      assertThatThrownBy(() -> ann.prepare("INSERT INTO t VALUES (?, ?)").execute(1, "x"))
+          .hasMessageContaining("not enough privileges")
+          .hasMessageNotContaining("secret");
+    }
+    user("INSERT(secret) ON t").prepare("INSERT INTO t (secret) VALUES (?)").execute(1).close();
+    assertThat(numbers("SELECT secret FROM t")).containsExactly(1);
+  }
+
+  @Test
   void theLimitOfQueriesDropsNoRowOfValues() throws IOException {
     run(
         "CREATE TABLE t (v INT)",
