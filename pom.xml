@@ -4,13 +4,14 @@
 
   <groupId>io.coppice</groupId>
   <artifactId>coppice</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>1.0.0</version>
   <packaging>pom</packaging>
   <name>Coppice</name>
   <description>The MergeTree for the JVM: ClickHouse's replicated MergeTree storage engine as a Java library.</description>
   <licenses>
     <license>
       <name>Apache-2.0</name>
+      <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
 
@@ -83,6 +84,10 @@
     <test.excludedGroups>slow,peer,hunt</test.excludedGroups>
     <forkCount>2</forkCount>
     <coppice.sweep>quick</coppice.sweep>
+    <!-- A module that is not installed sets it to none, because install-file cannot be skipped. -->
+    <former-version.phase>install</former-version.phase>
+    <api.sources>src/main/java</api.sources>
+    <api.options/>
   </properties>
 
   <dependencyManagement>
@@ -613,6 +618,18 @@
   </dependencyManagement>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <directory>${maven.multiModuleProjectDirectory}</directory>
+        <targetPath>META-INF</targetPath>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
+      </resource>
+    </resources>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -657,6 +674,9 @@
               <id>default-jar</id>
               <configuration>
                 <archive>
+                  <manifest>
+                    <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
+                  </manifest>
                   <manifestEntries>
                     <Automatic-Module-Name>${module.name}</Automatic-Module-Name>
                     <Build-Commit>${coppice.commit}</Build-Commit>
@@ -689,6 +709,11 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
+          <version>3.1.4</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-deploy-plugin</artifactId>
           <version>3.1.4</version>
         </plugin>
         <plugin>
@@ -987,7 +1012,63 @@
       </modules>
     </profile>
     <profile>
-      <!-- Source and Javadoc jars: mvn -B -ntp -Prelease -DskipTests install -->
+      <!-- Releases before 1.0.0 were installed as 0.1.0-SNAPSHOT. A POM of that version leads their programs to this one. -->
+      <id>former-version</id>
+      <activation>
+        <property>
+          <name>!maven.install.skip</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>former-version</id>
+                <phase>${former-version.phase}</phase>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <configuration>
+                  <encoding>UTF-8</encoding>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                  <resources>
+                    <resource>
+                      <directory>${maven.multiModuleProjectDirectory}/.mvn</directory>
+                      <includes>
+                        <include>former-version.pom</include>
+                      </includes>
+                      <filtering>true</filtering>
+                    </resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-install-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>former-version</id>
+                <phase>${former-version.phase}</phase>
+                <goals>
+                  <goal>install-file</goal>
+                </goals>
+                <configuration>
+                  <file>${project.build.directory}/former-version.pom</file>
+                  <pomFile>${project.build.directory}/former-version.pom</pomFile>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- The sources, the API's Javadoc and an SBOM of each jar: mvn -B -ntp -Prelease -DskipTests install -->
       <id>release</id>
       <build>
         <plugins>
@@ -1005,23 +1086,56 @@
           </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-javadoc-plugin</artifactId>
-            <version>3.11.2</version>
-            <configuration>
-              <doclint>none</doclint>
-              <quiet>true</quiet>
-              <legacyMode>true</legacyMode>
-              <detectOfflineLinks>false</detectOfflineLinks>
-              <additionalJOptions>
-                <option>-J-XX:TieredStopAtLevel=1</option>
-                <option>-J-XX:+UseSerialGC</option>
-              </additionalJOptions>
-            </configuration>
+            <artifactId>maven-jar-plugin</artifactId>
             <executions>
               <execution>
+                <id>javadoc</id>
                 <goals>
                   <goal>jar</goal>
                 </goals>
+                <configuration>
+                  <classifier>javadoc</classifier>
+                  <classesDirectory>${project.build.directory}/javadoc/pages</classesDirectory>
+                  <skipIfEmpty>true</skipIfEmpty>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>3.6.4</version>
+            <executions>
+              <execution>
+                <id>javadoc</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <skip>${maven.javadoc.skip}</skip>
+                  <executable>${java.home}/bin/java</executable>
+                  <classpathScope>test</classpathScope>
+                  <commandlineArgs>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Duser.language=en -cp %classpath "${maven.multiModuleProjectDirectory}/architecture/src/test/java/io/coppice/architecture/ApiJavadoc.java" ${api.sources} ../LICENSE target/javadoc ${api.options}</commandlineArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.1</version>
+            <executions>
+              <execution>
+                <!-- After package, so that it has the hashes of the finished jars. -->
+                <phase>verify</phase>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <configuration>
+                  <outputFormat>json</outputFormat>
+                  <includeProvidedScope>false</includeProvidedScope>
+                </configuration>
               </execution>
             </executions>
           </plugin>

@@ -4,14 +4,17 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>architecture</artifactId>
+  <name>Coppice architecture</name>
   <description>Checks of all modules together: compatibility of the API, package cycles, sizes, packaging.</description>
 
   <properties>
     <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <former-version.phase>none</former-version.phase>
   </properties>
 
   <dependencies>
@@ -179,6 +182,12 @@
   </dependencies>
 
   <build>
+    <!-- Without the licence, so that no jar is built. -->
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

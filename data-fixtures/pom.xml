@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>data-fixtures</artifactId>
+  <name>Coppice data-fixtures</name>
   <description>Data, never fakes: generators, golden parts made by real ClickHouse, a real data set.</description>
 
   <properties>

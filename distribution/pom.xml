@@ -4,15 +4,18 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>distribution</artifactId>
   <packaging>pom</packaging>
+  <name>Coppice distribution</name>
   <description>The archive with bin/coppice and its libraries.</description>
 
   <properties>
     <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <former-version.phase>none</former-version.phase>
   </properties>
 
   <dependencies>

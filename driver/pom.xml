@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>coppice-jdbc</artifactId>
+  <name>Coppice jdbc</name>
   <description>The engine, SQL, Parquet, S3 and the JDBC driver in one jar, with their libraries relocated.</description>
 
   <properties>
@@ -76,11 +77,6 @@
         <configuration>
           <!-- Else a second build would take the finished jar for its input. -->
           <forceCreation>true</forceCreation>
-          <archive>
-            <manifest>
-              <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
-            </manifest>
-          </archive>
         </configuration>
       </plugin>
       <plugin>
@@ -119,6 +115,13 @@
                     <exclude>*.thrift</exclude>
                     <exclude>codegen/**</exclude>
                     <exclude>codegen-resources/**</exclude>
+                  </excludes>
+                </filter>
+                <filter>
+                  <!-- The jar has Coppice's licence once, in META-INF/coppice. -->
+                  <artifact>io.coppice:*</artifact>
+                  <excludes>
+                    <exclude>META-INF/LICENSE</exclude>
                   </excludes>
                 </filter>
               </filters>
@@ -246,11 +249,65 @@
             <configuration>
               <executable>${java.home}/bin/java</executable>
               <classpathScope>compile</classpathScope>
-              <commandlineArgs>${jvm.flags.newer} -XX:TieredStopAtLevel=1 -cp %classpath src/build/FinishJar.java target/${project.build.finalName}.jar target</commandlineArgs>
+              <!-- The heap, its collections and the processors decide which classes are loaded, so all machines get the same. -->
+              <commandlineArgs>${jvm.flags.newer} -XX:+UseSerialGC -Xms1g -Xmx1g -Xmn400m -XX:MetaspaceSize=256m -XX:ActiveProcessorCount=2 -XX:TieredStopAtLevel=1 -cp %classpath src/build/FinishJar.java target/${project.build.finalName}.jar target</commandlineArgs>
             </configuration>
           </execution>
         </executions>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The sources and the Javadoc are those of the modules in the jar. -->
+      <id>release</id>
+      <properties>
+        <maven.source.skip>true</maven.source.skip>
+        <api.sources>target/sources</api.sources>
+        <!-- Some classes import ZooKeeper or Micrometer, which the jar leaves out. -->
+        <api.options>--ignore-source-errors</api.options>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>sources</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>unpack-dependencies</goal>
+                </goals>
+                <configuration>
+                  <includeGroupIds>io.coppice</includeGroupIds>
+                  <includeTypes>jar</includeTypes>
+                  <classifier>sources</classifier>
+                  <includes>**/*.java,META-INF/LICENSE</includes>
+                  <outputDirectory>${api.sources}</outputDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>sources</id>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+                <configuration>
+                  <classifier>sources</classifier>
+                  <classesDirectory>${api.sources}</classesDirectory>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

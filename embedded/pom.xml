@@ -4,11 +4,12 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>coppice-embedded</artifactId>
   <packaging>pom</packaging>
+  <name>Coppice embedded</name>
   <description>The engine, SQL and the JDBC driver, without the libraries that only replication needs.</description>
 
   <dependencies>

@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-backup</artifactId>
+  <name>Coppice engine-backup</name>
   <description>Backups in ClickHouse's format: whole, incremental, and of a cluster.</description>
 
   <properties>

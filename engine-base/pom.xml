@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-base</artifactId>
+  <name>Coppice engine-base</name>
   <description>The ground: disk, time, hashing, bytes, errors, settings.</description>
 
   <properties>

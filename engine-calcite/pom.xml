@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-calcite</artifactId>
+  <name>Coppice engine-calcite</name>
   <description>Coppice tables as an Apache Calcite schema, with pushdown and INSERT.</description>
 
   <properties>

@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-cli</artifactId>
+  <name>Coppice engine-cli</name>
   <description>The coppice command line.</description>
 
   <properties>
@@ -154,7 +155,6 @@
           <forceCreation>true</forceCreation>
           <archive>
             <manifest>
-              <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               <mainClass>io.coppice.cli.Main</mainClass>
             </manifest>
           </archive>

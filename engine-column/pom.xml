@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-column</artifactId>
+  <name>Coppice engine-column</name>
   <description>Columns on Arrow and their bytes: encodings, compression, Native blocks, index and metadata files.</description>
 
   <properties>

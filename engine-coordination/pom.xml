@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-coordination</artifactId>
+  <name>Coppice engine-coordination</name>
   <description>Sessions with ZooKeeper or Keeper, real and simulated.</description>
 
   <properties>

@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-distributed</artifactId>
+  <name>Coppice engine-distributed</name>
   <description>Clusters, sharding, and the spool and sender of Distributed tables.</description>
 
   <properties>

@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-expression</artifactId>
+  <name>Coppice engine-expression</name>
   <description>ClickHouse's functions and aggregate functions over Arrow batches.</description>
 
   <properties>

@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-junit</artifactId>
+  <name>Coppice engine-junit</name>
   <description>A JUnit 5 extension that runs a server or a cluster in the JVM of a test.</description>
 
   <properties>

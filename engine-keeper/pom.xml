@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-keeper</artifactId>
+  <name>Coppice engine-keeper</name>
   <description>A ZooKeeper-compatible server on Raft, with a digest of its tree in every log entry.</description>
 
   <properties>

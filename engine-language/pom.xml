@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-language</artifactId>
+  <name>Coppice engine-language</name>
   <description>ClickHouse's dialect as typed trees and back to its canonical text.</description>
 
   <properties>

@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-merge</artifactId>
+  <name>Coppice engine-merge</name>
   <description>Which parts to merge, and merging them.</description>
 
   <properties>

@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-parquet</artifactId>
+  <name>Coppice engine-parquet</name>
   <description>The format Parquet, found on the class path by those who read and write formats.</description>
 
   <properties>

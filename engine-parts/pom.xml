@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-parts</artifactId>
+  <name>Coppice engine-parts</name>
   <description>A part: its name, its files, writing it, scanning it, the set of live ones.</description>
 
   <properties>

@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-protocol</artifactId>
+  <name>Coppice engine-protocol</name>
   <description>The native TCP protocol of ClickHouse: packets and a client.</description>
 
   <properties>

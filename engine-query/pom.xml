@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-query</artifactId>
+  <name>Coppice engine-query</name>
   <description>Statements carried out: SELECT over the tables of an engine, column-wise on Arrow.</description>
 
   <properties>

@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-replicated</artifactId>
+  <name>Coppice engine-replicated</name>
   <description>Replicas of one table agree: log, queue, insert, fetch, quorum.</description>
 
   <properties>

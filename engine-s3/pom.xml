@@ -4,11 +4,12 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-s3</artifactId>
-  <description>Backups in S3, found on the class path by the engine.</description>
+  <name>Coppice engine-s3</name>
+  <description>Backups, disks and files in S3, found on the class path by the engine.</description>
 
   <properties>
     <module.name>io.coppice.s3</module.name>

@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-server</artifactId>
+  <name>Coppice engine-server</name>
   <description>An engine on the network: ClickHouse's HTTP interface and interserver port.</description>
 
   <properties>

@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine-spark</artifactId>
+  <name>Coppice engine-spark</name>
   <description>Reads and writes MergeTree tables in Apache Spark 4.</description>
 
   <properties>

@@ -4,10 +4,11 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>engine</artifactId>
+  <name>Coppice engine</name>
   <description>What an embedder holds: an engine over a data directory, its databases and tables.</description>
 
   <properties>

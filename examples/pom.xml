@@ -4,15 +4,18 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>examples</artifactId>
+  <name>Coppice examples</name>
   <description>Small programs that use Coppice. The tests run them.</description>
 
   <properties>
     <module.name>io.coppice.examples</module.name>
     <maven.install.skip>true</maven.install.skip>
+    <maven.deploy.skip>true</maven.deploy.skip>
+    <former-version.phase>none</former-version.phase>
     <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 

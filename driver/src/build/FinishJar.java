@@ -11,13 +11,16 @@ import java.sql.Driver;
 import java.sql.ResultSet;
 import java.sql.Statement;
 import java.time.LocalDateTime;
-import java.util.Collections;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -167,22 +170,10 @@ public final class FinishJar {
         && JSON_FIELDS.contains(field.name);
   }
 
-  /** The classes that the statements load. With one thread, each build finds the same order. */
+  /** The classes that the statements load. */
   private static Set<String> loadedClasses(Path patches, Path jar) throws Exception {
-    Set<String> loaded = Collections.synchronizedSet(new LinkedHashSet<>());
-    Thread own = Thread.currentThread();
-    URL[] path = {patches.toUri().toURL(), jar.toUri().toURL()};
-    try (URLClassLoader loader =
-        new URLClassLoader(path, ClassLoader.getPlatformClassLoader()) {
-          @Override
-          public Class<?> loadClass(String name) throws ClassNotFoundException {
-            Class<?> type = super.loadClass(name);
-            if (Thread.currentThread() == own) {
-              loaded.add(name);
-            }
-            return type;
-          }
-        }) {
+    System.gc(); // so that no collection falls among the statements, which look at the last one
+    try (Recorder loader = new Recorder(patches.toUri().toURL(), jar.toUri().toURL())) {
       Driver driver =
           (Driver) loader.loadClass("io.coppice.jdbc.CoppiceDriver").getConstructor().newInstance();
       try (Connection connection =
@@ -196,8 +187,66 @@ public final class FinishJar {
             }
           }
         }
+        return loader.finish();
       }
     }
-    return loaded;
+  }
+
+  /**
+   * Lists the classes that its creator's thread loads, in an order that each build repeats.
+   *
+   * <ul>
+   *   <li>The verifier takes methods in the order of their addresses, so the classes that one
+   *       instruction loads are sorted by name.
+   *   <li>Housekeeping starts by the clock, and the JVM asks for each class only once. So that
+   *       thread waits at its first class until the list is complete.
+   * </ul>
+   */
+  private static final class Recorder extends URLClassLoader {
+    static {
+      registerAsParallelCapable();
+    }
+
+    private final Thread own = Thread.currentThread();
+    private final CompletableFuture<Void> finished =
+        new CompletableFuture<Void>().completeOnTimeout(null, 2, TimeUnit.MINUTES);
+    private final List<Set<String>> groups = new ArrayList<>();
+    private String lastInstruction;
+
+    Recorder(URL... path) {
+      super(path, ClassLoader.getPlatformClassLoader());
+    }
+
+    @Override
+    public Class<?> loadClass(String name) throws ClassNotFoundException {
+      if (Thread.currentThread().getName().equals("coppice-housekeeping")) {
+        finished.join();
+      }
+      Class<?> type = super.loadClass(name);
+      if (Thread.currentThread() == own) {
+        String instruction = instruction();
+        if (!instruction.equals(lastInstruction)) {
+          lastInstruction = instruction;
+          groups.add(new TreeSet<>());
+        }
+        groups.get(groups.size() - 1).add(name);
+      }
+      return type;
+    }
+
+    /** The innermost running instruction of the jar's code. */
+    private String instruction() {
+      return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+          .walk(all -> all.filter(f -> f.getDeclaringClass().getClassLoader() == this).findFirst())
+          .map(frame -> frame + "@" + frame.getByteCodeIndex())
+          .orElse("");
+    }
+
+    Set<String> finish() {
+      finished.complete(null);
+      Set<String> classes = new LinkedHashSet<>();
+      groups.forEach(classes::addAll);
+      return classes;
+    }
   }
 }

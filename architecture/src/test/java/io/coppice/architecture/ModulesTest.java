@@ -47,6 +47,17 @@ class ModulesTest {
   }
 
   @Test
+  void everyModuleCanBePublishedOrIsLeftOutOfARelease() {
+    for (ProjectModule module : ProjectModule.all()) {
+      assertThat(module.pom()).contains("\n  <name>", "\n  <description>");
+      if (!module.installed()) {
+        assertThat(module.pom())
+            .contains("<maven.deploy.skip>true<", "<former-version.phase>none<");
+      }
+    }
+  }
+
+  @Test
   void theBomListsTheModulesThatAreInstalled() {
     String bom = ProjectModule.text(ProjectModule.ROOT.resolve("bom/pom.xml"));
     String managed = bom.substring(bom.indexOf("<dependencies>"), bom.indexOf("</dependencies>"));

@@ -32,7 +32,7 @@ final class PublicApi {
         .flatMap(module -> module.sources().stream())
         .filter(file -> file.endsWith("package-info.java"))
         .map(ProjectModule::text)
-        .filter(text -> text.contains("\n * <p>Public API."))
+        .filter(ApiJavadoc::marksApi)
         .map(text -> text.replaceFirst("(?s).*\npackage ([\\w.]+);.*", "$1"))
         .collect(Collectors.toSet());
   }

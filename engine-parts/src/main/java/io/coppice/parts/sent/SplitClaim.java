@@ -34,8 +34,7 @@ public record SplitClaim(
     /** The weights and the sharding key. */
     SHARDS("had other shards, weights or another sharding key. Repeat it with those"),
     /** A random key. The claim binds if the sender has seeded it, and has changed the token. */
-    SEED(
-        "chose its random shards in another way, as release c3a5bef4 does. Check which rows are there"),
+    SEED("chose its random shards in another way, as Coppice 0.4 does. Check which rows are there"),
     /** The order of a result. */
     BLOCKS(
         "had other rows in its blocks, because a query or a view lacks ORDER BY ALL. Check which rows are there, skip this check with deduplicate_insert_select = 'enable_even_for_bad_queries'"),
