@@ -9,6 +9,7 @@ import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.cache.CachedPart;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -49,7 +50,7 @@ public final class ConditionCache {
     }
   }
 
-  private record Key(Object part, Condition condition) {}
+  private record Key(CachedPart.View part, Condition condition) {}
 
   private final Cache<Key, EmptyGranules> entries;
 
@@ -74,6 +75,12 @@ public final class ConditionCache {
   /** Forgets everything. */
   public void clear() {
     entries.invalidateAll();
+  }
+
+  /** Forgets the parts that no new query will read. */
+  @Internal
+  public void dropRetired() {
+    entries.asMap().keySet().removeIf(key -> key.part().isRetired());
   }
 
   /** The entries of a condition; empty if its answer may change. */

@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.coppice.base.check.Internal;
 import io.coppice.base.check.Threshold;
+import io.coppice.parts.cache.CachedPart;
 import java.util.Optional;
 
 /**
@@ -17,7 +18,7 @@ public final class FrameCache {
 
   private static final int MAX_GRANULES = 4;
 
-  private record Key(Object part, String file, long offset) {}
+  private record Key(CachedPart.View part, String file, long offset) {}
 
   /**
    * A decompressed frame.
@@ -65,6 +66,12 @@ public final class FrameCache {
   /** Forgets all frames. */
   public void clear() {
     frames.invalidateAll();
+  }
+
+  /** Forgets the parts that no new query will read. */
+  @Internal
+  public void dropRetired() {
+    frames.asMap().keySet().removeIf(key -> key.part().isRetired());
   }
 
   /** The heap that the frames take. */

@@ -118,7 +118,7 @@ public final class LoadedPart {
   /** Data files whose hash was found to be right: looked at once, files do not change. */
   private final Set<String> hashesChecked = ConcurrentHashMap.newKeySet();
 
-  private final Object identity = new Object();
+  private final CachedPart.View identity;
   private final CachedPart cached;
 
   /** Of a patch part; null until it is first read. All views of the part share it. */
@@ -202,6 +202,7 @@ public final class LoadedPart {
     this.hiddenIndexes = Set.of();
     this.kept = new ConcurrentHashMap<>(0);
     this.cached = new CachedPart();
+    this.identity = cached.new View();
     this.rowsByPart = new AtomicReference<>();
     this.patches = List.of();
     SortedMap<String, Long> present = new TreeMap<>();
@@ -372,6 +373,7 @@ public final class LoadedPart {
     this.patches = List.copyOf(by);
     this.kept = part.kept;
     this.cached = part.cached;
+    this.identity = cached.new View();
     this.rowsByPart = part.rowsByPart;
     this.hiddenIndexes = Set.copyOf(hidden);
     this.projections = part.projections.at(disk);
@@ -399,6 +401,7 @@ public final class LoadedPart {
     this.patches = part.patches;
     this.kept = part.kept;
     this.cached = part.cached;
+    this.identity = cached.new View();
     this.rowsByPart = part.rowsByPart;
     this.projections = part.projections;
     this.name = part.name;
@@ -1194,7 +1197,7 @@ public final class LoadedPart {
   }
 
   /** What caches know this part by. They outlive it, and must not keep its metadata in memory. */
-  Object identity() {
+  CachedPart.View identity() {
     return identity;
   }
 

@@ -3,12 +3,14 @@ package io.coppice.parts.scan;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.coppice.base.check.Internal;
+import io.coppice.parts.cache.CachedPart;
 import io.coppice.parts.compress.Decompressor;
 import io.coppice.parts.format.MarkFile;
 import io.coppice.parts.format.PrimaryIndexFile;
 import io.coppice.parts.skip.SkipIndex;
 import io.coppice.parts.textindex.TextIndexHeader;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -17,7 +19,7 @@ public final class MarkCache {
   /** A key, its file name and the cache's own node. */
   private static final int ENTRY_BYTES = 192;
 
-  private record Key(Object part, String file) {}
+  private record Key(CachedPart.View part, String file) {}
 
   private final Cache<Key, MarkFile> marks;
   private final Cache<Key, byte[]> indexes;
@@ -150,6 +152,14 @@ public final class MarkCache {
     indexes.invalidateAll();
     skipIndexes.invalidateAll();
     textIndexes.invalidateAll();
+  }
+
+  /** Forgets the parts that no new query will read. */
+  @Internal
+  public void dropRetired() {
+    for (Cache<Key, ?> cache : List.of(marks, indexes, skipIndexes, textIndexes)) {
+      cache.asMap().keySet().removeIf(key -> key.part().isRetired());
+    }
   }
 
   /** Bytes of marks and indexes held, about. */

@@ -7,6 +7,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.resources.EngineResources;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
@@ -54,6 +55,29 @@ class UncompressedCacheTest {
         "INSERT INTO t SELECT number, intHash64(number) AS h, toString(h), [h, number] FROM numbers("
             + ROWS
             + ")");
+  }
+
+  @Test
+  void theEntriesOfAPartLeaveWithinAMinuteOfIt() throws IOException {
+    create(0);
+    EngineResources resources = engine.table("t").storage().state().resources();
+    for (String change : List.of("OPTIMIZE TABLE t FINAL", "DROP TABLE t SYNC")) {
+      sql("SELECT s FROM t WHERE k = 7 AND v = 1");
+      assertThat(bytesAfterAMinute(resources)).doesNotContain(0L);
+      sql(change);
+      assertThat(bytesAfterAMinute(resources)).as(change).containsOnly(0L);
+    }
+  }
+
+  private static List<Long> bytesAfterAMinute(EngineResources resources) {
+    resources.housekeeping().close();
+    for (int second = 0; second < 60; second++) {
+      resources.ageBuffers();
+    }
+    return List.of(
+        resources.marks().weightBytes(),
+        resources.frames().weightBytes(),
+        resources.conditions().weightBytes());
   }
 
   @Test

@@ -303,9 +303,10 @@ public final class EngineResources {
     return syncs;
   }
 
-  /** See {@link BufferPool#age}. */
+  /** See {@link BufferPool#age} and {@link IndexCaches#age}. */
   public void ageBuffers() {
     pool.age();
+    indexCaches.age();
   }
 
   public Periodic housekeeping() {
