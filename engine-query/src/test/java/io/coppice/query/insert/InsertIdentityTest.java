@@ -913,6 +913,28 @@ class InsertIdentityTest {
     expect(100, "truncated");
   }
 
+  /** Regression: ids that had left the window looked like those of dropped parts. */
+  @ParameterizedTest
+  @CsvSource({"2, 0", "4, 0", "4, 1"})
+  void partsThatWereCommittedTogetherLeaveTheWindowTogether(int window, int inTransaction)
+      throws IOException {
+    create(Route.PLAIN, "k UInt32, d UInt64 DEFAULT rand64()", "d % 3", "k");
+    run("ALTER TABLE s1.t MODIFY SETTING non_replicated_deduplication_window = " + window);
+    String group = ", implicit_transaction = " + inTransaction + inBlocks(0, 1000);
+    for (int later = 0; later < window; later++) {
+      insertTwice("(k)", group);
+      expect(100 + later, "within the window");
+      insertTwice("(k)", "VALUES (%d)".formatted(100 + later));
+      run("DETACH TABLE s1.t", "ATTACH TABLE s1.t");
+    }
+    insertTwice("(k)", group);
+    assertThat(value("SELECT count() FROM s1.t WHERE k < 100")).isEqualTo("200");
+    for (String other : List.of(inBlocks(200, 1000), inBlocks(300, 1000), group)) {
+      insertTwice("(k)", other);
+    }
+    assertThat(value("SELECT count() FROM s1.t WHERE k < 100")).isEqualTo("300");
+  }
+
   static Stream<Arguments> routesAndFixedPartitions() {
     return Stream.of(Route.values())
         .flatMap(one -> Stream.of("tuple()", "intDiv(k, 50)").map(key -> Arguments.of(one, key)));

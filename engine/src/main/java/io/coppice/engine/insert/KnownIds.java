@@ -73,6 +73,13 @@ public record KnownIds(
           ofGroups.put(members.get(place), all);
         }
       }
+      // A group that has partly left the window would look partly dropped.
+      Optional<String> together =
+          fresh.stream()
+              .filter(ofGroups::containsKey)
+              .flatMap(i -> ids.get(i).moving().stream())
+              .map(PartIds.Id::unified)
+              .findFirst();
       return IntStream.range(0, fresh.size())
           .mapToObj(
               i ->
@@ -80,6 +87,7 @@ public record KnownIds(
                           ids.get(fresh.get(i)),
                           names.get(i),
                           ofGroups.getOrDefault(fresh.get(i), claims))
+                      .map(entry -> together.map(entry::stayingWith).orElse(entry))
                       .toList())
           .toList();
     }

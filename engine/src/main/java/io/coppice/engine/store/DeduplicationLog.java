@@ -3,6 +3,7 @@ package io.coppice.engine.store;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.WritableFile;
+import io.coppice.base.hash.SipHash;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
@@ -37,6 +38,8 @@ import java.util.stream.Collectors;
  * <p>The targets of views know rows by the name of their source's part. A transaction gives that
  * name only at its commit, so the claim {@code holder} has the block number that they have seen.
  *
+ * <p>Adjacent records with the same claim {@code together} leave the window with the last of them.
+ *
  * <p>A record is durable before its part is. When a table is opened, records of parts that are not
  * there are taken back: the power went between the two, or the part was dropped.
  *
@@ -49,6 +52,7 @@ public final class DeduplicationLog implements AutoCloseable {
   private static final String IDENTITY = "identity-1:";
   private static final String CLAIM = "claim-1:";
   private static final String HOLDER = "holder";
+  private static final String TOGETHER = "together";
   private static final Pattern CLAIM_LINE =
       Pattern.compile("2\t[^\t]+\t" + CLAIM + "(\\w+):([0-9]{1,18})");
   private static final int LIMIT_BYTES = 1 << 28;
@@ -86,8 +90,18 @@ public final class DeduplicationLog implements AutoCloseable {
 
     /** The same block, which views know by the number that its part has now. */
     public Entry keepingHolder() {
+      return withNote(HOLDER, part.minBlock());
+    }
+
+    /** The same block, which stays in the window as long as the others that name this id. */
+    public Entry stayingWith(String first) {
+      long hash = SipHash.hash128(first.getBytes(StandardCharsets.UTF_8)).low();
+      return withNote(TOGETHER, hash >>> 8); // a note has at most 18 digits
+    }
+
+    private Entry withNote(String claim, long note) {
       Map<String, Long> all = new HashMap<>(notes);
-      all.put(HOLDER, part.minBlock());
+      all.put(claim, note);
       return new Entry(block, part, former, Map.copyOf(all));
     }
 
@@ -192,9 +206,29 @@ public final class DeduplicationLog implements AutoCloseable {
     remove(entry.block());
     records.put(entry.block(), entry);
     count(entry, 1);
+    trim();
+  }
+
+  private void trim() {
     while (records.size() > window) {
-      remove(records.keySet().iterator().next());
+      List<String> oldest = oldestBlocks();
+      if (records.size() - oldest.size() < window) {
+        return;
+      }
+      oldest.forEach(this::remove);
     }
+  }
+
+  /** The oldest block, and those that it stays with. */
+  private List<String> oldestBlocks() {
+    Entry first = records.values().iterator().next();
+    Long together = first.notes().get(TOGETHER);
+    return together == null
+        ? List.of(first.block())
+        : records.values().stream()
+            .takeWhile(entry -> together.equals(entry.notes().get(TOGETHER)))
+            .map(Entry::block)
+            .toList();
   }
 
   private void remove(String block) {
@@ -234,9 +268,7 @@ public final class DeduplicationLog implements AutoCloseable {
   /** Remembers another number of blocks from now on. */
   public void window(long blocks) {
     window = blocks;
-    while (records.size() > window) {
-      remove(records.keySet().iterator().next());
-    }
+    trim();
   }
 
   /** The part that holds a block, if it is remembered. */
