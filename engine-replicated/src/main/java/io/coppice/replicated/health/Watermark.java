@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /**
  * How far a replica has seen its znodes advance. It tells when ZooKeeper has been set back to a
  * copy, which lacks acknowledged rows. The measure is the child version of the replica's {@code
- * parts} znode, which only that replica changes.
+ * parts} znode. Other Coppice replicas raise it only while this one is active.
  *
  * <p>The file {@code zookeeper_watermark.txt} in the table's directory is written with each cleanup
  * and at the close, so an insert needs no further sync. After a crash the file may lag, and {@link

@@ -10,6 +10,7 @@ import io.coppice.coordination.SequentialName;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
+import io.coppice.replicated.health.Watermark;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.LogEntry;
 import io.coppice.replicated.queue.VirtualParts;
@@ -17,6 +18,7 @@ import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Znodes;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -61,12 +63,16 @@ final class OutdatedZnodes {
 
   /**
    * Whether an active replica has this one's rows and definition, so that the copy lacks only its
-   * fetches and merges. Names tell that only after {@link #requireDeletable}.
+   * fetches and merges. Names and versions tell that only while no other change has reused them.
    */
-  static boolean lackNoChange(Replica replica, Coordinator session, long seenCreatedMillis) {
+  static boolean lackNoChange(Replica replica, Coordinator session, Watermark seen)
+      throws IOException {
     Optional<Znode> own = session.read(List.of(Read.children(replica.own().parts()))).get(0);
     if (replica.shared().isPresent()
-        || own.filter(node -> node.createdMillis() == seenCreatedMillis).isEmpty()
+        || own.filter(node -> node.createdMillis() == seen.createdMillis()).isEmpty()
+        || Znodes.number(session.get(replica.own().lost())) == 1 // the log may lack entries
+        || !actionsSince(replica, session, seen.changedMillis())
+            .allMatch(Action.MergeParts.class::isInstance)
         || session
             .get(replica.paths().metadata())
             .filter(node -> node.version() >= replica.local().history().version())
@@ -95,6 +101,16 @@ final class OutdatedZnodes {
   }
 
   private static boolean hasNewRows(Replica replica, Coordinator session, long changedMillis) {
+    return actionsSince(replica, session, changedMillis)
+        .anyMatch(
+            action ->
+                action instanceof Action.GetPart
+                    || action instanceof Action.AttachPart
+                    || action instanceof Action.ReplaceRange);
+  }
+
+  private static Stream<Action> actionsSince(
+      Replica replica, Coordinator session, long changedMillis) {
     long pointer = Znodes.number(session.get(replica.own().logPointer()));
     String log = replica.paths().log();
     List<String> unseen =
@@ -103,12 +119,7 @@ final class OutdatedZnodes {
             .toList();
     return Znodes.data(session, log, unseen).values().stream()
         .filter(node -> node.createdMillis() > changedMillis)
-        .map(node -> LogEntry.parse(node.text()).action())
-        .anyMatch(
-            action ->
-                action instanceof Action.GetPart
-                    || action instanceof Action.AttachPart
-                    || action instanceof Action.ReplaceRange);
+        .map(node -> LogEntry.parse(node.text()).action());
   }
 
   /** Ends the table, unless another replica has. */

@@ -137,7 +137,7 @@ public final class Restoration {
                 RestoredPartners partners = RestoredPartners.ofClaim(replica, session);
                 if (!forced
                     && partners.mayBeTorn()
-                    && OutdatedZnodes.lackNoChange(replica, session, watermark.createdMillis())) {
+                    && OutdatedZnodes.lackNoChange(replica, session, watermark)) {
                   watermark.lower(session);
                   refusal = Optional.empty();
                   return false;

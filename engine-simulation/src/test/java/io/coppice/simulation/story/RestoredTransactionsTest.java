@@ -589,12 +589,40 @@ class RestoredTransactionsTest extends TwoTables {
       })
   void aReplicaThatCannotBeFirstKeepsItsOwnChangeUntilItIsDropped(String change) {
     setBackBeforeAFetch(change);
+    restoresOnlyAfterItsDrop();
+    allShow(1, 1);
+  }
+
+  /** Regression: equal names and versions passed for equal rows and columns. */
+  @ParameterizedTest
+  @CsvSource({
+    "ALTER TABLE u DELETE WHERE x = 5, ALTER TABLE u DELETE WHERE x = 6",
+    "ALTER TABLE u ADD COLUMN w UInt8, ALTER TABLE u ADD COLUMN z String"
+  })
+  void anotherChangeWithTheSameNumberIsNotTheLostOne(String lost, String other) {
+    setBackBeforeAFetch(lost);
+    a.sql(other);
+    seconds(30);
+    restoresOnlyAfterItsDrop();
+    allShow(1, 1);
+  }
+
+  @Test
+  void anotherInsertWithTheSameNumberIsNotTheLostOne() {
+    setBackBeforeAFetch("INSERT INTO u VALUES (0, 100, 0)");
+    a.sql("INSERT INTO u VALUES (0, 200, 0)");
+    a.sql("OPTIMIZE TABLE u FINAL");
+    seconds(60);
+    assertThat(refused(ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR, () -> restore(b, "u")))
+        .contains("each side has rows that the other lacks");
+  }
+
+  private void restoresOnlyAfterItsDrop() {
     String drop = "SYSTEM DROP REPLICA 'b' FROM ZKPATH '/u'";
     assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> restore(b, "u"))).contains(drop);
     a.sql(drop);
     restore(b, "u");
     seconds(10);
-    allShow(1, 1);
   }
 
   @Test
