@@ -24,7 +24,8 @@ import java.util.stream.Stream;
 /**
  * How far a replica has seen its znodes advance. It tells when ZooKeeper has been set back to a
  * copy, which lacks acknowledged rows. The measure is the child version of the replica's {@code
- * parts} znode. Other Coppice replicas raise it only while this one is active.
+ * parts} znode. Other Coppice replicas raise it only while this one has an {@code is_active} znode.
+ * {@link #refresh} counts that in.
  *
  * <p>The file {@code zookeeper_watermark.txt} in the table's directory is written with each cleanup
  * and at the close, so an insert needs no further sync. After a crash the file may lag, and {@link
@@ -150,6 +151,9 @@ public final class Watermark {
 
   /** Whether the replica's znodes are there, and older than it has seen them. 1 RTT. */
   public boolean isAhead(Coordinator session) {
+    // Before the read, because an active replica goes on meanwhile.
+    Optional<Mark> seen = seen();
+    long definitionVersion = replica.local().history().version();
     List<Optional<Znode>> nodes =
         session.read(
             Stream.of(replica.own().parts(), replica.own().host(), replica.paths().metadata())
@@ -159,14 +163,13 @@ public final class Watermark {
       return false; // it has not been active with these znodes
     }
     Znode parts = nodes.get(0).get();
-    Optional<Mark> seen = seen();
     if (seen.isPresent() && seen.get().createdMillis() != parts.createdMillis()) {
       return seen.get().createdMillis() > parts.createdMillis(); // newer znodes count from 0 again
     }
     // Versions wrap around.
     return seen.filter(mark -> (int) (mark.partsVersion() - parts.childrenVersion()) > 0)
             .isPresent()
-        || replica.local().history().version() > nodes.get(2).get().version();
+        || definitionVersion > nodes.get(2).get().version();
   }
 
   /**
@@ -205,6 +208,24 @@ public final class Watermark {
         new Start(
             Optional.of(new Mark(parts.createdMillis(), parts.childrenVersion(), changedMillis)),
             Optional.of(epoch));
+  }
+
+  /** Adds what other replicas have raised the version by, if the file is out of date. 1 RTT. */
+  public void refresh(Tenure epoch) {
+    Start now = start;
+    if (isStored() || !now.epoch().equals(Optional.of(epoch))) {
+      return;
+    }
+    Mark mark = now.mark().orElseThrow();
+    Znode parts = epoch.require(Read.data(replica.own().parts()));
+    // Counted after the read, so that a commit under way is not taken for another replica's.
+    int raised =
+        (int) (parts.childrenVersion() - mark.partsVersion() - epoch.possiblePartChangeCount());
+    if (raised > 0 && parts.createdMillis() == mark.createdMillis()) {
+      Mark later =
+          new Mark(mark.createdMillis(), mark.partsVersion() + raised, mark.changedMillis());
+      start = new Start(Optional.of(later), now.epoch());
+    }
   }
 
   /**

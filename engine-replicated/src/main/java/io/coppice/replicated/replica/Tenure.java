@@ -60,6 +60,7 @@ public final class Tenure {
   private final TransactionGuards guards = new TransactionGuards(this);
   private final String partPrefix;
   private final AtomicLong partChanges = new AtomicLong();
+  private final AtomicLong possiblePartChanges = new AtomicLong();
   private volatile long partChangeMillis;
   private volatile Runnable commitListener = () -> {};
 
@@ -228,6 +229,7 @@ public final class Tenure {
 
   /** Transactions behind the fence; one that meets it counts as unanswered. 1 RTT. */
   public List<MultiResult> pipeline(List<List<Op>> transactions) {
+    transactions.forEach(this::noteSent);
     List<MultiResult> results =
         new ArrayList<>(
             session.pipeline(
@@ -236,10 +238,7 @@ public final class Tenure {
                     .toList()));
     results.replaceAll(this::unfenced);
     for (int i = 0; i < results.size(); i++) {
-      if (results.get(i) instanceof Committed) {
-        transactions.get(i).forEach(this::countPartChange);
-        commitListener.run();
-      }
+      noteResult(transactions.get(i), results.get(i));
     }
     return results;
   }
@@ -251,6 +250,7 @@ public final class Tenure {
   public static MultiResult jointly(List<Tenure> tenures, List<Op> ops) {
     List<Tenure> others = tenures.subList(1, tenures.size());
     List<Op> fenced = Stream.concat(ops.stream(), others.stream().map(Tenure::fence)).toList();
+    others.forEach(tenure -> tenure.noteSent(ops));
     MultiResult result = tenures.get(0).pipeline(List.of(fenced)).get(0);
     if (result instanceof Refused refused && refused.index() >= ops.size()) {
       result =
@@ -260,21 +260,39 @@ public final class Tenure {
     for (Tenure tenure : tenures) {
       if (result instanceof MultiResult.Unknown unknown) {
         tenure.end(unknown.why());
-      } else if (result instanceof Committed && others.contains(tenure)) {
-        ops.forEach(tenure::countPartChange);
-        tenure.commitListener.run();
+      } else if (others.contains(tenure)) {
+        tenure.noteResult(ops, result);
       }
     }
     return result;
   }
 
-  private void countPartChange(Op op) {
-    if ((op.kind() == Op.Kind.CREATE || op.kind() == Op.Kind.DELETE)
-        && op.path().startsWith(partPrefix)
-        && op.path().indexOf('/', partPrefix.length()) < 0) {
-      partChangeMillis = replica.time().wallMillis();
-      partChanges.incrementAndGet();
+  private void noteSent(List<Op> ops) {
+    possiblePartChanges.addAndGet(ops.stream().filter(this::changesPart).count());
+  }
+
+  private void noteResult(List<Op> ops, MultiResult result) {
+    long count = ops.stream().filter(this::changesPart).count();
+    if (result instanceof Refused) {
+      possiblePartChanges.addAndGet(-count);
+    } else if (result instanceof Committed) {
+      if (count > 0) {
+        partChangeMillis = replica.time().wallMillis();
+        partChanges.addAndGet(count);
+      }
+      commitListener.run();
     }
+  }
+
+  private boolean changesPart(Op op) {
+    return (op.kind() == Op.Kind.CREATE || op.kind() == Op.Kind.DELETE)
+        && op.path().startsWith(partPrefix)
+        && op.path().indexOf('/', partPrefix.length()) < 0;
+  }
+
+  /** {@link #partChangeCount}, and the changes that have no answer yet. */
+  public long possiblePartChangeCount() {
+    return possiblePartChanges.get();
   }
 
   /** How many znodes of the replica's parts it is known to have created or deleted. */

@@ -253,7 +253,11 @@ final class ReplicaRestarter implements Tenures {
       Optional<Duty> collecting = sharedCleanup.map(cleanup -> cleanup.duty(tenure));
       BooleanSupplier periodic =
           () -> {
-            watermark.store();
+            try {
+              watermark.refresh(tenure);
+            } finally {
+              watermark.store();
+            }
             positions.refresh();
             collecting.ifPresent(Duty::wake);
             return collecting.isPresent() || !watermark.isStored() || positions.needsRefresh();

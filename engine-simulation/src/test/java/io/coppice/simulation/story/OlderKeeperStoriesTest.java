@@ -19,6 +19,7 @@ import io.coppice.simulation.SimWorld;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The coordinator is restored from a copy. Regression: later rows left the table on all replicas.
@@ -165,6 +167,84 @@ class OlderKeeperStoriesTest extends TwoReplicas {
     a.sql(RESTORE);
     endsWith(1, 3, 4);
     assertThat(detached(a)).isNotEmpty();
+  }
+
+  /** The replica b commits each result first, which raises the version of the parts of a. */
+  private void mergeFirstOnB() {
+    for (int i = 0; i < 3; i++) {
+      a.sql("SYSTEM STOP MERGES");
+      b.sql("OPTIMIZE TABLE t FINAL");
+      a.sql("SYSTEM START MERGES");
+      a.sql("SYSTEM SYNC REPLICA t");
+    }
+    a.sql("SYSTEM STOP MERGES");
+  }
+
+  /** Only a has the row 2. After the set-back, b gives its block number to the row 3. */
+  private void reuseANumber(int secondsBeforeStop) {
+    ZnodeTree copy = world.keeper().copy();
+    b.stop();
+    insert(a, 2);
+    seconds(secondsBeforeStop);
+    a.stop();
+    world.restoreZnodes(copy);
+    b.start();
+    b.sql("SYSTEM STOP MERGES");
+    insert(b, 3);
+  }
+
+  private void startsReadOnlyWithItsRow() {
+    a.start();
+    seconds(60);
+    requireReadOnlyWith(List.of(1, 2), a);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void earlierMergesOfAnotherReplicaHideNoSetBack(boolean cleanupBeforeCopy) {
+    create();
+    insert(b, 1);
+    mergeFirstOnB();
+    seconds(cleanupBeforeCopy ? 120 : 0);
+    reuseANumber(cleanupBeforeCopy ? 0 : 120);
+    startsReadOnlyWithItsRow();
+  }
+
+  @Test
+  void aCommitThatIsAnsweredAfterACleanupCountsOnce() {
+    create("cleanup_delay_period = 1");
+    world.everywhere("SYSTEM STOP MERGES");
+    insert(a, 1);
+    a.ensemble().afterNext(COMMIT, () -> seconds(3));
+    insert(a, 2);
+    a.stop();
+    a.start();
+    insert(a, 3);
+    endsWith(1, 2, 3);
+  }
+
+  /** Regression: the restore of a healthy replica deleted the znodes of all. */
+  @Test
+  void aCommitDuringTheComparisonIsNoSetBack() {
+    AtomicBoolean armed = new AtomicBoolean();
+    newWorld(
+        world.random().nextLong(),
+        inner ->
+            new ForwardingCoordinator(inner) {
+              @Override
+              public List<Optional<Znode>> read(List<Read> reads) {
+                List<Optional<Znode>> nodes = session.read(reads);
+                if (reads.contains(Read.data("/t/replicas/a/parts")) && armed.getAndSet(false)) {
+                  insert(a, 1);
+                }
+                return nodes;
+              }
+            });
+    create();
+    world.settle();
+    armed.set(true);
+    refused(ErrorCode.BAD_ARGUMENTS, () -> a.sql(RESTORE));
+    endsWith(1);
   }
 
   private static void attempt(SimReplica replica) {
