@@ -787,9 +787,15 @@ class RestoreStoriesTest extends TwoReplicas {
     seconds(240);
     String insert = "INSERT INTO s SETTINGS insert_quorum = 2 VALUES (2), (3)";
     assertThat(beginWriting(insert, inTransaction).join()).isTrue();
-    a.sql("ALTER TABLE t DROP PARTITION 1");
+    List<String> ids =
+        world.keeper().paths().stream()
+            .filter(path -> path.startsWith("/t/deduplication_hashes/"))
+            .filter(path -> world.keeper().get(path).orElseThrow().text().startsWith("1_"))
+            .toList();
+    assertThat(ids).isNotEmpty();
+    ids.forEach(this::wipe); // as if they had left the window
     assertThat(beginWriting(insert, inTransaction).join()).isTrue();
-    endsWith(2);
+    endsWith(2, 3);
   }
 
   @ParameterizedTest
