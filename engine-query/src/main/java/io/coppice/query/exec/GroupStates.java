@@ -35,7 +35,11 @@ public final class GroupStates implements BatchSink {
 
   private final Grouping grouping;
   private final BufferAllocator allocator;
+
+  /** Null without keys, and after {@link #takeKeys}. */
   private GroupKeys groups;
+
+  private int countWithoutTable = 1;
   private final Reserved reserved;
   private final BatchMemory memory;
   private final BatchMemory resultMemory = BatchMemory.ofVectors();
@@ -317,12 +321,23 @@ public final class GroupStates implements BatchSink {
 
   /** How many groups there are; without keys there is one, also of no rows. */
   public int count() {
-    return groups == null ? 1 : groups.count();
+    return groups == null ? countWithoutTable : groups.count();
   }
 
   /** A copy of the keys, a row a group. It is not counted. */
   Block keys() {
     return groups == null ? new Block(List.of(), List.of(), 1) : groups.keys();
+  }
+
+  /**
+   * The keys in exchange for their hash table, whose reservation then covers them. From here on,
+   * the states can only be {@linkplain #merge merged} into others.
+   */
+  Block takeKeys() {
+    Block keys = keys();
+    countWithoutTable = count();
+    groups = null;
+    return keys;
   }
 
   private Block keys(BatchMemory lender) {

@@ -33,15 +33,21 @@ final class StateShares implements AutoCloseable {
     int bits = Integer.numberOfTrailingZeros(rowsBefore.length);
     long steps = Math.max(states.count(), states.sizeBytes() / BYTES_OF_STEP) << bits;
     Piece whole = new Piece(states, bits);
-    if (Threshold.GROUP_SHARED_STEPS.isExceededBy(steps)) {
-      try (states) {
-        divide(whole, bits, resources);
-      } catch (RuntimeException | Error e) {
-        close();
-        throw e;
+    try {
+      if (Threshold.GROUP_SHARED_STEPS.isExceededBy(steps)) {
+        try (states) {
+          divide(whole, bits, resources);
+        }
+      } else {
+        pieces.add(whole);
       }
-    } else {
-      pieces.add(whole);
+      // A spilled partition takes its groups only at the end, and no table should wait so long.
+      if (Heap.isShort()) {
+        pieces.forEach(Piece::orderGroups);
+      }
+    } catch (RuntimeException | Error e) {
+      close();
+      throw e;
     }
     pieces.forEach(piece -> sizeBytes += piece.states.sizeBytes());
   }
@@ -95,19 +101,24 @@ final class StateShares implements AutoCloseable {
       this.bits = bits;
     }
 
-    /** Adds the groups of the partitions [from, to). */
-    synchronized void addTo(GroupStates into, int from, int to) {
-      if (states.count() == 0) {
-        return;
-      }
-      if (mapping == null) {
+    /** Frees the hash table too. Another thread may call it again after a lack of memory. */
+    synchronized void orderGroups() {
+      if (mapping == null && states.count() > 0) {
+        keys = keys == null ? states.takeKeys() : keys;
         Chunk.Maker maker = new Chunk.Maker(states.grouping().keyTypes(), bits);
-        keys = states.keys();
         starts = maker.sort(keys);
         order = maker.order();
         mapping = Heap.ints(states.count());
         Arrays.fill(mapping, -1);
       }
+    }
+
+    /** Adds the groups of the partitions [from, to). */
+    synchronized void addTo(GroupStates into, int from, int to) {
+      if (states.count() == 0) {
+        return;
+      }
+      orderGroups();
       if (starts[from] < starts[to]) {
         into.add(states, keys, Arrays.copyOfRange(order, starts[from], starts[to]), mapping);
       }
