@@ -21,9 +21,10 @@ import java.util.Map;
  * bench/run LargeTable [--rows 100000000] [--only load,queries] [--keep false] [--idle 20]
  * </pre>
  *
- * <p>Each query runs twice without the cache of columns, in one server. Then it runs ten times with
- * the cache in another, which fills the cache. A server is idle for {@code --idle} seconds first.
- * {@code --keep true} leaves the tables for {@code --only queries}.
+ * <p>Each query runs twice without the cache of columns, in one server. Then it runs four times
+ * with the cache in another, which is left idle after each run until its cache has stopped growing.
+ * A server is idle for {@code --idle} seconds first. {@code --keep true} leaves the tables for
+ * {@code --only queries}.
  */
 public final class LargeTable {
   private static final int INSERTS = 10;
@@ -54,6 +55,9 @@ public final class LargeTable {
       SELECT intHash64(number) AS id, toUInt8(number %% 70 + 14) AS age, concat('plan ', toString(number %% 9)) AS plan
       FROM numbers(%d)
       """;
+
+  private static final String CACHE_MEGABYTES =
+      "SELECT value / 1000000 FROM system.metrics WHERE metric = 'ColumnsCacheBytes'";
 
   private final PrintStream out;
   private final Map<String, String> options;
@@ -147,24 +151,22 @@ public final class LargeTable {
     List<Result> uncached;
     List<Result> cached;
     try (ChdbPeer peer = peer()) {
-      theirs = measure(queries, 2, peer::text);
+      theirs = measure(queries, 2, peer::text, () -> "");
       print("chDB: peak memory %.0f MB", ResidentMemory.peakMegabytes(peer.handle()));
     }
     try (ServerProcess server = server()) {
-      uncached = measure(queries, 2, sql -> server.text(sql + " SETTINGS use_columns_cache = 0"));
+      uncached =
+          measure(
+              queries, 2, sql -> server.text(sql + " SETTINGS use_columns_cache = 0"), () -> "");
       print("no cache: peak memory %.0f MB", ResidentMemory.peakMegabytes(server.handle()));
     }
     try (ServerProcess server = server()) {
-      cached = measure(queries, 10, server::text);
+      cached = measure(queries, 4, server::text, () -> server.text(CACHE_MEGABYTES));
       print(
           "cache: peak memory %.0f MB; the cache has %s MB at the end",
-          ResidentMemory.peakMegabytes(server.handle()),
-          server
-              .text(
-                  "SELECT intDiv(value, 1000000) FROM system.metrics WHERE metric = 'ColumnsCacheBytes'")
-              .strip());
+          ResidentMemory.peakMegabytes(server.handle()), server.text(CACHE_MEGABYTES).strip());
     }
-    print("| ms | chDB | no cache | cache: ten runs | no cache : chDB | cache : chDB |");
+    print("| ms | chDB | no cache | cache: four runs | no cache : chDB | cache : chDB |");
     print("|---|---|---|---|---|---|");
     for (int i = 0; i < queries.size(); i++) {
       requireEqual(queries.get(i), theirs.get(i).answer(), uncached.get(i).answer());
@@ -187,8 +189,21 @@ public final class LargeTable {
     return QueryTimer.Times.mean(results, Result::least);
   }
 
-  private static List<Result> measure(List<Query> queries, int runs, Sql engine)
-      throws IOException {
+  /** Something that changes while an engine works in the background. */
+  private interface Progress {
+    String read() throws IOException;
+  }
+
+  private void rest(Progress progress) throws IOException, InterruptedException {
+    String before;
+    do {
+      before = progress.read();
+      Thread.sleep(Math.min(500, 1000 * Long.parseLong(options.get("--idle"))));
+    } while (!before.equals(progress.read()));
+  }
+
+  private List<Result> measure(List<Query> queries, int runs, Sql engine, Progress progress)
+      throws IOException, InterruptedException {
     List<Result> results = new ArrayList<>();
     for (Query query : queries) {
       List<Double> millis = new ArrayList<>();
@@ -198,6 +213,7 @@ public final class LargeTable {
         answers.add(engine.text(query.sql()).strip());
         millis.add((System.nanoTime() - start) / 1e6);
         requireEqual(query, answers.get(0), answers.get(run));
+        rest(progress);
       }
       results.add(new Result(millis, answers.get(0)));
     }

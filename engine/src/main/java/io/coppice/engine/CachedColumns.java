@@ -1,6 +1,7 @@
 package io.coppice.engine;
 
 import io.coppice.base.check.Check;
+import io.coppice.base.check.Internal;
 import io.coppice.parts.cache.ColumnCache;
 
 /**
@@ -45,6 +46,12 @@ public final class CachedColumns {
   /** How often such rows were read from their part instead. */
   public long missCount() {
     return cache.missCount();
+  }
+
+  /** Whether columns wait to be read into it while the engine is idle. */
+  @Internal
+  public boolean isFilling() {
+    return cache.hasDeferred();
   }
 
   /** Forgets all columns, and which of them have been read. */

@@ -867,6 +867,7 @@ public final class Engine implements AutoCloseable {
   }
 
   private void closeAll() {
+    resources.stopFillingCache();
     resources.disks().outages().beginClose();
     transactions.closeAll();
     resources.closeAppenders();

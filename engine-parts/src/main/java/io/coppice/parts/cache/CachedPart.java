@@ -44,6 +44,11 @@ public final class CachedPart {
     }
   }
 
+  /** Whether this is that part, or one of its projections. */
+  public boolean isOf(CachedPart part) {
+    return owner.equals(part);
+  }
+
   CachedPart owner() {
     return owner;
   }

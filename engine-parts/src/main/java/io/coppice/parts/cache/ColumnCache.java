@@ -4,6 +4,7 @@ import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.CompactColumn;
 import io.coppice.parts.expression.Values;
+import java.io.IOException;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.SoftReference;
 import java.util.HashMap;
@@ -11,10 +12,15 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import org.apache.arrow.memory.BufferAllocator;
 
 /**
  * Columns of parts that were decoded before, kept on the heap as {@link CompactColumn}s. A column
@@ -28,8 +34,9 @@ import java.util.function.LongSupplier;
  * compacted.
  *
  * <p>Keeping a segment costs nearly twice as much as reading it, with the garbage collector's
- * share. So a large statement keeps only a sixteenth of what it reads, and what its hits pay for.
- * Several runs fill the cache, and the average one takes about as long as a run without it.
+ * share. So a statement keeps only a few segments and what its hits pay for, and <b>defers</b> the
+ * others to the {@link CacheFiller}. Where the engine is never idle, statements keep more
+ * themselves, but a large one only a sixteenth of what it reads.
  *
  * <p>The cache uses only memory that nothing else needs. It never counts against a statement, and
  * it {@linkplain #shrink shrinks} when statements take more. The garbage collector may drop chunks
@@ -46,15 +53,18 @@ public final class ColumnCache implements Heap.Cache {
   /** The chunks that only remember reads may take one in so many bytes of the limit. */
   private static final int HISTORY_SHARE = 32;
 
-  /**
-   * A statement may add so many segments, which are about 32 million values, unless it is large.
-   */
+  /** Keeping so many segments takes about 10 ms, so a statement does not defer them. */
+  static final int SMALL_ADMISSIONS = 256;
+
+  /** On a busy engine a statement adds so many, about 32 million values, unless it is large. */
   static final int FREE_ADMISSIONS = 4096;
 
   /** A statement with a scan of more rows is large. */
   private static final long MAX_FREE_ROWS = 1 << 25;
 
-  /** Any statement adds one in so many of the segments that it reads from files. */
+  /**
+   * On a busy engine any statement adds one in so many of the segments that it reads from files.
+   */
   private static final int MISSES_OF_ADMISSION = 16;
 
   /** Marks a segment that is not to be admitted again. */
@@ -73,7 +83,18 @@ public final class ColumnCache implements Heap.Cache {
   private final Set<Chunk> resident = new LinkedHashSet<>();
 
   private final Set<Chunk> history = new LinkedHashSet<>();
+
+  /** The chunks with deferred segments. */
+  private final Set<Chunk> deferred = new LinkedHashSet<>();
+
+  /** Null if nothing is deferred. */
+  private CacheFiller filler;
+
   private long scans;
+
+  /** The last scan that has begun on an idle engine. */
+  private long scanAfterIdle;
+
   private volatile long limitBytes;
   private volatile long sizeBytes;
 
@@ -84,6 +105,20 @@ public final class ColumnCache implements Heap.Cache {
    */
   public record Segment(CompactColumn column, long storedBytes) {}
 
+  /** Reads one column of one part without a scan. */
+  public interface Source {
+    /**
+     * Offers segments to {@link Column#admits}, until the supplier gives -1 or the part is gone.
+     */
+    void fill(Column into, IntSupplier segments, BufferAllocator allocator) throws IOException;
+  }
+
+  /** Keeps the files of a table's part. */
+  public interface PartHolder {
+    /** The step that releases the part; empty unless the part is active. */
+    Optional<Runnable> hold(String name, CachedPart part);
+  }
+
   /** Gives the scans of one statement the same number, and limits what they add to the cache. */
   public static final class Statement {
     /** Guarded by the cache; 0 before the first scan. */
@@ -93,24 +128,30 @@ public final class ColumnCache implements Heap.Cache {
     private long missCount;
     private long admittedCount;
 
-    private volatile int freeCount = FREE_ADMISSIONS;
+    private volatile boolean large;
 
     /** Notes the size of one of its scans. */
     public Statement reading(long rows) {
       if (rows > MAX_FREE_ROWS) {
-        freeCount = 0;
+        large = true;
       }
       return this;
     }
 
     /** Three hits save what keeping one segment costs. The caller holds the cache's lock. */
-    private boolean mayAdmit() {
-      return admittedCount
-          < Math.max(freeCount, missCount / MISSES_OF_ADMISSION + hitCount.sum() / 3);
+    private boolean mayAdmit(boolean busy) {
+      long free = large ? 0 : busy ? FREE_ADMISSIONS : SMALL_ADMISSIONS;
+      return admittedCount < free
+          || admittedCount < (busy ? missCount / MISSES_OF_ADMISSION : 0) + hitCount.sum() / 3;
     }
   }
 
-  private record Key(CachedPart part, Object column, int segmentRows, int chunk) {}
+  private record Key(CachedPart part, Object column, int segmentRows, int chunk) {
+    /** A test may change the size of segments while the filler reads one. */
+    boolean isCurrent() {
+      return segmentRows == Threshold.CACHE_SEGMENT_ROWS.size();
+    }
+  }
 
   private record Content(AtomicReferenceArray<Segment> segments, Set<Values> dictionaries) {}
 
@@ -132,6 +173,15 @@ public final class ColumnCache implements Heap.Cache {
     volatile SoftReference<Content> content = new SoftReference<>(null);
     long lastUse;
     long sizeBytes;
+
+    /** A bit for each deferred segment. */
+    long deferredSegments;
+
+    /** Those may displace the chunks that were last used before this scan. */
+    long displacingBefore;
+
+    /** Null without deferred segments. */
+    Source source;
 
     /** Whether the cache has it. A reader may hold on to it for longer. */
     boolean listed;
@@ -155,10 +205,18 @@ public final class ColumnCache implements Heap.Cache {
     this.freeBytes = freeBytes;
   }
 
+  /** Lets statements defer segments; null ends that. */
+  public synchronized void deferTo(CacheFiller given) {
+    filler = given;
+  }
+
   /** Numbers a statement at its first scan, before {@link #column}. */
   public synchronized Statement beginScan(Statement statement) {
     if (statement.scan == 0) {
       statement.scan = ++scans;
+      if (filler != null && filler.noteUse()) {
+        scanAfterIdle = scans;
+      }
     }
     return statement;
   }
@@ -183,11 +241,20 @@ public final class ColumnCache implements Heap.Cache {
     /** The scan that read the segment of the last {@link #admits} before. */
     private long previous;
 
+    /** Null if its segments cannot be deferred. */
+    private Source source;
+
+    /** The filler has no statement. */
     private Column(CachedPart part, Object name, Statement statement) {
       this.part = part;
       this.name = name;
       this.statement = statement;
-      this.scan = statement.scan;
+      this.scan = statement == null ? Long.MAX_VALUE : statement.scan;
+    }
+
+    /** Says how segments can be read once the scan has ended. */
+    public void deferWith(Source given) {
+      source = given;
     }
 
     private Chunk chunkOf(int segment) {
@@ -213,6 +280,9 @@ public final class ColumnCache implements Heap.Cache {
 
     /** Notes a read of a segment that is not cached, and tells whether to {@link #put} it. */
     public boolean admits(int segment, long expectedBytes) {
+      if (statement == null) {
+        return admitsDeferred(expectedBytes);
+      }
       misses.increment();
       long[] lastRead = chunkOf(segment).lastRead;
       synchronized (ColumnCache.this) {
@@ -222,12 +292,48 @@ public final class ColumnCache implements Heap.Cache {
           return false;
         }
         lastRead[segment % CHUNK_SEGMENTS] = scan;
-        boolean admitted =
-            previous != 0
-                && statement.mayAdmit()
-                && makeRoom(expectedBytes, Math.min(previous, scan));
+        if (previous == 0) {
+          return false;
+        }
+        if (!statement.mayAdmit(isBusy(segment))) {
+          defer(segment);
+          return false;
+        }
+        boolean admitted = makeRoom(expectedBytes, Math.min(previous, scan));
         statement.admittedCount += admitted ? 1 : 0;
         return admitted;
+      }
+    }
+
+    /**
+     * Whether no idle time is to be expected: the segment was deferred in vain, or the engine was
+     * not idle between its last two reads. A large statement tries deferring in any case.
+     */
+    private boolean isBusy(int segment) {
+      return filler == null
+          || source == null
+          || (chunk.deferredSegments & bit(segment)) != 0
+          || (!statement.large && previous >= scanAfterIdle);
+    }
+
+    private void defer(int segment) {
+      if (filler == null || source == null) {
+        return;
+      }
+      if (chunk.source == null) {
+        chunk.source = source;
+        chunk.displacingBefore = scan;
+      }
+      chunk.displacingBefore = Math.min(chunk.displacingBefore, previous);
+      chunk.deferredSegments |= bit(segment);
+      deferred.add(chunk);
+      filler.wake();
+    }
+
+    private boolean admitsDeferred(long expectedBytes) {
+      synchronized (ColumnCache.this) {
+        previous = chunk.displacingBefore;
+        return chunk.listed && makeRoom(expectedBytes, previous);
       }
     }
 
@@ -247,7 +353,63 @@ public final class ColumnCache implements Heap.Cache {
     }
   }
 
+  private static long bit(int segment) {
+    return 1L << (segment % CHUNK_SEGMENTS);
+  }
+
+  /** Whether segments wait for the {@link CacheFiller}. */
+  public synchronized boolean hasDeferred() {
+    return !deferred.isEmpty();
+  }
+
+  /** Reads the deferred segments of one chunk while the engine is idle. A failure forgets them. */
+  void fillDeferred(BooleanSupplier idle, BufferAllocator allocator) throws IOException {
+    Chunk chunk;
+    Source source;
+    synchronized (this) {
+      if (deferred.isEmpty()) {
+        return;
+      }
+      chunk = deferred.iterator().next();
+      source = chunk.source;
+    }
+    Column into = new Column(chunk.key.part(), chunk.key.column(), null);
+    into.chunk = chunk;
+    AtomicBoolean gaveWay = new AtomicBoolean();
+    try {
+      IntSupplier segments =
+          () -> {
+            gaveWay.set(!idle.getAsBoolean());
+            return gaveWay.get() ? -1 : takeDeferred(chunk);
+          };
+      source.fill(into, segments, allocator);
+    } finally {
+      if (!gaveWay.get()) {
+        forgetDeferred(chunk);
+      }
+    }
+  }
+
+  /** The next deferred segment, or -1. */
+  private synchronized int takeDeferred(Chunk chunk) {
+    if (chunk.deferredSegments == 0 || !chunk.key.isCurrent()) {
+      return -1;
+    }
+    int place = Long.numberOfTrailingZeros(chunk.deferredSegments);
+    chunk.deferredSegments &= ~bit(place);
+    return chunk.key.chunk() * CHUNK_SEGMENTS + place;
+  }
+
+  private synchronized void forgetDeferred(Chunk chunk) {
+    deferred.remove(chunk);
+    chunk.deferredSegments = 0;
+    chunk.source = null;
+  }
+
   private synchronized Chunk use(Key key, long scan) {
+    if (filler != null) {
+      filler.noteUse();
+    }
     sweep();
     CachedPart owner = key.part().owner();
     if (!owner.enters(this)) {
@@ -276,6 +438,7 @@ public final class ColumnCache implements Heap.Cache {
             + (shared ? 0 : CompactColumn.sizeBytes(dictionary))
             + (content == null ? CHUNK_BYTES : 0);
     if (!chunk.listed
+        || !chunk.key.isCurrent()
         || (content != null && content.segments.get(place) != null)
         || !makeRoom(bytes, previous)) { // it spares this chunk, which this scan has used
       return;
@@ -291,6 +454,7 @@ public final class ColumnCache implements Heap.Cache {
       content.dictionaries.add(dictionary);
     }
     content.segments.set(place, segment);
+    chunk.deferredSegments &= ~bit(place);
     chunk.sizeBytes += bytes;
     sizeBytes += bytes;
   }
@@ -318,6 +482,7 @@ public final class ColumnCache implements Heap.Cache {
   private void drop(Chunk chunk) {
     empty(chunk);
     history.remove(chunk);
+    forgetDeferred(chunk);
     chunk.listed = false;
     Map<Key, Chunk> chunks = parts.get(chunk.key.part().owner());
     chunks.remove(chunk.key);

@@ -14,6 +14,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.table.ArrowMapping;
 import java.io.IOException;
+import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.OutOfMemoryException;
 import org.apache.arrow.vector.FieldVector;
@@ -35,6 +36,12 @@ final class CachedColumn {
 
   /** The size of a row in the segment that was added last. */
   private double rowBytes = 1;
+
+  /** What a scan needs to use the cache. Without a holder it defers nothing. */
+  record Access(
+      ColumnCache cache,
+      ColumnCache.Statement statement,
+      Optional<ColumnCache.PartHolder> holder) {}
 
   /** Reads granules from the part's files. */
   interface Reading {

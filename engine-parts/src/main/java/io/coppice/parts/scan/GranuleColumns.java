@@ -41,9 +41,9 @@ final class GranuleColumns {
   /** What a reader keeps from one task to the next. */
   static final class Kept implements AutoCloseable {
     /** Null if the scan does not use one. */
-    private final ColumnCache cache;
+    private final CachedColumn.Access cache;
 
-    private final ColumnCache.Statement scan;
+    private final MarkCache marks;
     private final FrameSource.Counters counters;
     private final Map<String, FieldVector> vectors = new HashMap<>();
     private final Set<FieldVector> inUse = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -61,9 +61,9 @@ final class GranuleColumns {
     private final Map<String, Long> storedBytes = new HashMap<>();
     private final Map<String, Values> constants = new HashMap<>();
 
-    Kept(ColumnCache cache, ColumnCache.Statement scan, FrameSource.Counters counters) {
+    Kept(CachedColumn.Access cache, MarkCache marks, FrameSource.Counters counters) {
       this.cache = cache;
-      this.scan = scan;
+      this.marks = marks;
       this.counters = counters;
     }
 
@@ -270,28 +270,35 @@ final class GranuleColumns {
     if (segments == null || found != null) {
       return found;
     }
-    CachedColumn.Reading files =
-        new CachedColumn.Reading() {
-          @Override
-          public BatchColumn read(GranuleReader.Task whole, FieldVector spare) throws IOException {
-            return fromFiles(plan, whole, spare.getAllocator(), () -> spare);
-          }
-
-          @Override
-          public long storedBytes() {
-            return kept.storedBytes.computeIfAbsent(plan.name(), part.part()::uncompressedBytes);
-          }
-
-          @Override
-          public boolean keepsDictionaries() throws IOException {
-            return part.hasCodes(plan.name(), plan.type());
-          }
-        };
-    BatchColumn admitted = NotInlined.read(() -> segments.admit(task, files, memory));
+    BatchColumn admitted = NotInlined.read(() -> segments.admit(task, reading(plan), memory));
     if (admitted == null) {
       missed.add(plan.name());
     }
     return admitted;
+  }
+
+  /** How the cache gets a column's segments. */
+  CachedColumn.Reading reading(ColumnPlan plan) {
+    return new CachedColumn.Reading() {
+      @Override
+      public BatchColumn read(GranuleReader.Task whole, FieldVector spare) throws IOException {
+        return fromFiles(plan, whole, spare.getAllocator(), () -> spare);
+      }
+
+      @Override
+      public long storedBytes() {
+        return kept.storedBytes.computeIfAbsent(plan.name(), part.part()::uncompressedBytes);
+      }
+
+      @Override
+      public boolean keepsDictionaries() throws IOException {
+        return part.hasCodes(plan.name(), plan.type());
+      }
+    };
+  }
+
+  CachedColumn.Reading readingSizes(ColumnPlan plan) {
+    return (all, spare) -> decoder(plan).readSizes(all, memory, spare.getAllocator());
   }
 
   private CachedColumn cacheOf(ColumnPlan plan, boolean sizes) {
@@ -305,11 +312,13 @@ final class GranuleColumns {
         String column = plan.subcolumn().map(ScanSubcolumn::column).orElse(plan.name());
         CacheKey name =
             new CacheKey(plan.name(), part.part().stored(column).storedName(), plan.type(), sizes);
-        known =
-            new CachedColumn(
-                kept.cache.column(part.part().cached(), name, kept.scan),
-                sizes ? PlainType.UINT64 : plan.type(),
-                kept.counters);
+        ColumnCache.Column segments =
+            kept.cache.cache().column(part.part().cached(), name, kept.cache.statement());
+        if (kept.cache.holder().isPresent()) {
+          segments.deferWith(
+              new DeferredColumn(task.place(), plan, sizes, kept.marks, kept.cache.holder().get()));
+        }
+        known = new CachedColumn(segments, sizes ? PlainType.UINT64 : plan.type(), kept.counters);
       }
       kept.cached.put(key, known);
     }
@@ -428,13 +437,7 @@ final class GranuleColumns {
     CachedColumn segments = sizes == null ? cacheOf(plan, true) : null;
     if (segments != null) {
       sizes = segments.find(task, memory);
-      sizes =
-          sizes != null
-              ? sizes
-              : segments.admit(
-                  task,
-                  (all, spare) -> decoder(plan).readSizes(all, memory, spare.getAllocator()),
-                  memory);
+      sizes = sizes != null ? sizes : segments.admit(task, readingSizes(plan), memory);
     }
     sizes = sizes != null ? sizes : decoder(plan).readSizes(task, memory, allocator);
     read.put(plan.name() + SIZES, sizes);

@@ -14,7 +14,6 @@ import io.coppice.expression.vector.NumberTests;
 import io.coppice.expression.vector.Selection;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.column.SharedDictionaries;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.compress.Decompressor;
@@ -89,8 +88,12 @@ final class GranuleReader implements AutoCloseable {
 
     /** All granules of the {@link #segment}. */
     Task wholeSegment() {
-      int from = firstGranule(segment());
-      return new Task(place, List.of(new GranuleRange(from, firstGranule(segment() + 1))));
+      return wholeSegment(segment());
+    }
+
+    Task wholeSegment(int segment) {
+      int from = firstGranule(segment);
+      return new Task(place, List.of(new GranuleRange(from, firstGranule(segment + 1))));
     }
 
     private int firstGranule(int segment) {
@@ -184,7 +187,6 @@ final class GranuleReader implements AutoCloseable {
   /**
    * @param masking whether rows that a lightweight DELETE has taken out are left out
    * @param columns null if the scan does not use that cache
-   * @param scan the scan's number in that cache
    */
   GranuleReader(
       Map<String, ColumnPlan> plans,
@@ -193,8 +195,7 @@ final class GranuleReader implements AutoCloseable {
       boolean masking,
       MarkCache marks,
       FrameCache frames,
-      ColumnCache columns,
-      ColumnCache.Statement scan,
+      CachedColumn.Access columns,
       Optional<ScanPrefetch> prefetch,
       Optional<Scan.Observer> observer,
       BufferAllocator allocator) {
@@ -209,7 +210,7 @@ final class GranuleReader implements AutoCloseable {
     this.cancellation = prefetch.map(ahead -> ahead.statement().child());
     this.allocator = allocator;
     this.decompressor = new Decompressor(allocator);
-    this.kept = new GranuleColumns.Kept(columns, scan, counters);
+    this.kept = new GranuleColumns.Kept(columns, marks, counters);
     this.memory = new BatchMemory(allocator);
   }
 

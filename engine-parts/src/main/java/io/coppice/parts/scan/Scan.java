@@ -112,6 +112,7 @@ public final class Scan {
     private MarkCache marks;
     private FrameCache frames = FrameCache.NONE;
     private Optional<ColumnCache> cachedColumns = Optional.empty();
+    private Optional<ColumnCache.PartHolder> partHolder = Optional.empty();
     private boolean usingCachedColumns = true;
     private Optional<ColumnCache.Statement> statement = Optional.empty();
     private Optional<ConditionCache> conditions = Optional.empty();
@@ -164,6 +165,7 @@ public final class Scan {
 
       copy.frames = frames;
       copy.cachedColumns = cachedColumns;
+      copy.partHolder = partHolder;
       copy.usingCachedColumns = usingCachedColumns;
       copy.statement = statement;
       copy.conditions = conditions;
@@ -506,6 +508,12 @@ public final class Scan {
   @Internal
   public Scan columnCache(ColumnCache cache) {
     return with(w -> w.cachedColumns = Optional.of(cache));
+  }
+
+  /** Lets that cache read the parts after the scan has ended. */
+  @Internal
+  public Scan partHolder(ColumnCache.PartHolder holder) {
+    return with(w -> w.partHolder = Optional.of(holder));
   }
 
   /**
@@ -1006,12 +1014,15 @@ public final class Scan {
               .cachedColumns
               .filter(cache -> wishes.usingCachedColumns && cache.limitBytes() > 0)
               .orElse(null);
-      ColumnCache.Statement statement =
+      CachedColumn.Access cached =
           columns == null
               ? null
-              : columns
-                  .beginScan(wishes.statement.orElseGet(ColumnCache.Statement::new))
-                  .reading(GranuleReader.Task.rowsOf(work.tasks()));
+              : new CachedColumn.Access(
+                  columns,
+                  columns
+                      .beginScan(wishes.statement.orElseGet(ColumnCache.Statement::new))
+                      .reading(GranuleReader.Task.rowsOf(work.tasks())),
+                  wishes.partHolder);
       Optional<ScanPrefetch> prefetch = ScanPrefetch.of(work.tasks(), plans, wishes.marks);
       T result =
           then.apply(
@@ -1029,8 +1040,7 @@ public final class Scan {
                           !wishes.deleted,
                           wishes.marks,
                           frames,
-                          columns,
-                          statement,
+                          cached,
                           prefetch,
                           wishes.observer,
                           child),
@@ -1042,8 +1052,7 @@ public final class Scan {
                           false,
                           wishes.marks,
                           frames,
-                          columns,
-                          statement,
+                          cached,
                           prefetch,
                           wishes.observer,
                           child),

@@ -28,6 +28,7 @@ import io.coppice.engine.runtime.WorkerPool;
 import io.coppice.engine.store.RestoreFile;
 import io.coppice.engine.store.RestoreList;
 import io.coppice.engine.version.VersionStore;
+import io.coppice.parts.cache.CacheFiller;
 import io.coppice.parts.cache.ColumnCache;
 import io.coppice.parts.scan.ConditionCache;
 import io.coppice.parts.scan.FrameCache;
@@ -42,6 +43,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -86,6 +88,15 @@ public final class EngineResources {
   private final ConditionCache conditions = new ConditionCache(FRAME_CACHE_BYTES / 4);
   private final IndexCaches indexCaches = new IndexCaches(marks, frames, conditions);
   private final ColumnCache columns;
+  private final CacheFiller cacheFiller;
+  private final ExecutorService cacheThread =
+      new ThreadPoolExecutor(
+          0,
+          1,
+          WorkerPool.IDLE_SECONDS,
+          TimeUnit.SECONDS,
+          new LinkedBlockingQueue<>(),
+          task -> thread(task, "coppice-cache"));
   private final AtomicReference<Runnable> endOfHeapLimit = new AtomicReference<>(() -> {});
   private final WorkerPool workers;
   private final ExecutorService syncs;
@@ -164,6 +175,11 @@ public final class EngineResources {
             statistics.counter(Event.COLUMNS_CACHE_HITS),
             statistics.counter(Event.COLUMNS_CACHE_MISSES));
     pool.beforeGrowing(columns::shrink);
+    cacheFiller = new CacheFiller(columns, config.time(), backgroundAllocator, cacheThread);
+    if (config.backgroundThreads() > 0
+        && config.replication().flatMap(ReplicationConfig::scheduler).isEmpty()) {
+      columns.deferTo(cacheFiller);
+    }
     workers =
         new WorkerPool(
             config.threads(), task -> thread(task, "coppice-work"), config.time()::monotonicNanos);
@@ -286,6 +302,13 @@ public final class EngineResources {
     return columns;
   }
 
+  /** Comes before the tables are closed, because the filler reads them. */
+  public void stopFillingCache() {
+    cacheFiller.close();
+    cacheThread.shutdownNow();
+    awaitEnd(cacheThread);
+  }
+
   public FrameCache frames() {
     return frames;
   }
@@ -401,6 +424,7 @@ public final class EngineResources {
 
   /** Stops the threads and frees the memory and the directory. */
   public void close() {
+    stopFillingCache();
     limitHeap(0);
     Heap.remove(columns);
     Heap.remove(indexCaches);

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.store.Patches;
 import io.coppice.language.setting.ChangeKeys;
+import io.coppice.parts.cache.CachedPart;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
@@ -188,6 +189,22 @@ public final class HeldTable implements AutoCloseable {
       }
     }
     return new Scan.Source.Held(loaded, use()::run);
+  }
+
+  /** Keeps the files until the result is run; empty if it does not have that very part. */
+  Optional<Runnable> keep(PartName name, CachedPart wanted) {
+    int low = 0;
+    for (int high = parts.size(); low < high; ) {
+      int middle = (low + high) >>> 1;
+      if (parts.get(middle).name().compareTo(name) < 0) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low < parts.size() && wanted.isOf(parts.get(low).loaded().orElseThrow().cached())
+        ? Optional.of(use())
+        : Optional.empty();
   }
 
   /** Counts a user, until the result is run. */

@@ -7,16 +7,19 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.PartInfo;
 import io.coppice.engine.PartTotals;
 import io.coppice.engine.resources.EngineResources;
+import io.coppice.parts.cache.CachedPart;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
+import io.coppice.parts.set.ActiveParts;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -56,8 +59,15 @@ public final class SnapshotReader {
         .table(definition)
         .frameCache(resources.frames())
         .columnCache(resources.columns())
+        .partHolder((name, part) -> holdIfActive(table, name, part))
         .conditionCache(resources.conditions())
         .on(resources.workers().forStatement(), resources.config().threads());
+  }
+
+  private static Optional<Runnable> holdIfActive(TableState table, String name, CachedPart part) {
+    try (HeldTable held = table.publisher().hold(true)) {
+      return ActiveParts.name(name, Optional.empty()).flatMap(parsed -> held.keep(parsed, part));
+    }
   }
 
   /**
