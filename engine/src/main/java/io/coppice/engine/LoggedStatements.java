@@ -169,6 +169,23 @@ public final class LoggedStatements {
   }
 
   /**
+   * Whether other servers of a table's Replicated database have rows that never come to this one.
+   */
+  public boolean isSpread(TableName name) {
+    String database = name.database().orElseThrow();
+    Optional<Table> table = engine.findTable(name);
+    if (databases.find(database).isEmpty() || table.isEmpty()) {
+      return false;
+    }
+    boolean replicated = table.get().replica().isPresent();
+    return databases.replica(database).currentMembers().stream()
+            .map(member -> replicated ? member.shard() : member.name())
+            .distinct()
+            .count()
+        > 1;
+  }
+
+  /**
    * The way of the Java API: submits a statement that belongs into a log, and waits for the active
    * replicas. Returns false for any other statement.
    */

@@ -67,7 +67,8 @@ final class DatabaseTask {
     this.path = context.entry(name);
     this.node = node;
     this.children = children;
-    this.entry = DdlEntry.parse(node.data());
+    DdlEntry stored = DdlEntry.parse(node.data());
+    this.entry = children.contains(DatabaseLog.COMMITTED) ? stored.decided() : stored;
     this.statement = DdlStatements.movedTo(Parser.statement(entry.query()), parts.database());
     this.steps =
         new DdlSteps(context, parts.host().runner(source()), parts.receipts(), name, node, true);

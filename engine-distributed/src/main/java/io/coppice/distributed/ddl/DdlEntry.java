@@ -103,7 +103,14 @@ public record DdlEntry(
                 NOT_FORWARDED.matcher(name).matches()
                     || SettingsRegistry.has(name, SettingKey.Trait.COMPLETES_DEFINITION));
     LossPermissions.copy(settings, forwarded);
+    BasisComment.copy(settings, forwarded);
     return forwarded;
+  }
+
+  /** The entry for a replica that must follow it, because another has checked and committed it. */
+  DdlEntry decided() {
+    return new DdlEntry(
+        version, query, hosts, initiator, BasisComment.without(settings), queryId, user, trace);
   }
 
   /** The settings for a host's executor, with the {@link #USER}. */
@@ -123,11 +130,12 @@ public record DdlEntry(
   byte[] bytes() {
     StringBuilder out = new StringBuilder("version: " + (version == 3 ? 2 : version) + "\n");
     out.append("query: ")
-        .append(Escapes.escape(LossPermissions.comments(settings) + query))
+        .append(
+            Escapes.escape(LossPermissions.comments(settings) + BasisComment.of(settings) + query))
         .append('\n');
     out.append("hosts: [").append(listed(hosts)).append("]\n");
     out.append("initiator: ").append(initiator.id()).append('\n');
-    Map<String, Literal> listed = LossPermissions.without(settings);
+    Map<String, Literal> listed = BasisComment.without(LossPermissions.without(settings));
     if (version >= 2 && !listed.isEmpty()) {
       out.append("settings: ")
           .append(new SetSettings(listed).text().substring("SET ".length()))
@@ -170,7 +178,9 @@ public record DdlEntry(
     }
     int version = Integer.parseInt(number);
     Map<String, Literal> settings = new LinkedHashMap<>();
-    String query = LossPermissions.read(Escapes.unescape(lines.require("query")), settings);
+    String query =
+        BasisComment.read(
+            LossPermissions.read(Escapes.unescape(lines.require("query")), settings), settings);
     lines.take("hosts");
     HostId initiator = HostId.parse(lines.take("initiator").orElse(""));
     lines.take("settings").map(DdlEntry::settings).ifPresent(settings::putAll);

@@ -47,6 +47,21 @@ class DdlEntryTest {
   }
 
   @Test
+  void theBasisOfATranslationTravelsAsAComment() {
+    String text = NEWEST.replace("query: ", "query: /* coppice_v1 basis r 1f */ ");
+    DdlEntry entry = DdlEntry.parse(ByteText.bytes(text));
+    assertThat(entry.query()).startsWith("DROP");
+    assertThat(entry.settings())
+        .containsEntry("coppice_translation_basis", new Literal.StringLiteral("r 1f"));
+    assertThat(ByteText.of(entry.bytes())).isEqualTo(text);
+    assertThat(ByteText.of(entry.decided().bytes())).isEqualTo(NEWEST);
+    assertThat(
+            DdlEntry.forwarded(
+                Map.of("coppice_translation_basis", new Literal.StringLiteral("r */ x"))))
+        .isEmpty();
+  }
+
+  @Test
   void anEntryOfTheNewestVersionHasEveryLine() {
     DdlEntry entry = DdlEntry.parse(ByteText.bytes(NEWEST));
     assertThat(entry.query()).isEqualTo("DROP TABLE `it's`\nON CLUSTER c");

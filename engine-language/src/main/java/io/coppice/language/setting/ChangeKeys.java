@@ -145,6 +145,13 @@ public final class ChangeKeys {
               "MODIFY COLUMN and ATTACH convert stored values even if they wrap, lose digits or become NULL. A query writes and uses states of avg whose sums wrap.")
           .with(SettingKey.Trait.OWN);
 
+  public static final SettingKey<String> COPPICE_TRANSLATION_BASIS =
+      KEYS.text(
+              "coppice_translation_basis",
+              "",
+              "Hashes of the columns and constraints for which a standard statement was translated. Only servers set it.")
+          .with(SettingKey.Trait.OWN, SettingKey.Trait.NOT_SENT_WITH_QUERY);
+
   public static final SettingKey<Boolean> COPPICE_ALLOW_FILL_ON_EACH_REPLICA =
       KEYS.flag(
               "coppice_allow_fill_on_each_replica",

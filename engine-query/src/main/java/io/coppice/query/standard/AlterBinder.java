@@ -4,13 +4,14 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.table.AddedChecks;
-import io.coppice.engine.table.UniqueKey;
+import io.coppice.engine.table.UnstoredColumns;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
 import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column;
@@ -18,10 +19,10 @@ import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
 import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
-import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.analyze.QueryPlanner;
 import io.coppice.query.context.Context;
@@ -43,6 +44,10 @@ final class AlterBinder {
   private final Alter alter;
   private final boolean local;
   private final TargetTable table;
+
+  /** The table with the types that the statement gives its columns. Expressions meet these. */
+  private final TargetTable retyped;
+
   private final ColumnBinder columns;
 
   /**
@@ -53,7 +58,10 @@ final class AlterBinder {
     this.binding = binding;
     this.alter = alter;
     this.table = TargetTable.of(binding.context(), alter.table());
-    Map<String, DataType> types = table.types();
+    this.retyped =
+        new TargetTable(
+            table.name(), table.create(), table.columns().stream().map(this::retyped).toList());
+    Map<String, DataType> types = retyped.types();
     for (Alter.Command command : alter.commands()) {
       if (command instanceof Alter.AddColumn add) {
         ColumnBinder.type(add.column(), false)
@@ -63,9 +71,28 @@ final class AlterBinder {
     this.columns = new ColumnBinder(binding, table.name(), types);
   }
 
+  private ColumnDefinition retyped(ColumnDefinition column) {
+    DataType type = column.type();
+    for (Alter.Command command : alter.commands()) {
+      if (command instanceof Alter.ModifyColumn modify
+          && modify.column().type().isPresent()
+          && table.spelled(modify.column().name()).equals(column.name())) {
+        type = newType(modify.column(), column.type());
+      }
+    }
+    return type.equals(column.type())
+        ? column
+        : new ColumnDefinition(
+            column.name(), type, column.codec(), column.defaultKind(), column.expression());
+  }
+
+  private static DataType newType(Column written, DataType old) {
+    return Types.nullable(
+        written.type().orElseThrow(), old.nullable() && ColumnBinder.mayBeNull(written));
+  }
+
   Statement bind() {
     alter.commands().forEach(this::requireIndependent);
-    alter.commands().forEach(this::requireChecked);
     Alter bound =
         (Alter)
             columns.rest(
@@ -73,11 +100,11 @@ final class AlterBinder {
                     alter.table(),
                     alter.commands().stream().flatMap(one -> commands(one).stream()).toList(),
                     alter.settings()));
-    MergedChecks.checkAlter(table.create(), bound.commands());
+    new UncheckedCommands(binding.context(), retyped, bound.commands()).check();
     return bound;
   }
 
-  /** Each command is bound to the table as it is before the statement. */
+  /** Each command is bound to the columns that the table has before the statement. */
   private void requireIndependent(Alter.Command command) {
     for (Alter.Command other : alter.commands()) {
       if (command instanceof Alter.Update
@@ -98,47 +125,6 @@ final class AlterBinder {
             && drop.name().equalsIgnoreCase(column);
   }
 
-  /** Refuses the commands that would store values without a check of their constraints. */
-  private void requireChecked(Alter.Command command) {
-    if (command instanceof Alter.ClearElement clear && clear.element() == Alter.Element.COLUMN) {
-      if (isColumn(clear.name(), TargetTable::needsValue)
-          || RowChanges.isChecked(table, clear.name())) {
-        throw Refusals.unsupported("CLEAR COLUMN of a column with NOT NULL or a CHECK");
-      }
-    } else if (command instanceof Alter.MaterializeElement again
-        && again.element() == Alter.Element.COLUMN) {
-      if (isColumn(again.name(), one -> one.defaultKind() == DefaultKind.MATERIALIZED)
-          && RowChanges.isChecked(table, again.name())) {
-        throw Refusals.unsupported("MATERIALIZE COLUMN of a computed column with a CHECK");
-      }
-    } else if (command instanceof Alter.DetachPartition) {
-      if (!table.checks().isEmpty() || UniqueKey.holds(table.create())) {
-        throw Refusals.unsupported(
-            "detaching parts that a CHECK, a VARCHAR(n) or a unique key would keep from being attached again");
-      }
-    } else if (command instanceof Alter.AttachPartition) {
-      requireChecksOf(table, List.of());
-    } else if (command instanceof Alter.ReplacePartition copy) {
-      requireChecksOf(table, TargetTable.of(binding.context(), copy.from()).checks());
-    } else if (command instanceof Alter.MovePartitionToTable move) {
-      requireChecksOf(TargetTable.of(binding.context(), move.to()), table.checks());
-    }
-  }
-
-  private boolean isColumn(String name, Predicate<ColumnDefinition> test) {
-    return table.columns().stream().filter(one -> one.name().equals(name)).anyMatch(test);
-  }
-
-  private static void requireChecksOf(TargetTable target, List<Expression> passed) {
-    if (!passed.stream()
-        .map(Expression::text)
-        .toList()
-        .containsAll(target.checks().stream().map(Expression::text).toList())) {
-      throw Refusals.unsupported(
-          "adding parts whose rows may violate a CHECK of table " + target.name().text());
-    }
-  }
-
   private List<Alter.Command> commands(Alter.Command command) {
     if (command instanceof Alter.AddColumn add) {
       return add(add);
@@ -155,7 +141,7 @@ final class AlterBinder {
     if (command instanceof Alter.Update update) {
       return rows.update(table, update);
     } else if (command instanceof Alter.Delete delete) {
-      return new Alter.Delete(delete.partition(), rows.condition(table, delete.where()));
+      return new Alter.Delete(delete.partition(), rows.condition(retyped, delete.where()));
     } else if (command instanceof Alter.AddConstraint add) {
       return new Alter.AddConstraint(
           ofAllRows(columns.constraint(add.constraint())), add.ifNotExists());
@@ -167,7 +153,7 @@ final class AlterBinder {
               .view()
               .flatMap(CreateTable.Source.View::to)
               .map(target -> rows.feeding(query, target))
-              .orElseGet(() -> rows.feeding(query, table.columns()))
+              .orElseGet(() -> rows.filling(query, table.columns()))
               .result(binding));
     } else if (command instanceof Alter.RenameColumn rename) {
       String from = table.spelled(rename.from());
@@ -180,7 +166,7 @@ final class AlterBinder {
           table.spelled(comment.column()), comment.ifExists(), comment.comment());
     } else if (command instanceof Alter.RemoveProperty remove) {
       String column = table.spelled(remove.column());
-      if (remove.property() == Alter.Property.DEFAULT) {
+      if (UnstoredColumns.redefined(remove).isPresent()) {
         requireStored(column);
       }
       return new Alter.RemoveProperty(column, remove.ifExists(), remove.property());
@@ -197,7 +183,7 @@ final class AlterBinder {
       return commands;
     }
     Optional<Expression> value = column.defaults().flatMap(Column.Default::expression);
-    boolean onSeveralServers = !local || table.create().engineName().startsWith("Replicated");
+    boolean onSeveralServers = isOnSeveralServers();
     if (value.isEmpty() && column.type().filter(DataType::canBecomeNullable).isPresent()) {
       if (hasRow(new Literal.BoolLiteral(true))) {
         throw Refusals.notNull(column.name());
@@ -209,42 +195,58 @@ final class AlterBinder {
     }
     if (onSeveralServers
         && column.kind() == DefaultKind.MATERIALIZED
-        && value.filter(AlterBinder::varies).isPresent()) {
+        && value.filter(UnstoredColumns::varies).isPresent()) {
       throw Refusals.unsupported(
           "a new MATERIALIZED column that would vary for the rows that other servers have or are inserting");
     }
     if ((column.kind() == DefaultKind.DEFAULT || column.kind() == DefaultKind.MATERIALIZED)
-        && value
-            .filter(
-                one ->
-                    (column.kind() == DefaultKind.DEFAULT
-                            && !ExpressionRewriter.freeNames(one).isEmpty())
-                        || varies(one))
-            .isPresent()
-        && hasRow(new Literal.BoolLiteral(true))) {
-      throw Refusals.unsupported(
-          "a new column whose default uses other columns, or would differ at each read of the existing rows,");
+        && value.filter(one -> !UnstoredColumns.isFixed(column.kind(), one)).isPresent()) {
+      if (hasRow(new Literal.BoolLiteral(true))) {
+        throw Refusals.unsupported(
+            "a new column whose default uses other columns, or would differ at each read of the existing rows,");
+      }
+      requireAllRowsHere("a new column whose default is not constant");
     }
     length(written)
         .ifPresent(
             check -> {
-              value.ifPresent(
-                  given ->
-                      validated(
-                          new CreateTable.Constraint(
-                              check.name(),
-                              false,
-                              ExpressionRewriter.replaceNames(check.expression(), name -> given))));
+              value.ifPresent(given -> requireFits(given, check));
               commands.add(new Alter.AddConstraint(check, false));
             });
     return commands;
   }
 
-  private static boolean varies(Expression value) {
-    return ExpressionRewriter.any(
-        value,
-        part ->
-            part instanceof FunctionCall call && !ExpressionCompiler.deterministic(call.name()));
+  /**
+   * A replica of a database cannot refuse what another has committed. So an ALTER that some rows
+   * could forbid needs a server that can check them all.
+   */
+  private void requireAllRowsHere(String what) {
+    Context context = binding.context();
+    if (!local
+        && !ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(context.settings())
+        && context.engine().ddl().databases().statements().isSpread(table.name())) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "with standard_sql, %s needs a check of rows that only other servers of the Replicated database have; set %s = 1 to do without it",
+          what,
+          ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
+    }
+  }
+
+  /** Checks the default of a new VARCHAR(n) for the rows that exist. */
+  private void requireFits(Expression value, CreateTable.Constraint length) {
+    Expression holds = ExpressionRewriter.replaceNames(length.expression(), name -> value);
+    validated(new CreateTable.Constraint(length.name(), false, holds));
+    if (!ExpressionRewriter.freeNames(value).isEmpty()) {
+      requireAllRowsHere("a new VARCHAR(n) whose default may be too long");
+    } else if (isOnSeveralServers()
+        && hasRow(TableName.of("system", "one"), AddedChecks.violated(holds))) {
+      throw AddedChecks.violation(table.name(), length);
+    }
+  }
+
+  private boolean isOnSeveralServers() {
+    return !local || table.create().engineName().startsWith("Replicated");
   }
 
   private Column named(Column column) {
@@ -266,10 +268,7 @@ final class AlterBinder {
     }
     DataType old = table.column(written.name()).type();
     DataType type =
-        written
-            .type()
-            .map(given -> Types.nullable(given, old.nullable() && ColumnBinder.mayBeNull(written)))
-            .orElse(old);
+        written.type().isPresent() ? newType(written, old) : retyped.column(written.name()).type();
     boolean widens =
         type.bare().equals(old.bare())
             || !type.bare().isFloat()
@@ -289,7 +288,8 @@ final class AlterBinder {
       requireUnconverted(written.name());
       requireNoView(written.name());
     }
-    if (written.defaults().isPresent()) {
+    if (written.defaults().isPresent()
+        && (written.kind() != DefaultKind.ALIAS || table.column(written.name()).stored())) {
       requireStored(written.name());
     }
     List<Alter.Command> commands = new ArrayList<>();
@@ -429,11 +429,16 @@ final class AlterBinder {
       context.access().requireNoPolicy(path, "a change of the table");
       throw Refusals.unsupported("an ALTER that must check rows which a row policy may hide");
     }
+    return hasRow(alter.table(), condition);
+  }
+
+  private boolean hasRow(TableName source, Expression condition) {
+    Context context = binding.context();
     Map<String, Literal> settings = new LinkedHashMap<>(context.settings());
     settings.remove(QueryKeys.FINAL.name());
     settings.remove(QueryKeys.ADDITIONAL_TABLE_FILTERS.name());
 
-    Select all = Select.of(List.of(), new Select.Source.Table(alter.table(), Optional.empty()));
+    Select all = Select.of(List.of(), new Select.Source.Table(source, Optional.empty()));
     Select found = BoundQuery.filtered(all, List.of(Literal.IntegerLiteral.of(1)), condition);
     try (Rows rows = QueryPlanner.of(context.under(settings).readingWhole()).plan(found)) {
       return rows.next();
@@ -458,11 +463,8 @@ final class AlterBinder {
                 .flatMap(part -> part.loaded().stream())
                 .anyMatch(part -> part.rowCount() > 0 && !part.holds(column));
     if (lacking) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "some rows do not store column %s yet, and would take its new default; first run OPTIMIZE TABLE %s FINAL",
-          column,
-          table.name().text());
+      throw UnstoredColumns.takesNewDefault(table.name(), column);
     }
+    requireAllRowsHere("a change of a default");
   }
 }

@@ -2,6 +2,7 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.table.AddedChecks;
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.NewDefinitions;
 import io.coppice.language.expression.Expression;
@@ -63,6 +64,11 @@ final class CreateBinder {
                 && (bound.engineName().endsWith("MergeTree") || !bound.ttl().isEmpty())
             ? NewDefinitions.like(bound, TargetTable.of(binding.context(), like.table()).create())
             : bound);
+    if (bound.source().orElse(null) instanceof CreateTable.Source.Like like
+        && like.withRows()
+        && !bound.constraints().isEmpty()) {
+      AddedChecks.requirePassed(bound, TargetTable.of(binding.context(), like.table()).checks());
+    }
     return bound;
   }
 
@@ -161,6 +167,14 @@ final class CreateBinder {
     if (source instanceof CreateTable.Source.View view) {
       BoundQuery query = new QueryBinder(binding).bind(view.body(), new Scope());
       RowChanges changes = new RowChanges(binding);
+      for (Column column : create.columns()) {
+        if (view.hasInnerTable()
+            && column.defaults().isEmpty()
+            && types.containsKey(column.name())
+            && types.get(column.name()).canBecomeNullable()) {
+          RowChanges.requireField(query, column.name());
+        }
+      }
       if (!types.isEmpty()) {
         query =
             changes.feeding(

@@ -109,6 +109,20 @@ final class RowChanges {
             named(query.fields().stream().map(field -> table.column(field.name())).toList())));
   }
 
+  /** As {@link #feeding(BoundQuery, TableName)}, for the columns of a view's own table. */
+  BoundQuery filling(BoundQuery query, List<ColumnDefinition> columns) {
+    columns.stream()
+        .filter(column -> column.stored() && TargetTable.needsValue(column))
+        .forEach(column -> requireField(query, column.name()));
+    return feeding(query, columns);
+  }
+
+  static void requireField(BoundQuery query, String notNull) {
+    if (query.fields().stream().noneMatch(field -> field.name().equalsIgnoreCase(notNull))) {
+      throw Refusals.notNull(notNull);
+    }
+  }
+
   /** As {@link #feeding(BoundQuery, TableName)}, for those of some columns that the query has. */
   BoundQuery feeding(BoundQuery query, List<ColumnDefinition> columns) {
     List<Optional<ColumnDefinition>> targets =
@@ -221,13 +235,6 @@ final class RowChanges {
             .toList(),
         update.partition().map(this::partition),
         condition(table, update.where()));
-  }
-
-  /** Whether a CHECK uses a column, or one that is computed from it. */
-  static boolean isChecked(TargetTable table, String column) {
-    Set<String> changed = Set.of(column);
-    return table.checks().stream()
-        .anyMatch(check -> firstUsed(recomputed(table, check, changed), changed).isPresent());
   }
 
   /** Replaces the MATERIALIZED and ALIAS columns that follow some changed ones by their values. */

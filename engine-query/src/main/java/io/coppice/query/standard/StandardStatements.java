@@ -2,6 +2,7 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.table.TranslationBasis;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.StatementRewriter;
@@ -183,6 +184,39 @@ public final class StandardStatements {
   public static Statement bound(Context context, Statement statement, boolean logged) {
     changed(statement).ifPresent(table -> requireAtomic(context, table));
     return translated(context, statement, !logged);
+  }
+
+  /**
+   * The context in which a translation runs, with its {@link TranslationBasis}. A transaction needs
+   * none, because it compares the definitions when it commits.
+   *
+   * @param context still has the snapshot of the translation
+   */
+  public static Context withBasis(Context context, Statement bound) {
+    Statement statement = bound instanceof OnCluster on ? on.statement() : bound;
+    if (context.snapshot().transaction().isPresent()) {
+      return context;
+    } else if (statement instanceof UpdateRows update) {
+      return withBasis(context, update.table(), List.of(update.update()));
+    } else if (statement instanceof DeleteRows delete) {
+      return withBasis(
+          context, delete.table(), List.of(new Alter.Delete(delete.partition(), delete.where())));
+    }
+    return statement instanceof Alter alter
+        ? withBasis(context, alter.table(), alter.commands())
+        : context;
+  }
+
+  private static Context withBasis(Context context, TableName name, List<Alter.Command> commands) {
+    Map<String, Literal> all = new LinkedHashMap<>(context.settings());
+    context
+        .find(name)
+        .map(table -> TranslationBasis.of(table.create(), table.definition(), commands))
+        .ifPresent(
+            basis ->
+                all.put(
+                    ChangeKeys.COPPICE_TRANSLATION_BASIS.name(), new Literal.StringLiteral(basis)));
+    return context.under(all);
   }
 
   private static Statement translated(Context context, Statement statement, boolean local) {

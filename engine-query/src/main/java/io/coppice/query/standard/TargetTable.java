@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.engine.Storage;
+import io.coppice.engine.table.AddedChecks;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.access.Right;
@@ -68,10 +69,7 @@ record TargetTable(TableName name, CreateTable create, List<ColumnDefinition> co
 
   /** The conditions of its CHECK constraints. */
   List<Expression> checks() {
-    return create.constraints().stream()
-        .filter(one -> !one.assume())
-        .map(CreateTable.Constraint::expression)
-        .toList();
+    return AddedChecks.conditions(create);
   }
 
   /** The columns that an INSERT lists. It must list those that are NOT NULL and have no default. */

@@ -103,8 +103,11 @@ public record Execution(
   private StatementResult bindAndRun(Statement named) throws IOException {
     boolean logged = new DatabaseStatements(context).logs(named);
     Context under = StandardStatements.context(context, named, logged);
-    Execution execution = new Execution(under, session, transaction, data, stage, countsChanges);
-    return transaction.run(under, named, () -> execution.runTranslated(named, logged));
+    return transaction.run(under, named, () -> in(under).runTranslated(named, logged));
+  }
+
+  private Execution in(Context other) {
+    return new Execution(other, session, transaction, data, stage, countsChanges);
   }
 
   /**
@@ -122,17 +125,19 @@ public record Execution(
         || snapshot.transaction().isPresent()
         || !(repeats || named instanceof CreateTable || named instanceof CreateTemporaryTable)) {
       Statement bound = StandardStatements.bound(context, named, logged);
+      Execution based = in(StandardStatements.withBasis(context, bound));
       snapshot.release();
-      return resolveAndRun(bound, true);
+      return based.resolveAndRun(bound, true);
     }
     for (int attempt = 1; ; attempt++) {
       CatalogVersion seen = snapshot.get().catalog();
       Statement bound = StandardStatements.bound(context, named, false);
+      Execution based = in(StandardStatements.withBasis(context, bound));
       snapshot.release();
       TranslatedTables tables = new TranslatedTables(context, seen, bound);
       snapshot.checking(tables::requireSame);
       try {
-        return resolveAndRun(bound, true);
+        return based.resolveAndRun(bound, true);
       } catch (EngineException e) {
         if (!repeats || !tables.areOutdated() || attempt == MAX_ATTEMPTS) {
           throw e;

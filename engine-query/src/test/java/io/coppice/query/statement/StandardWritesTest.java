@@ -577,7 +577,8 @@ class StandardWritesTest {
   @Test
   void aNewColumnNeedsAValueInTheRowsOfARunningInsert() throws IOException {
     run("CREATE TABLE one (n INT NOT NULL)", "INSERT INTO one VALUES (0)");
-    for (String column : List.of("NOT NULL", "MATERIALIZED 1 / a")) {
+    for (String column :
+        List.of("NOT NULL", "MATERIALIZED 1 / a", "DEFAULT a", "DEFAULT rand() % 9")) {
       run("CREATE OR REPLACE TABLE t (a INT)");
       assertThatThrownBy(
               () ->
@@ -612,6 +613,64 @@ class StandardWritesTest {
     runBeside(
         "INSERT INTO t SELECT meanwhile(n), 5, 6 FROM one", "ALTER TABLE t RENAME COLUMN z TO w");
     assertThat(numbers("SELECT w FROM t")).containsExactly(6);
+  }
+
+  /** Regression: only the translation checked these, before the table was locked. */
+  @Test
+  void anAlterIsCheckedAgainstWhatComesAfterItsTranslation() throws IOException {
+    run(
+        "CREATE TABLE one (n INT NOT NULL) AS SELECT 0",
+        "CREATE TABLE loose (a INT, b INT) AS SELECT -1, 1");
+    String insert = "INSERT INTO t VALUES (1000, 1)";
+    String check = "ALTER TABLE t ADD CONSTRAINT c CHECK (a > 0)";
+    for (List<String> race :
+        List.of(
+            List.of("ADD COLUMN z INT NOT NULL", insert, "NOT NULL"),
+            List.of("ADD COLUMN z BIGINT DEFAULT rand()", insert, "not constant"),
+            List.of("ADD COLUMN z INT DEFAULT a", insert, "not constant"),
+            List.of("ADD COLUMN z VARCHAR(2) MATERIALIZED a", insert, "length_of_z"),
+            List.of("CLEAR COLUMN a", check, "translated for"),
+            List.of("ATTACH PARTITION tuple() FROM loose", check, "may violate"))) {
+      run("CREATE OR REPLACE TABLE t (a INT, b INT)");
+      String alter =
+          "ALTER TABLE t " + race.get(0) + ", DELETE WHERE 1 = (SELECT meanwhile(n) FROM one)";
+      assertThatThrownBy(() -> runBeside(alter, race.get(1)), alter)
+          .hasMessageContaining(race.get(2));
+    }
+  }
+
+  /** Regression: each was translated for the former type, and lost its fraction. */
+  @Test
+  void theCommandsOfAnAlterMeetItsNewTypes() throws IOException {
+    run(
+        "CREATE TABLE t (a INT, b INT)",
+        "ALTER TABLE t ALTER COLUMN b SET DATA TYPE DECIMAL(14, 2), ALTER COLUMN b SET DEFAULT 1.25, ADD COLUMN m INT MATERIALIZED b * 100",
+        "INSERT INTO t (a) VALUES (1)");
+    assertThat(numbers("SELECT m FROM t")).containsExactly(125);
+  }
+
+  /** Regression: each of these led to a 0 in a NOT NULL column. */
+  @Test
+  void noViewOrDetachedPartLeavesANotNullColumnOut() throws IOException {
+    String inner =
+        "CREATE MATERIALIZED VIEW w (a INT, n INT NOT NULL) ENGINE = MergeTree ORDER BY tuple() AS SELECT ";
+    run(
+        "CREATE TABLE s (a INT) AS SELECT 1",
+        "CREATE TABLE t (a INT, n INT NOT NULL DEFAULT 1)",
+        "CREATE MATERIALIZED VIEW v TO t AS SELECT a FROM s");
+    assertFails("ALTER TABLE t ADD COLUMN z INT NOT NULL", "does not fill");
+    assertFails("ALTER TABLE t ALTER COLUMN n DROP DEFAULT", "does not fill");
+    assertFails(inner + "a FROM s", "NOT NULL");
+    run(inner + "a, a AS n FROM s");
+    assertFails("ALTER TABLE w MODIFY QUERY SELECT a FROM s", "NOT NULL");
+    run(
+        "ALTER TABLE v MODIFY QUERY SELECT a, a AS n FROM s",
+        "ALTER TABLE t ALTER COLUMN n DROP DEFAULT",
+        "ALTER TABLE s DETACH PARTITION tuple()",
+        "ALTER TABLE s ADD COLUMN z INT NOT NULL");
+    assertFails("ALTER TABLE s ATTACH PARTITION tuple()", "NOT NULL");
+    run("ALTER TABLE s ATTACH PARTITION tuple() SETTINGS coppice_allow_value_loss = 1");
+    assertThat(numbers("SELECT a FROM s")).containsExactly(1);
   }
 
   @Test

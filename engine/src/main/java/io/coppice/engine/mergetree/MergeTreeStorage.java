@@ -36,7 +36,9 @@ import io.coppice.engine.table.RestoreReceipts;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
+import io.coppice.engine.table.TranslationBasis;
 import io.coppice.engine.table.UniqueKey;
+import io.coppice.engine.table.UnstoredColumns;
 import io.coppice.engine.view.StorageContext;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
@@ -381,9 +383,13 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       Map<String, Literal> settings,
       AlterPreflight preflight)
       throws IOException {
+    TranslationBasis.require(table, settings);
     Alteration alteration = Alteration.of(create(), commands, table.profile(), settings);
     mutating.refuseAffected(commands);
     preflight.checkAlter(alteration, settings); // inserts went on during the first check
+    if (TranslationBasis.isIn(settings)) {
+      new UnstoredColumns(table, alteration.create(), commands).check();
+    }
     if (QueryKeys.STANDARD_SQL.in(settings)) {
       localInserts.addedChecks().checkAlter(commands, mutating.hasUnfinished());
     }
@@ -445,6 +451,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       if (QueryKeys.STANDARD_SQL.in(settings)) {
         localInserts.addedChecks().checkMutation(commands);
       }
+      TranslationBasis.requireForRows(table, settings);
       changed.find(table, commands);
       return Optional.of(
           store(create(), List.of(mutating.narrowed(numbered(commands))), Map.of()).get(0));
@@ -530,11 +537,11 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       AbstractMergeTreeStorage from =
           AbstractMergeTreeStorage.of(context.tables().storage(replace.from()));
       from.awaitMutated(replace.partition(), settings);
-      partitionCommands.replace(table, from.table, replace);
+      partitionCommands.replace(table, from.table, replace, settings);
     } else if (command instanceof Alter.MovePartitionToTable move) {
       TableState target = moveTarget(move, MergeTreeStorage.class).table;
       UniqueKey.refuse(target, "moving a partition");
-      partitionCommands.move(table, target, move);
+      partitionCommands.move(table, target, move, settings);
     } else {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,

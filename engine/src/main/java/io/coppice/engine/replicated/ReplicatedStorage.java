@@ -26,6 +26,7 @@ import io.coppice.engine.insert.ReplicaIds;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.RestoreList;
+import io.coppice.engine.table.AddedChecks;
 import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.table.CheckedDefaults;
@@ -35,6 +36,8 @@ import io.coppice.engine.table.ReplicaHooks;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
+import io.coppice.engine.table.TranslationBasis;
+import io.coppice.engine.table.UnstoredColumns;
 import io.coppice.engine.view.StorageContext;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
@@ -721,13 +724,14 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
 
               @Override
               public Alters.Change of(Map<String, MutationEntry> unfinished) throws IOException {
+                TranslationBasis.require(table, settings);
                 Alteration alteration =
                     Alteration.of(table.create(), shared, store.profile(), settings);
                 unfinished.forEach(
                     (id, mutation) ->
                         mutating.refuseAffected(
                             atOnce, id, mutation.parsedCommands().orElse(List.of())));
-                lastCheck = requireConvertible(alteration, settings, awaited.limit());
+                lastCheck = requireConvertible(alteration, shared, settings, awaited.limit());
                 requireColumnsLeft(alteration);
                 PartFileRules.check(
                     table.definition(alteration.create()), table.directory().nameRules());
@@ -743,16 +747,23 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
    * @return the check of the parts that come later, if values can be lost
    */
   private Optional<Tenure.Work> requireConvertible(
-      Alteration alteration, Map<String, Literal> settings, Duration limit) throws IOException {
+      Alteration alteration, List<Command> commands, Map<String, Literal> settings, Duration limit)
+      throws IOException {
     AlterPreflight preflight = new AlterPreflight(table);
     preflight.checkAlter(alteration, settings);
-    if (!preflight.narrows(alteration) || ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings)) {
+    UnstoredColumns unstored =
+        new UnstoredColumns(
+            table, alteration.create(), TranslationBasis.isIn(settings) ? commands : List.of());
+    unstored.check();
+    if (!(preflight.narrows(alteration) || unstored.dependsOnRows())
+        || ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings)) {
       return Optional.empty();
     }
     Tenure.Work check =
         () -> {
           fetchForCheck(limit, ChangeKeys.COPPICE_ALLOW_VALUE_LOSS + " = 1");
           preflight.checkAlter(alteration, settings);
+          unstored.check();
         };
     check.run(); // leaves little to do while inserts wait
     return Optional.of(check);
@@ -791,6 +802,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
         .alters()
         .run(
             unfinished -> {
+              TranslationBasis.requireForRows(table, settings);
               checkRows(commands);
               if (CheckedDefaults.concern(table.definition(), commands, settings)) {
                 fetchForCheck(awaited.limit(), TypeKeys.COPPICE_FUNCTION_RULES + " = 'former'");
@@ -951,11 +963,13 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
           .using(
               () -> {
                 from.awaitMutated(replace.partition(), settings);
+                AddedChecks.checkCopy(from.state(), table, settings);
                 partitions.copy(from.state(), replace, awaited);
               });
     } else if (command instanceof Alter.MovePartitionToTable move) {
       ReplicatedStorage to = moveTarget(move, ReplicatedStorage.class);
       if (to != this) {
+        AddedChecks.checkCopy(table, to.table, settings);
         to.table.using(() -> partitions.move(move.partition(), to.partitions, awaited));
       }
     } else if (command instanceof Alter.FetchPartition fetch) {

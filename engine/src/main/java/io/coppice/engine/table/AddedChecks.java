@@ -10,7 +10,6 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
-import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
@@ -21,6 +20,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -46,9 +46,11 @@ public final class AddedChecks {
    */
   public void checkAlter(List<Alter.Command> commands, boolean mutating) throws IOException {
     for (Alter.Command command : commands) {
-      if (command instanceof Alter.AddConstraint add
-          && !add.constraint().assume()
-          && !isOfNewColumn(add.constraint(), commands)) {
+      if (command instanceof Alter.AddConstraint add && !add.constraint().assume()) {
+        if (isOfNewColumn(add.constraint(), commands)) {
+          names.add(add.constraint().name());
+          continue;
+        }
         if (mutating) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
@@ -60,31 +62,40 @@ public final class AddedChecks {
           require(add.constraint(), rows.scan(any -> true));
         }
         names.add(add.constraint().name());
-      } else if (command instanceof Alter.AddColumn add
-          && table.definition().column(add.column().name()).isEmpty()) {
-        checkColumn(add.column());
       }
+      UnstoredColumns.redefined(command)
+          .filter(
+              name -> table.definition().column(name).filter(ColumnDefinition::stored).isEmpty())
+          .ifPresent(columns::add);
     }
   }
 
-  private void checkColumn(Column column) throws IOException {
-    if (column.defaults().isEmpty()
-        && column.type().filter(DataType::canBecomeNullable).isPresent()) {
-      try (HeldTable rows = table.publisher().hold(true)) {
-        if (hasRow(rows.scan(any -> true), Literal.IntegerLiteral.of(1))) {
-          throw lacksValue(column.name());
-        }
-      }
-    }
-    columns.add(column.name());
+  /** The conditions of a table's CHECK constraints. */
+  public static List<Expression> conditions(CreateTable table) {
+    return table.constraints().stream()
+        .filter(one -> !one.assume())
+        .map(CreateTable.Constraint::expression)
+        .toList();
   }
 
-  private EngineException lacksValue(String column) {
-    return EngineException.of(
-        ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
-        "a row of table %s has no value for the new column %s, which is NOT NULL",
-        table.name().text(),
-        column);
+  /** Refuses parts for a table unless their rows have passed each of its CHECKs. */
+  public static void requirePassed(CreateTable target, List<Expression> passed) {
+    if (!passed.stream()
+        .map(Expression::text)
+        .toList()
+        .containsAll(conditions(target).stream().map(Expression::text).toList())) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "adding parts whose rows may violate a CHECK of table %s is not supported with standard_sql",
+          target.name().text());
+    }
+  }
+
+  /** As {@link #requirePassed}, if a translated statement copies or moves parts. */
+  public static void checkCopy(TableState from, TableState to, Map<String, Literal> settings) {
+    if (TranslationBasis.isIn(settings)) {
+      requirePassed(to.create(), conditions(from.create()));
+    }
   }
 
   /** Throws if an UPDATE was translated before a constraint of its columns was added. */
@@ -136,13 +147,13 @@ public final class AddedChecks {
     return "constraint " + constraint.name() + " is violated: " + constraint.expression().text();
   }
 
-  /** No row has such a column yet. The translation checks its default. */
-  private static boolean isOfNewColumn(
-      CreateTable.Constraint constraint, List<Alter.Command> commands) {
+  /** No row has such a column yet. {@link UnstoredColumns} checks its default. */
+  private boolean isOfNewColumn(CreateTable.Constraint constraint, List<Alter.Command> commands) {
     return commands.stream()
         .anyMatch(
             command ->
                 command instanceof Alter.AddColumn add
+                    && table.definition().column(add.column().name()).isEmpty()
                     && ExpressionRewriter.freeNames(constraint.expression())
                         .contains(Expression.Identifier.of(add.column().name())));
   }
@@ -159,7 +170,7 @@ public final class AddedChecks {
   /** The present names of the columns that an insert began with. */
   private static Set<String> known(TableState.Present begun, List<Alter.Command> missed) {
     Set<String> known = new HashSet<>();
-    begun.definition().columns().forEach(column -> known.add(column.name()));
+    begun.definition().storedColumns().forEach(column -> known.add(column.name()));
     for (Alter.Command command : missed) {
       if (command instanceof Alter.RenameColumn rename && known.remove(rename.from())) {
         known.add(rename.to());
@@ -192,8 +203,9 @@ public final class AddedChecks {
         if (column.expression().isPresent()) {
           new ConversionCheck(part, table.allocator())
               .computed(table.definition(), column, column.type());
-        } else if (column.type().canBecomeNullable() && !part.holds(column.name())) {
-          throw lacksValue(column.name());
+        }
+        if (!UnstoredColumns.hasFixedValue(column) && !part.holds(column.name())) {
+          throw UnstoredColumns.lacksValue(table.name(), column);
         }
       }
     }
@@ -208,12 +220,12 @@ public final class AddedChecks {
   }
 
   private void require(CreateTable.Constraint constraint, Scan rows) throws IOException {
-    if (hasRow(rows, violated(constraint.expression()))) {
+    if (hasRow(table, rows, violated(constraint.expression()))) {
       throw violation(table.name(), constraint);
     }
   }
 
-  private boolean hasRow(Scan rows, Expression condition) throws IOException {
+  static boolean hasRow(TableState table, Scan rows, Expression condition) throws IOException {
     Surroundings here = Surroundings.on(table.resources().config().time()).among(table.objects());
     try (BatchStream found =
         rows.usingColumnCache(false)

@@ -52,6 +52,7 @@ public final class PartAdaptation {
   private final DetachedHistory history;
 
   private final boolean allowsLoss;
+  private final boolean standard;
 
   public PartAdaptation(TableState table) throws IOException {
     this(table, Map.of());
@@ -60,6 +61,7 @@ public final class PartAdaptation {
   /** For a statement, whose settings may let a conversion change values. */
   public PartAdaptation(TableState table, Map<String, Literal> settings) throws IOException {
     this.allowsLoss = ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings);
+    this.standard = TranslationBasis.isIn(settings);
     this.table = table;
     this.definition = table.definition();
     this.history = DetachedHistory.read(table.directory());
@@ -83,6 +85,9 @@ public final class PartAdaptation {
     try {
       LoadedPart part = open(from, name);
       List<Command> commands = commands(part, missed);
+      if (standard) {
+        AddedChecks.requirePassed(table.create(), List.of());
+      }
       if (!allowsLoss) {
         requireValuesKept(part, commands);
       }
@@ -198,6 +203,15 @@ public final class PartAdaptation {
     PartChange change = PartChange.none(part.columns());
     for (Command command : commands) {
       change = PartChange.serves(command) ? change.then(command) : change;
+    }
+    if (standard && part.rowCount() > 0) {
+      LoadedPart seen = change.seen(part, definition);
+      for (ColumnDefinition column : definition.storedColumns()) {
+        if (!seen.holds(column.name()) && !UnstoredColumns.hasFixedValue(column)) {
+          throw UnstoredColumns.lacksValue(table.name(), column)
+              .within("without " + ChangeKeys.COPPICE_ALLOW_VALUE_LOSS + " = 1");
+        }
+      }
     }
     for (PartChange.Column column : change.columns().values()) {
       if (part.holds(column.oldName())) {

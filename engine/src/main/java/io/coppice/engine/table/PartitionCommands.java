@@ -762,12 +762,17 @@ public final class PartitionCommands {
     return leaving(from, copy.partition()).isEmpty();
   }
 
-  public void replace(TableState table, TableState from, Alter.ReplacePartition replace)
+  public void replace(
+      TableState table,
+      TableState from,
+      Alter.ReplacePartition replace,
+      Map<String, Literal> settings)
       throws IOException {
     exclusively(
         table,
         from,
         () -> {
+          AddedChecks.checkCopy(from, table, settings);
           List<Part> source = source(from, table, replace);
           change(
               from == table ? List.of(table) : List.of(table, from),
@@ -799,7 +804,11 @@ public final class PartitionCommands {
                 }));
   }
 
-  public void move(TableState table, TableState to, Alter.MovePartitionToTable move)
+  public void move(
+      TableState table,
+      TableState to,
+      Alter.MovePartitionToTable move,
+      Map<String, Literal> settings)
       throws IOException {
     if (to == table) {
       return;
@@ -809,6 +818,7 @@ public final class PartitionCommands {
         to,
         () -> {
           checkAlike(table, to);
+          AddedChecks.checkCopy(table, to, settings);
           // An insert whose parts are hidden comes after the move.
           List<Part> source = table.publisher().visible(leaving(table, move.partition()));
           change(

@@ -132,6 +132,7 @@ public final class TableUpdates {
     table.commits().readLock().lock();
     try {
       requireEnabled(); // an ALTER may have come between
+      TranslationBasis.requireForRows(table, settings);
       if (ordered && mutating.hasUnfinished()) {
         return false;
       }

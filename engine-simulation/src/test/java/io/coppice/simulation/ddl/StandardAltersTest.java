@@ -1,0 +1,106 @@
+package io.coppice.simulation.ddl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Regression: a change with {@code standard_sql} was checked only against its initiator's table.
+ */
+class StandardAltersTest {
+  private static final String ON = "SET standard_sql = 1, mutations_sync = 2, alter_sync = 2";
+  private static final List<String> ENGINES = List.of("MergeTree", DdlWorld.REPLICATED);
+
+  private static void assertFails(DdlWorld grid, String statement, String message) {
+    assertThatThrownBy(() -> grid.sql(grid.a, ON, statement), "%s", statement)
+        .hasMessageContaining(message);
+  }
+
+  @Test
+  void eachHostChecksItsOwnDefinitionAndRows() {
+    for (String engine : ENGINES) {
+      try (DdlWorld grid = new DdlWorld(1)) {
+        String alter = "ALTER TABLE t ON CLUSTER grid ";
+        grid.sql(
+            grid.a,
+            ON,
+            "CREATE TABLE t ON CLUSTER grid (k INT, v INT, n INT, s VARCHAR(3)) ENGINE = "
+                + engine
+                + " ORDER BY k");
+        grid.sql(
+            grid.c,
+            "ALTER TABLE t MODIFY COLUMN v Nullable(Decimal(14, 2)), ADD CONSTRAINT c CHECK n > 0",
+            "INSERT INTO t VALUES (1000, 1.25, 1, 'a')");
+        assertFails(grid, alter + "UPDATE v = v * 2 WHERE true", "translated for");
+        assertFails(grid, "UPDATE t ON CLUSTER grid SET n = -1 WHERE true", "translated for");
+        assertFails(grid, "DELETE FROM t ON CLUSTER grid WHERE v + 1 = 2", "translated for");
+        assertFails(grid, alter + "CLEAR COLUMN n", "translated for");
+        assertFails(grid, alter + "ADD COLUMN r BIGINT DEFAULT rand()", "not constant");
+        assertFails(grid, alter + "ADD COLUMN m VARCHAR(2) MATERIALIZED k", "length_of_m");
+        assertFails(grid, alter + "ADD COLUMN l VARCHAR(2) DEFAULT 'abc'", "length_of_l");
+        grid.sql(
+            grid.a,
+            ON,
+            alter + "ALTER COLUMN s SET DATA TYPE VARCHAR(4), DELETE WHERE s = 'x'",
+            alter + "UPDATE s = s || 'bcd' WHERE true",
+            alter + "ADD COLUMN z VARCHAR(3) DEFAULT 'old'");
+        assertFails(grid, alter + "ALTER COLUMN z SET DEFAULT 'new'", "its new default");
+        grid.sql(grid.c, "OPTIMIZE TABLE t FINAL");
+        grid.sql(grid.a, ON, alter + "ALTER COLUMN z SET DEFAULT 'new'");
+        assertThat(grid.sql(grid.c, "SELECT 1 FROM t WHERE concat(v, n, s, z) = '1.251abcdold'"))
+            .hasSize(1);
+      }
+    }
+  }
+
+  @Test
+  void aReplicaChecksThePartsThatItHasNotFetched() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(
+          grid.a,
+          ON,
+          "CREATE TABLE t ON CLUSTER grid (k INT) ENGINE = " + DdlWorld.REPLICATED + " ORDER BY k",
+          "SYSTEM STOP FETCHES t");
+      grid.sql(grid.b, "INSERT INTO t VALUES (1)");
+      assertFails(grid, "ALTER TABLE t ADD COLUMN r BIGINT DEFAULT rand()", "this replica lacks");
+      grid.sql(grid.a, ON, "ALTER TABLE t ADD COLUMN s VARCHAR(3) DEFAULT 'a'");
+    }
+  }
+
+  @Test
+  void aDatabaseCommitsNothingThatAnotherShardWouldHaveToRefuse() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(
+          grid.a,
+          "CREATE DATABASE d ON CLUSTER grid ENGINE = Replicated('/db', '{shard}', '{replica}')");
+      for (String engine : List.of("MergeTree", "ReplicatedMergeTree")) {
+        String table = "d.t" + engine;
+        String alter = "ALTER TABLE " + table;
+        grid.sql(
+            grid.a,
+            ON,
+            "CREATE TABLE "
+                + table
+                + " (k INT, v INT CHECK (v > 0)) ENGINE = "
+                + engine
+                + " ORDER BY k");
+        grid.sql(grid.c, "INSERT INTO " + table + " VALUES (1, 1)");
+        grid.sql(
+            grid.a,
+            ON,
+            alter + " UPDATE v = v + 1 WHERE true",
+            alter + " ADD COLUMN z INT DEFAULT 5");
+        assertFails(grid, alter + " ALTER COLUMN z SET DEFAULT 6", "only other servers");
+        assertFails(grid, alter + " ADD COLUMN r BIGINT DEFAULT rand()", "only other servers");
+        assertThat(grid.sql(grid.c, "SELECT v, z FROM " + table)).containsExactly("2\t5");
+        grid.sql(
+            grid.a,
+            ON,
+            alter + " ALTER COLUMN z SET DEFAULT 6 SETTINGS coppice_allow_value_loss = 1");
+        assertThat(grid.sql(grid.c, "SELECT v, z FROM " + table)).containsExactly("2\t6");
+      }
+    }
+  }
+}

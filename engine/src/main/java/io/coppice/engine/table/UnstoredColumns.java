@@ -1,0 +1,191 @@
+package io.coppice.engine.table;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Column;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.TableName;
+import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/**
+ * A part that lacks a column computes it from the present default at each read. This refuses an
+ * ALTER with {@code standard_sql} after which such a row would have another value, no fixed value,
+ * or one that a constraint forbids. Confined to one thread.
+ */
+public final class UnstoredColumns {
+  private static final Expression ANY_ROW = Literal.IntegerLiteral.of(1);
+
+  private final TableState table;
+  private final List<Obstacle> obstacles = new ArrayList<>();
+
+  /** The rows that forbid the ALTER: they do not store a column, and meet a condition. */
+  private record Obstacle(String column, Expression condition, Supplier<EngineException> error) {}
+
+  public UnstoredColumns(TableState table, CreateTable altered, List<Alter.Command> commands) {
+    this.table = table;
+    TableDefinition after = table.definition(altered);
+    Map<String, String> renamed = new HashMap<>();
+    for (Alter.Command command : commands) {
+      if (command instanceof Alter.RenameColumn rename) {
+        renamed.put(rename.from(), rename.to());
+      }
+    }
+    commands.stream()
+        .flatMap(command -> redefined(command).stream())
+        .distinct()
+        .forEach(
+            name ->
+                after
+                    .column(renamed.getOrDefault(name, name))
+                    .ifPresent(column -> add(name, column, altered)));
+  }
+
+  private void add(String name, ColumnDefinition column, CreateTable altered) {
+    TableDefinition before = table.definition();
+    Optional<ColumnDefinition> old = before.column(name);
+    if (old.isPresent()
+        && !old.get()
+            .expression()
+            .map(Expression::text)
+            .equals(column.expression().map(Expression::text))) {
+      TableDependencies dependencies = TableDependencies.of(before);
+      for (ColumnDefinition user : before.storedColumns()) {
+        if (user.name().equals(name)
+            ? column.stored()
+            : !(old.get().stored() && column.stored())
+                && user.expression()
+                    .filter(
+                        value ->
+                            dependencies
+                                .closure(dependencies.named(value), one -> !one.stored())
+                                .contains(name))
+                    .isPresent()) {
+          obstacles.add(
+              new Obstacle(user.name(), ANY_ROW, () -> takesNewDefault(table.name(), user.name())));
+        }
+      }
+    }
+    if (!column.stored() || old.filter(ColumnDefinition::stored).isPresent()) {
+      return;
+    }
+    if (!hasFixedValue(column)) {
+      obstacles.add(new Obstacle(name, ANY_ROW, () -> lacksValue(table.name(), column)));
+      return;
+    }
+    for (CreateTable.Constraint check : altered.constraints()) {
+      if (!check.assume()
+          && column.expression().isPresent()
+          && ExpressionRewriter.freeNames(check.expression())
+              .contains(Identifier.of(column.name()))) {
+        Expression holds =
+            ExpressionRewriter.replaceNames(
+                check.expression(),
+                one -> one.name().equals(column.name()) ? column.expression().get() : one);
+        obstacles.add(
+            new Obstacle(
+                name,
+                AddedChecks.violated(holds),
+                () -> AddedChecks.violation(table.name(), check)));
+      }
+    }
+  }
+
+  /** The column that a command adds, or whose default it sets or removes. */
+  public static Optional<String> redefined(Alter.Command command) {
+    if (command instanceof Alter.AddColumn add) {
+      return Optional.of(add.column().name());
+    } else if (command instanceof Alter.ModifyColumn modify) {
+      return modify.column().defaults().map(any -> modify.column().name());
+    } else if (command instanceof Alter.RemoveProperty remove) {
+      return switch (remove.property()) {
+        case DEFAULT, MATERIALIZED, ALIAS, EPHEMERAL -> Optional.of(remove.column());
+        case COMMENT, CODEC, TTL, SETTINGS -> Optional.empty();
+      };
+    }
+    return Optional.empty();
+  }
+
+  /** Whether another replica's row could forbid the ALTER. The translation has tried constants. */
+  public boolean dependsOnRows() {
+    return obstacles.stream()
+        .map(Obstacle::condition)
+        .anyMatch(one -> one.equals(ANY_ROW) || !ExpressionRewriter.freeNames(one).isEmpty());
+  }
+
+  /** Throws if a row of the table forbids the ALTER. */
+  public void check() throws IOException {
+    for (Obstacle obstacle : obstacles) {
+      try (HeldTable rows = table.publisher().hold(true)) {
+        Set<PartName> lacking =
+            rows.storedParts().stream()
+                .filter(part -> !part.name().patch())
+                .filter(part -> !rows.schema().seen(part, List.of()).holds(obstacle.column()))
+                .map(Part::name)
+                .collect(Collectors.toSet());
+        if (!lacking.isEmpty()
+            && AddedChecks.hasRow(table, rows.scan(lacking::contains), obstacle.condition())) {
+          throw obstacle.error().get();
+        }
+      }
+    }
+  }
+
+  /** Whether a row that does not store a column reads as if an insert had filled it. */
+  static boolean hasFixedValue(ColumnDefinition column) {
+    return column
+        .expression()
+        .map(value -> isFixed(column.defaultKind(), value))
+        .orElse(!column.type().canBecomeNullable());
+  }
+
+  /** A DEFAULT that is not stored would follow each UPDATE of the columns that it uses. */
+  public static boolean isFixed(Column.DefaultKind kind, Expression value) {
+    return !varies(value)
+        && (kind != Column.DefaultKind.DEFAULT || ExpressionRewriter.freeNames(value).isEmpty());
+  }
+
+  public static boolean varies(Expression value) {
+    return ExpressionRewriter.any(
+        value,
+        part ->
+            part instanceof FunctionCall call && !ExpressionCompiler.deterministic(call.name()));
+  }
+
+  static EngineException lacksValue(TableName table, ColumnDefinition column) {
+    boolean computed = column.expression().isPresent();
+    return EngineException.of(
+        computed ? ErrorCode.NOT_IMPLEMENTED : ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
+        "a row of table %s has no value for the new column %s, %s",
+        table.text(),
+        column.name(),
+        computed ? "whose default is not constant" : "which is NOT NULL");
+  }
+
+  public static EngineException takesNewDefault(TableName table, String column) {
+    return EngineException.of(
+        ErrorCode.NOT_IMPLEMENTED,
+        "some rows do not store column %s yet, and would take its new default; first run OPTIMIZE TABLE %s FINAL",
+        column,
+        table.text());
+  }
+}
