@@ -282,6 +282,9 @@ class StatusPagePeerTest {
         SET standard_sql = 0; -- the end""");
     sees("#state", "Statement 4: Done");
     assertThat(cells()).isEqualTo("1;';|2';|3\";|4;'|5; DROP TABLE `a;b`|\\|; SELECT 7");
+    // Regression: after a quoted format, or a table named select, data ran as a statement.
+    run("CREATE TABLE `select` AS `a;b`; INSERT INTO default.select FORMAT `TSV`\n6; SELECT 7");
+    sees("#state", "Statement 2: Done");
     String failing = "SELECT 1;\nSELECT 2 FORM wrong; SELECT 3";
     run(failing);
     sees("#state", "Later statements were not run.");

@@ -2,6 +2,7 @@
 
 const TOKEN = /(?<blank>\s+|(?:--|#[! ])[^\r\n]*)|(?<tag>\$\w*\$)[^]*?\k<tag>|[\w$]+|\/\*|[^]/y;
 const QUOTES = ["'", '"', '`'];
+const BEFORE_TABLE = ['INTO', 'TABLE', '.'];
 
 /**
  * Yields each statement with its offset. `isStandard` resolves to whether the session has standard_sql, in which a backslash
@@ -40,8 +41,8 @@ function next(text, at, escapes) {
     if (word === '(') depth++;
     if (word === ')') depth--;
     if (word === '(' && previous === 'INPUT') readsInput = true;
-    if (depth === 0 && word === 'SELECT') selects = true;
-    if (depth === 0 && inserts && (readsInput || !selects) && previous === 'FORMAT' && /^\w/.test(word)) {
+    if (depth === 0 && word === 'SELECT' && !BEFORE_TABLE.includes(previous)) selects = true;
+    if (depth === 0 && inserts && (readsInput || !selects) && previous === 'FORMAT' && /^[\w"`]/.test(word)) {
       if (!/^VALUES$|JSON/.test(word)) return { start, end: text.length };
       escapes = true;
     }
