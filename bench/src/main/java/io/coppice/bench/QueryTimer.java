@@ -150,7 +150,8 @@ public final class QueryTimer {
   public Times measure(Run query, int rounds, double minMillis, Timed chdb, Timed duckdb)
       throws IOException {
     engine.columnCache().clear();
-    for (int read = 0; rounds > 0 && read < 2; read++) { // a column enters on its second read
+    // The third read keeps what the second has deferred, so that no filling slows a peer.
+    for (int read = 0; rounds > 0 && read < 3; read++) {
       query.millis(cached);
     }
     warmUp.repeat(() -> query.millis(uncached) + query.millis(cached));

@@ -132,13 +132,15 @@ class FullHeapTest {
     String table =
         "CREATE TABLE t ENGINE = MergeTree ORDER BY tuple() SETTINGS max_bytes_to_merge_at_max_space_in_pool = 1"
             + " AS SELECT intHash64(number) AS x FROM numbers(9000000)";
-    for (String statement : List.of(table, "SELECT sum(x) FROM t", "SELECT sum(x) FROM t")) {
+    String sum = "SELECT sum(x) FROM t";
+    // After a pause the second sum defers most segments. The third keeps those that are left.
+    for (String statement : List.of(table, sum, sum, sum)) {
       assertThat(send(statement).join().body()).isEmpty();
     }
     long full = metric("ColumnsCacheBytes");
     assertThat(full).isBetween(45L << 20, 64L << 20);
     // The statements grow until one needs the cache's heap. None may be refused before.
-    for (int keys = 6_000_000; metric("ColumnsCacheBytes") == full; keys += keys / 4) {
+    for (int keys = 6_000_000; metric("ColumnsCacheBytes") >= full; keys += keys / 4) {
       String large = "SELECT uniqExact(number) FROM numbers(%d) SETTINGS max_threads = 1";
       assertThat(send(large.formatted(keys)).join().body()).as("%d keys", keys).isEmpty();
     }

@@ -163,6 +163,7 @@ public final class Engine implements AutoCloseable {
       reconfiguration = new Reconfiguration(resources, registry);
       backups = new Backups(new EngineBackupHost(this, resources, registry));
       access = EngineAccess.of(resources, registry);
+      resources.startFillingCache(access.limits()::hasStatements);
       opened = true;
     } finally {
       if (!opened) {

@@ -177,12 +177,6 @@ public final class Heap {
     STATEMENTS.addAndGet(change);
   }
 
-  /** How many statements run in this JVM. */
-  @Internal
-  public static int statementCount() {
-    return STATEMENTS.get();
-  }
-
   /**
    * Makes the checks exact. They then force a garbage collection when the heap looks full, so only
    * a program that owns its JVM calls this.

@@ -1,6 +1,5 @@
 package io.coppice.parts.cache;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.thread.Lasting;
 import io.coppice.base.time.TimeSource;
 import java.io.IOException;
@@ -9,6 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -29,11 +29,12 @@ public final class CacheFiller implements AutoCloseable {
   private final BufferAllocator allocator;
   private final Executor thread;
   private final AtomicBoolean queued = new AtomicBoolean();
+  private volatile BooleanSupplier statementRuns = () -> true;
   private volatile long lastUseNanos;
   private volatile boolean closed;
 
   /**
-   * It serves the cache once it is {@linkplain ColumnCache#deferTo given to it}.
+   * It serves the cache after {@link #start}.
    *
    * @param thread runs one task at a time; the caller shuts it down
    */
@@ -46,6 +47,16 @@ public final class CacheFiller implements AutoCloseable {
     this.lastUseNanos = time.monotonicNanos();
   }
 
+  /**
+   * Lets statements defer segments.
+   *
+   * @param statementRuns tells whether the engine runs a statement
+   */
+  public void start(BooleanSupplier statementRuns) {
+    this.statementRuns = statementRuns;
+    cache.deferTo(this);
+  }
+
   /** Notes that a scan uses the cache now, and tells whether none has for a while. */
   boolean noteUse() {
     long before = lastUseNanos;
@@ -55,7 +66,7 @@ public final class CacheFiller implements AutoCloseable {
 
   private boolean isIdle() {
     return !closed
-        && Heap.statementCount() == 0
+        && !statementRuns.getAsBoolean()
         && time.monotonicNanos() - lastUseNanos >= IDLE_NANOS;
   }
 

@@ -206,7 +206,7 @@ public final class ColumnCache implements Heap.Cache {
   }
 
   /** Lets statements defer segments; null ends that. */
-  public synchronized void deferTo(CacheFiller given) {
+  synchronized void deferTo(CacheFiller given) {
     filler = given;
   }
 
@@ -257,8 +257,9 @@ public final class ColumnCache implements Heap.Cache {
       source = given;
     }
 
+    /** The filler keeps its chunk, also if a test changes the size of segments meanwhile. */
     private Chunk chunkOf(int segment) {
-      if (chunk == null || chunk.key.chunk() != segment / CHUNK_SEGMENTS) {
+      if (statement != null && (chunk == null || chunk.key.chunk() != segment / CHUNK_SEGMENTS)) {
         chunk =
             use(
                 new Key(part, name, Threshold.CACHE_SEGMENT_ROWS.size(), segment / CHUNK_SEGMENTS),

@@ -43,8 +43,8 @@ class IdleFillingTest {
     session = new Session(engine);
     cache = engine.columnCache();
     sql(
-        "CREATE TABLE spent ENGINE = MergeTree ORDER BY () AS SELECT toUInt8(number) AS n FROM numbers(256 * 8192)");
-    sql("SYSTEM STOP MERGES spent");
+        "CREATE TABLE spent ENGINE = MergeTree ORDER BY () SETTINGS max_bytes_to_merge_at_max_space_in_pool = 1"
+            + " AS SELECT toUInt8(number) AS n FROM numbers(256 * 8192)");
   }
 
   @AfterEach
@@ -98,6 +98,42 @@ class IdleFillingTest {
     defer(query);
     rest();
     assertThat(missesOf(query)).isZero();
+  }
+
+  @Test
+  void subcolumnsSparseColumnsAndProjectionsEnterInSeveralChunks() throws IOException {
+    sql(
+        """
+        CREATE TABLE t (k UInt32, rare UInt32, p Tuple(a UInt32, b Nullable(UInt8)), m Map(UInt8, UInt32),
+          PROJECTION sums (SELECT rare, sum(k) GROUP BY rare))
+        ENGINE = MergeTree ORDER BY k
+        AS SELECT number AS k, k * (k % 99 = 0), (k, nullIf(k % 3, 0)), map(k % 7, k) FROM numbers(66 * 8192)
+        """);
+    sql(
+        "CREATE TABLE j (k UInt32, j JSON(a UInt32)) ENGINE = MergeTree ORDER BY k"
+            + " AS SELECT number, toJSONString(map('a', number, 'b', number * 2)) FROM numbers(9000)");
+    for (String rest :
+        List.of(
+            "sum(k * rare), sum(k * p.a), sum(k * p.b.null), sum(k * m.keys[1]), sum(m.size0) FROM t",
+            "sum(k * j.a), sum(k * j.b.:Int64) FROM j",
+            "rare, sum(k) FROM t GROUP BY rare ORDER BY rare")) {
+      defer(SPEND + rest);
+      rest();
+      assertThat(missesOf(SPEND + rest)).as(rest).isZero();
+    }
+  }
+
+  /** Regression: a result that was left open anywhere in the JVM stopped all filling. */
+  @Test
+  void aStatementOfAnotherEngineDoesNotDelayIt(@TempDir Path elsewhere) throws IOException {
+    create();
+    try (Engine other = Engine.open(elsewhere);
+        var unread = new Session(other).execute("SELECT * FROM numbers(1000000)")) {
+      assertThat(other.access().limits().hasStatements()).isTrue();
+      defer(SUMS);
+      rest();
+      assertThat(missesOf(SUMS)).isZero();
+    }
   }
 
   @Test

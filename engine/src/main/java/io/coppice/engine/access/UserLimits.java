@@ -2,6 +2,7 @@ package io.coppice.engine.access;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.bytes.Heap;
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
@@ -40,6 +41,12 @@ public final class UserLimits {
   private record Memory(BufferAllocator allocator, List<Long> limits) {}
 
   UserLimits() {}
+
+  /** Whether a statement of any user runs. */
+  @Internal
+  public synchronized boolean hasStatements() {
+    return allStatements > 0;
+  }
 
   /** An open session. Closing it twice is harmless. */
   public final class OpenSession implements AutoCloseable {

@@ -49,6 +49,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
@@ -176,10 +177,6 @@ public final class EngineResources {
             statistics.counter(Event.COLUMNS_CACHE_MISSES));
     pool.beforeGrowing(columns::shrink);
     cacheFiller = new CacheFiller(columns, config.time(), backgroundAllocator, cacheThread);
-    if (config.backgroundThreads() > 0
-        && config.replication().flatMap(ReplicationConfig::scheduler).isEmpty()) {
-      columns.deferTo(cacheFiller);
-    }
     workers =
         new WorkerPool(
             config.threads(), task -> thread(task, "coppice-work"), config.time()::monotonicNanos);
@@ -300,6 +297,14 @@ public final class EngineResources {
 
   public ColumnCache columns() {
     return columns;
+  }
+
+  /** Fills the cache of columns while no statement runs, if the engine has background threads. */
+  public void startFillingCache(BooleanSupplier statementRuns) {
+    if (config.backgroundThreads() > 0
+        && config.replication().flatMap(ReplicationConfig::scheduler).isEmpty()) {
+      cacheFiller.start(statementRuns);
+    }
   }
 
   /** Comes before the tables are closed, because the filler reads them. */
