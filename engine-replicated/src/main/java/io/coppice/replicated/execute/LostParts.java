@@ -181,7 +181,7 @@ final class LostParts {
                 throw waiting(
                     part, "replica " + peer.name() + " has it; start it, or SYSTEM DROP REPLICA");
               }
-              ops.add(peer.stillLacking(part));
+              ops.add(Op.checkAbsent(peer.paths().part(part)));
             });
   }
 

@@ -282,7 +282,7 @@ final class MergeExecutor {
         }
         List<Op> ops = new ArrayList<>(PartRegistry.creation(replica, result, header));
         if (first.isEmpty()) {
-          others.forEach(peer -> ops.add(peer.stillLacking(result)));
+          others.forEach(peer -> ops.add(Op.checkAbsent(peer.paths().part(result))));
         } else if (!header.sameColumns(first.get().header())
             || !header.sameData(first.get().header())) {
           replica.hit(Probe.RESULT_DIFFERED);

@@ -6,6 +6,7 @@ import io.coppice.base.duty.Turn;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.set.Part;
@@ -23,19 +24,20 @@ import java.util.stream.Stream;
 
 /**
  * How far a replica has seen its znodes advance. It tells when ZooKeeper has been set back to a
- * copy, which lacks acknowledged rows. The measure is the child version of the replica's {@code
- * parts} znode. Other Coppice replicas raise it only while this one has an {@code is_active} znode.
- * {@link #refresh} counts that in.
+ * copy, which lacks acknowledged rows. The measure is the data version of the replica's {@code
+ * parts} znode. {@link Tenure} raises it in each transaction that changes the replica's parts. No
+ * other replica sets that znode, and this one only after {@link #check}. So a copy that lacks such
+ * a transaction keeps a lower version, whatever the others do.
  *
  * <p>The file {@code zookeeper_watermark.txt} in the table's directory is written with each cleanup
  * and at the close, so an insert needs no further sync. After a crash the file may lag, and {@link
- * NewerParts} finds what came later.
+ * NewerParts} finds later parts unless ZooKeeper has given out their block numbers.
  *
  * <pre>
- * format version: 1
+ * format version: 2
  * replica: PATH        so that a copy of the directory can start another replica
  * created: MILLIS      when the parts znode was created, by ZooKeeper's clock
- * parts version: N     at most its child version
+ * parts version: N     at most its data version; in format 1, its child version
  * changed: MILLIS      when the replica last changed its children, by its own clock
  * </pre>
  *
@@ -45,10 +47,11 @@ public final class Watermark {
   /** The name of its file in the table's directory. */
   public static final String FILE = "zookeeper_watermark.txt";
 
+  private static final int FORMAT = 2;
   private static final int LIMIT_BYTES = 1 << 16;
   private static final Pattern TEXT =
       Pattern.compile(
-          "format version: 1\nreplica: (.*)\ncreated: (\\d{1,18})\nparts version: (-?\\d{1,18})\nchanged: (\\d{1,18})\n");
+          "format version: ([12])\nreplica: (.*)\ncreated: (\\d{1,18})\nparts version: (-?\\d{1,18})\nchanged: (\\d{1,18})\n");
 
   private final Replica replica;
   private final Turn writing;
@@ -57,9 +60,21 @@ public final class Watermark {
   /** What was seen when the last epoch began, or else what is stored. */
   private volatile Start start;
 
-  private record Mark(long createdMillis, long partsVersion, long changedMillis) {
+  private record Mark(int format, long createdMillis, long partsVersion, long changedMillis) {
+    Mark plus(long changeCount, long millis) {
+      return new Mark(
+          format, createdMillis, partsVersion + changeCount, Math.max(changedMillis, millis));
+    }
+
+    boolean isAheadOf(Znode parts) {
+      int version = format == 1 ? parts.childrenVersion() : parts.version();
+      return (int) (partsVersion - version) > 0; // versions wrap around
+    }
+
     String text(String replicaPath) {
-      return "format version: 1\nreplica: "
+      return "format version: "
+          + format
+          + "\nreplica: "
           + replicaPath
           + "\ncreated: "
           + createdMillis
@@ -91,10 +106,11 @@ public final class Watermark {
       if (lines.matches()) {
         return Optional.of(
                 new Mark(
-                    Long.parseLong(lines.group(2)),
+                    Integer.parseInt(lines.group(1)),
                     Long.parseLong(lines.group(3)),
-                    Long.parseLong(lines.group(4))))
-            .filter(mark -> lines.group(1).equals(replica.own().root()));
+                    Long.parseLong(lines.group(4)),
+                    Long.parseLong(lines.group(5))))
+            .filter(mark -> lines.group(2).equals(replica.own().root()));
       }
       replica.log(Level.WARNING, "%s is damaged or of a later release, and is ignored", FILE);
     } catch (IOException | EngineException e) {
@@ -106,7 +122,7 @@ public final class Watermark {
   /** The path of the replica that last had a table's directory; empty if no file tells it. */
   public static Optional<String> replicaOf(Disk directory) {
     try {
-      return Optional.of(lines(directory)).filter(Matcher::matches).map(lines -> lines.group(1));
+      return Optional.of(lines(directory)).filter(Matcher::matches).map(lines -> lines.group(2));
     } catch (IOException | EngineException e) {
       return Optional.empty();
     }
@@ -122,12 +138,7 @@ public final class Watermark {
         .flatMap(
             epoch ->
                 now.mark()
-                    .map(
-                        mark ->
-                            new Mark(
-                                mark.createdMillis(),
-                                mark.partsVersion() + epoch.partChangeCount(),
-                                Math.max(mark.changedMillis(), epoch.partChangeMillis()))))
+                    .map(mark -> mark.plus(epoch.partChangeCount(), epoch.partChangeMillis())))
         .or(now::mark);
   }
 
@@ -166,9 +177,7 @@ public final class Watermark {
     if (seen.isPresent() && seen.get().createdMillis() != parts.createdMillis()) {
       return seen.get().createdMillis() > parts.createdMillis(); // newer znodes count from 0 again
     }
-    // Versions wrap around.
-    return seen.filter(mark -> (int) (mark.partsVersion() - parts.childrenVersion()) > 0)
-            .isPresent()
+    return seen.filter(mark -> mark.isAheadOf(parts)).isPresent()
         || definitionVersion > nodes.get(2).get().version();
   }
 
@@ -203,29 +212,17 @@ public final class Watermark {
   /** Takes the znodes as they are, and follows the changes that an epoch makes to them. */
   public void begin(Tenure epoch) {
     Znode parts = epoch.require(Read.data(replica.own().parts()));
+    long version = parts.version();
+    if (parts.childrenZxid() > parts.modifiedZxid()) {
+      // ClickHouse or an earlier release may have run this replica. Their changes count as one.
+      epoch.commit(List.of(Op.set(replica.own().parts(), "")));
+      version++;
+    }
     long changedMillis = seen().map(Mark::changedMillis).orElse(0L);
     start =
         new Start(
-            Optional.of(new Mark(parts.createdMillis(), parts.childrenVersion(), changedMillis)),
+            Optional.of(new Mark(FORMAT, parts.createdMillis(), version, changedMillis)),
             Optional.of(epoch));
-  }
-
-  /** Adds what other replicas have raised the version by, if the file is out of date. 1 RTT. */
-  public void refresh(Tenure epoch) {
-    Start now = start;
-    if (isStored() || !now.epoch().equals(Optional.of(epoch))) {
-      return;
-    }
-    Mark mark = now.mark().orElseThrow();
-    Znode parts = epoch.require(Read.data(replica.own().parts()));
-    // Counted after the read, so that a commit under way is not taken for another replica's.
-    int raised =
-        (int) (parts.childrenVersion() - mark.partsVersion() - epoch.possiblePartChangeCount());
-    if (raised > 0 && parts.createdMillis() == mark.createdMillis()) {
-      Mark later =
-          new Mark(mark.createdMillis(), mark.partsVersion() + raised, mark.changedMillis());
-      start = new Start(Optional.of(later), now.epoch());
-    }
   }
 
   /**
@@ -233,14 +230,7 @@ public final class Watermark {
    * replicas advance the counters that have shown it. Returns the error to throw.
    */
   EngineException raise(Coordinator session) {
-    start =
-        new Start(
-            seen()
-                .map(
-                    mark ->
-                        new Mark(
-                            mark.createdMillis(), mark.partsVersion() + 1, mark.changedMillis())),
-            Optional.empty());
+    start = new Start(seen().map(mark -> mark.plus(1, 0)), Optional.empty());
     store();
     return older(session);
   }
@@ -255,8 +245,9 @@ public final class Watermark {
                     .map(
                         mark ->
                             new Mark(
+                                FORMAT,
                                 mark.createdMillis(),
-                                parts.childrenVersion(),
+                                parts.version(),
                                 mark.changedMillis())))
         .ifPresent(mark -> start = new Start(Optional.of(mark), Optional.empty()));
     store();

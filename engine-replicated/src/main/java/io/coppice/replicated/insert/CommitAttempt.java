@@ -237,7 +237,10 @@ final class CommitAttempt implements AutoCloseable {
     Tenure first = attempts.get(0).tenure;
     long sizeBytes =
         ops.stream().mapToLong(Op::sizeBytes).sum()
-            + attempts.stream().mapToLong(one -> one.tenure.fence().sizeBytes()).sum();
+            + attempts.stream()
+                .flatMap(one -> one.tenure.preamble(ops).stream())
+                .mapToLong(Op::sizeBytes)
+                .sum();
     if (sizeBytes > first.session().requestLimitBytes()) {
       throw first
           .replica()

@@ -151,14 +151,6 @@ public record Peer(
     return Op.check(paths.host(), hostVersion);
   }
 
-  /**
-   * What requires that it still lacks a part. A check of absence may raise the child version of its
-   * list of parts, by which an inactive replica knows that ZooKeeper was set back.
-   */
-  public Op stillLacking(PartName part) {
-    return active || server() ? Op.checkAbsent(paths.part(part)) : unchanged();
-  }
-
   /** Its queue. 2 RTT. */
   public List<QueueEntry> queue(Coordinator session) {
     return Znodes.data(session, paths.queue()).entrySet().stream()

@@ -60,7 +60,6 @@ public final class Tenure {
   private final TransactionGuards guards = new TransactionGuards(this);
   private final String partPrefix;
   private final AtomicLong partChanges = new AtomicLong();
-  private final AtomicLong possiblePartChanges = new AtomicLong();
   private volatile long partChangeMillis;
   private volatile Runnable commitListener = () -> {};
 
@@ -229,16 +228,17 @@ public final class Tenure {
 
   /** Transactions behind the fence; one that meets it counts as unanswered. 1 RTT. */
   public List<MultiResult> pipeline(List<List<Op>> transactions) {
-    transactions.forEach(this::noteSent);
-    List<MultiResult> results =
-        new ArrayList<>(
-            session.pipeline(
-                transactions.stream()
-                    .map(ops -> Stream.concat(Stream.of(fence), ops.stream()).toList())
-                    .toList()));
-    results.replaceAll(this::unfenced);
+    List<List<Op>> preambles = transactions.stream().map(this::preamble).toList();
+    List<List<Op>> sent = new ArrayList<>();
+    for (int i = 0; i < transactions.size(); i++) {
+      sent.add(Stream.concat(preambles.get(i).stream(), transactions.get(i).stream()).toList());
+    }
+    List<MultiResult> results = new ArrayList<>(session.pipeline(sent));
     for (int i = 0; i < results.size(); i++) {
-      noteResult(transactions.get(i), results.get(i));
+      results.set(i, without(preambles.get(i), results.get(i)));
+      if (results.get(i) instanceof Committed) {
+        noteCommit(transactions.get(i));
+      }
     }
     return results;
   }
@@ -249,8 +249,10 @@ public final class Tenure {
    */
   public static MultiResult jointly(List<Tenure> tenures, List<Op> ops) {
     List<Tenure> others = tenures.subList(1, tenures.size());
-    List<Op> fenced = Stream.concat(ops.stream(), others.stream().map(Tenure::fence)).toList();
-    others.forEach(tenure -> tenure.noteSent(ops));
+    List<Op> fenced =
+        Stream.concat(
+                ops.stream(), others.stream().flatMap(tenure -> tenure.preamble(ops).stream()))
+            .toList();
     MultiResult result = tenures.get(0).pipeline(List.of(fenced)).get(0);
     if (result instanceof Refused refused && refused.index() >= ops.size()) {
       result =
@@ -260,28 +262,29 @@ public final class Tenure {
     for (Tenure tenure : tenures) {
       if (result instanceof MultiResult.Unknown unknown) {
         tenure.end(unknown.why());
-      } else if (others.contains(tenure)) {
-        tenure.noteResult(ops, result);
+      } else if (result instanceof Committed && others.contains(tenure)) {
+        tenure.noteCommit(ops);
       }
     }
     return result;
   }
 
-  private void noteSent(List<Op> ops) {
-    possiblePartChanges.addAndGet(ops.stream().filter(this::changesPart).count());
+  /**
+   * The operations that it adds to a transaction. One is the fence. If the replica's parts change,
+   * another raises the data version of their parent znode, which is the replica's watermark.
+   */
+  public List<Op> preamble(List<Op> ops) {
+    return ops.stream().anyMatch(this::changesPart)
+        ? List.of(fence, Op.set(replica.own().parts(), ""))
+        : List.of(fence);
   }
 
-  private void noteResult(List<Op> ops, MultiResult result) {
-    long count = ops.stream().filter(this::changesPart).count();
-    if (result instanceof Refused) {
-      possiblePartChanges.addAndGet(-count);
-    } else if (result instanceof Committed) {
-      if (count > 0) {
-        partChangeMillis = replica.time().wallMillis();
-        partChanges.addAndGet(count);
-      }
-      commitListener.run();
+  private void noteCommit(List<Op> ops) {
+    if (ops.stream().anyMatch(this::changesPart)) {
+      partChangeMillis = replica.time().wallMillis();
+      partChanges.incrementAndGet();
     }
+    commitListener.run();
   }
 
   private boolean changesPart(Op op) {
@@ -290,12 +293,7 @@ public final class Tenure {
         && op.path().indexOf('/', partPrefix.length()) < 0;
   }
 
-  /** {@link #partChangeCount}, and the changes that have no answer yet. */
-  public long possiblePartChangeCount() {
-    return possiblePartChanges.get();
-  }
-
-  /** How many znodes of the replica's parts it is known to have created or deleted. */
+  /** How many of its transactions are known to have changed the replica's parts. */
   public long partChangeCount() {
     return partChanges.get();
   }
@@ -305,17 +303,17 @@ public final class Tenure {
     return partChangeMillis;
   }
 
-  private MultiResult unfenced(MultiResult result) {
+  private MultiResult without(List<Op> preamble, MultiResult result) {
     if (result instanceof Committed committed) {
-      return new Committed(committed.paths().subList(1, committed.paths().size()));
+      return new Committed(committed.paths().subList(preamble.size(), committed.paths().size()));
     }
-    if (result instanceof Refused refused && refused.index() > 0) {
-      return new Refused(refused.index() - 1, refused.reason());
+    if (result instanceof Refused refused && refused.index() >= preamble.size()) {
+      return new Refused(refused.index() - preamble.size(), refused.reason());
     }
     String why =
         result instanceof MultiResult.Unknown unknown
             ? unknown.why()
-            : "somebody else has changed " + fence.path();
+            : "somebody else has changed " + preamble.get(((Refused) result).index()).path();
     end(why);
     return new MultiResult.Unknown(why);
   }

@@ -253,11 +253,7 @@ final class ReplicaRestarter implements Tenures {
       Optional<Duty> collecting = sharedCleanup.map(cleanup -> cleanup.duty(tenure));
       BooleanSupplier periodic =
           () -> {
-            try {
-              watermark.refresh(tenure);
-            } finally {
-              watermark.store();
-            }
+            watermark.store();
             positions.refresh();
             collecting.ifPresent(Duty::wake);
             return collecting.isPresent() || !watermark.isStored() || positions.needsRefresh();

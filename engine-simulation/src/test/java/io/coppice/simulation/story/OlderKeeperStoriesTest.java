@@ -3,6 +3,8 @@ package io.coppice.simulation.story;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
@@ -14,8 +16,13 @@ import io.coppice.coordination.Znode;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.fixtures.Sweep;
+import io.coppice.replicated.health.Watermark;
+import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -169,7 +176,7 @@ class OlderKeeperStoriesTest extends TwoReplicas {
     assertThat(detached(a)).isNotEmpty();
   }
 
-  /** The replica b commits each result first, which raises the version of the parts of a. */
+  /** The replica b commits each result first, which raises the child version of the parts of a. */
   private void mergeFirstOnB() {
     for (int i = 0; i < 3; i++) {
       a.sql("SYSTEM STOP MERGES");
@@ -245,6 +252,104 @@ class OlderKeeperStoriesTest extends TwoReplicas {
     armed.set(true);
     refused(ErrorCode.BAD_ARGUMENTS, () -> a.sql(RESTORE));
     endsWith(1);
+  }
+
+  @Test
+  void mergesSinceTheLastCleanupHideNoSetBack() {
+    create();
+    insert(b, 1);
+    mergeFirstOnB();
+    reuseANumber(0);
+    startsReadOnlyWithItsRow();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void laterMergesOfAnotherReplicaHideNoSetBack(boolean staleActive) {
+    create();
+    insert(b, 1);
+    world.settle();
+    reuseANumber(0);
+    seconds(60);
+    String active = "/t/replicas/a/is_active";
+    assertThat(world.keeper().get(active)).isEmpty();
+    if (staleActive) {
+      world.keeper().apply(Op.create(active, "")); // the copy's session has not expired yet
+    }
+    b.sql("SYSTEM START MERGES");
+    b.sql("OPTIMIZE TABLE t FINAL");
+    world.keeper().apply(Op.delete(active));
+    startsReadOnlyWithItsRow();
+  }
+
+  /** Release 0.4 has left the data version alone, and stored the child version. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCopyFromBeforeAnUpgradeIsNoticed(boolean ranSinceUpgrade) throws IOException {
+    String parts = "/t/replicas/a/parts";
+    AtomicBoolean upgraded = new AtomicBoolean();
+    newWorld(
+        world.random().nextLong(),
+        session ->
+            upgraded.get() ? session : PlantedFaults.ignoring("SET " + parts).apply(session));
+    create("max_replicated_merges_in_queue = 0");
+    insert(b, 1);
+    world.settle();
+    ZnodeTree copy = world.keeper().copy();
+    b.stop();
+    insert(a, 2);
+    Disk directory = a.table("t").directory();
+    a.stop();
+    Znode node = world.keeper().get(parts).orElseThrow();
+    assertThat(node.version()).isZero();
+    AtomicFile.write(
+        directory,
+        Watermark.FILE,
+        "format version: 1\nreplica: /t/replicas/a\ncreated: %s\nparts version: %s\nchanged: 0\n"
+            .formatted(node.createdMillis(), node.childrenVersion())
+            .getBytes(StandardCharsets.UTF_8));
+    upgraded.set(true);
+    if (ranSinceUpgrade) {
+      a.start();
+      seconds(10);
+      assertThat(replica(a).readOnly()).isFalse();
+      a.stop();
+    }
+    world.restoreZnodes(copy);
+    b.start();
+    insert(b, 3);
+    startsReadOnlyWithItsRow();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"t", "u"})
+  void eachTableOfATransactionNoticesTheCopy(String name) {
+    create();
+    world.everywhere(table("u"));
+    world.settle();
+    ZnodeTree copy = world.keeper().copy();
+    b.stop();
+    try (SimClient client = a.connect()) {
+      Stream.of(
+              "BEGIN TRANSACTION",
+              "INSERT INTO t VALUES (0, 1, 0)",
+              "INSERT INTO u VALUES (0, 1, 0)",
+              "COMMIT")
+          .forEach(client::sql);
+    }
+    a.stop();
+    a.start();
+    seconds(10);
+    assertThat(a.table(name).replica().orElseThrow().readOnly()).isFalse();
+    a.stop();
+    world.restoreZnodes(copy);
+    b.start();
+    b.sql("INSERT INTO %s VALUES (0, 2, 0)".formatted(name));
+    b.sql("OPTIMIZE TABLE %s FINAL".formatted(name));
+    a.start();
+    seconds(60);
+    assertThat(a.table(name).replica().orElseThrow().readOnly()).isTrue();
+    assertThat(a.sql("SELECT name FROM system.detached_parts")).isEmpty();
   }
 
   private static void attempt(SimReplica replica) {
@@ -345,46 +450,92 @@ class OlderKeeperStoriesTest extends TwoReplicas {
     }
   }
 
-  /** The planted fault: every znode seems to have the latest version and all numbers used. */
-  private static final class AlwaysNewer extends ForwardingCoordinator {
-    private final SimWorld world;
+  /** Only a has the last row. After the set-back, b reuses its number and goes on for a while. */
+  private void goOnWithoutA(long seed, UnaryOperator<Coordinator> sessions) {
+    newWorld(seed, sessions);
+    SplittableRandom random = world.random();
+    AtomicInteger next = new AtomicInteger(10);
+    create("old_parts_lifetime = " + random.nextInt(2) * 100);
+    world.settle();
+    for (int left = random.nextInt(4); left > 0; left--) {
+      change(random, next);
+    }
+    String insert = "INSERT INTO t (p, x, v) VALUES (0, %d, 0)";
+    b.sql(insert.formatted(1));
+    mergeFirstOnB();
+    ZnodeTree copy = world.keeper().copy();
+    b.stop();
+    a.sql(insert.formatted(2));
+    List<Integer> before = rows(a);
+    if (random.nextBoolean()) {
+      a.stop();
+    } else {
+      seconds(60);
+      a.crash();
+    }
+    world.restoreZnodes(copy);
+    b.start();
+    b.sql(insert.formatted(3));
+    for (int left = random.nextInt(4); left > 0; left--) {
+      b.sql(
+          SeededRuns.any(
+              world,
+              List.of(
+                  "OPTIMIZE TABLE t FINAL",
+                  "ALTER TABLE t UPDATE v = v + 1 WHERE 1",
+                  insert.formatted(next.incrementAndGet()))));
+      seconds(random.nextInt(3) * 20L);
+    }
+    a.start();
+    seconds(60);
+    assertThat(rows(a)).as("seed %d: rows of a", seed).isEqualTo(before);
+    assertThat(replica(a).readOnly()).as("seed %d: a is read-only", seed).isTrue();
+  }
 
-    AlwaysNewer(Coordinator session, SimWorld world) {
+  @Tag("sweep")
+  @Test
+  void noRowIsLostWhateverAnotherReplicaDoesWithTheCopy() {
+    for (int i = 0; i < Seeds.count(Sweep.size(3, 20)); i++) {
+      goOnWithoutA(Seeds.seed() + i, session -> session);
+    }
+  }
+
+  /** The planted fault: the measure is the child version, which other replicas raise too. */
+  private static final class SharedCounter extends ForwardingCoordinator {
+    SharedCounter(Coordinator session) {
       super(session);
-      this.world = world;
     }
 
     @Override
     public List<Optional<Znode>> read(List<Read> reads) {
-      int version = (int) (world.time().monotonicNanos() / 1_000_000);
-      return session.read(reads).stream()
-          .map(
-              found ->
-                  found.map(
-                      node ->
-                          new Znode(
-                              node.data(),
-                              node.children(),
-                              node.version(),
-                              version,
-                              node.childCount(),
-                              node.createdZxid(),
-                              node.modifiedZxid(),
-                              node.childrenZxid(),
-                              node.createdMillis(),
-                              node.modifiedMillis(),
-                              node.ephemeralOwner())))
-          .toList();
+      List<Optional<Znode>> nodes = new ArrayList<>(session.read(reads));
+      int index = reads.indexOf(Read.data("/t/replicas/a/parts"));
+      if (index >= 0) {
+        nodes.set(index, nodes.get(index).map(SharedCounter::withChildVersion));
+      }
+      return nodes;
+    }
+
+    private static Znode withChildVersion(Znode node) {
+      return new Znode(
+          node.data(),
+          node.children(),
+          node.childrenVersion(),
+          node.childrenVersion(),
+          node.childCount(),
+          node.createdZxid(),
+          node.modifiedZxid(),
+          node.childrenZxid(),
+          node.createdMillis(),
+          node.modifiedMillis(),
+          node.ephemeralOwner());
     }
   }
 
   @Test
   void theChecksCatchAReplicaThatOverlooksTheOlderZnodes() {
-    newWorld(world.random().nextLong(), session -> new AlwaysNewer(session, world));
-    world.everywhere("SYSTEM STOP MERGES");
-    outdate(Machines.RUN);
-    assertThatThrownBy(() -> requireReadOnlyWith(List.of(1, 2, 3), a, b))
+    assertThatThrownBy(() -> goOnWithoutA(0, SharedCounter::new))
         .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("rows of");
+        .hasMessageContaining("rows of a");
   }
 }

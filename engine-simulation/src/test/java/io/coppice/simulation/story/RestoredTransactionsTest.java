@@ -559,7 +559,6 @@ class RestoredTransactionsTest extends TwoTables {
     ZnodeTree copy = world.keeper().copy();
     b.sql("SYSTEM START FETCHES u");
     world.settle();
-    seconds(60); // a later cleanup on a would see the mutations of b in its watermark
     a.sql("SYSTEM STOP PULLING REPLICATION LOG");
     Stream.of(laterOnB).forEach(b::sql);
     seconds(120);
