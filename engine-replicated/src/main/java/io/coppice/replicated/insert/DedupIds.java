@@ -1,10 +1,13 @@
 package io.coppice.replicated.insert;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.Replica;
@@ -200,6 +203,17 @@ public final class DedupIds {
 
   /** The same for ranges. It is empty, and forgets nothing, if several have too many ids. */
   public static Optional<List<Op>> forgetting(Tenure tenure, List<PartName> ranges) {
+    return forgetting(tenure, ranges, true);
+  }
+
+  /**
+   * The same for ranges that may have rows.
+   *
+   * @param forced whether ids may be forgotten before their rows go
+   * @throws EngineException LIMIT_EXCEEDED if that is needed, and not forced
+   */
+  public static Optional<List<Op>> forgetting(
+      Tenure tenure, List<PartName> ranges, boolean forced) {
     List<MovedParts.Origin> origins = origins(tenure, ranges);
     Found found = findDropped(tenure.session(), origins);
     if (tenure.pieces(found.changes()).size() <= 1) {
@@ -210,6 +224,9 @@ public final class DedupIds {
     }
     if (!found.versions().keySet().stream()
         .allMatch(table -> DroppedIds.isKnownToAll(tenure.session(), table))) {
+      if (!forced) {
+        throw tooMany(tenure, ranges.get(0), found);
+      }
       return Optional.of(commitAllButNewest(tenure, found));
     }
     List<Op> notes = new ArrayList<>();
@@ -220,10 +237,44 @@ public final class DedupIds {
     return Optional.of(found.guarded(notes, 0));
   }
 
+  /** Refuses a drop of several partitions before its first commit, if a later one would be. */
+  public static void requireForgettable(Tenure tenure, List<String> partitions) {
+    if (!DroppedIds.isKnownToAll(tenure.session(), tenure.paths())) {
+      requireEachFits(
+          tenure,
+          partitions.stream()
+              .map(id -> new PartName(id, 0, Long.MAX_VALUE, PartName.MAX_LEVEL))
+              .toList());
+    }
+  }
+
+  private static void requireEachFits(Tenure tenure, List<PartName> ranges) {
+    Found found = findDropped(tenure.session(), origins(tenure, ranges));
+    if (tenure.pieces(found.changes()).size() <= 1) {
+      return;
+    }
+    if (ranges.size() == 1) {
+      throw tooMany(tenure, ranges.get(0), found);
+    }
+    requireEachFits(tenure, ranges.subList(0, ranges.size() / 2));
+    requireEachFits(tenure, ranges.subList(ranges.size() / 2, ranges.size()));
+  }
+
+  private static EngineException tooMany(Tenure tenure, PartName range, Found found) {
+    return tenure
+        .replica()
+        .error(
+            ErrorCode.LIMIT_EXCEEDED,
+            "can't remove rows of partition %s: their %d deduplication ids do not fit into one ZooKeeper transaction, which a replica of ClickHouse or an earlier release needs. Wait until they leave the deduplication window, or set %s = 1. If the statement then fails, repeat it before inserts are retried, or their rows count twice",
+            range.partition(),
+            found.changes().size(),
+            ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
+  }
+
   /**
-   * The same for a part that no statement has dropped. {@link ClaimZnodes} stay: they name block 0,
-   * but guard the rows of other parts too. Where the ids are too many for one request, the oldest
-   * are forgotten here and now.
+   * As {@link #forgetting}, for a part that no statement has dropped. {@link ClaimZnodes} stay:
+   * they name block 0, but guard the rows of other parts too. Where the ids are too many for one
+   * request, the oldest are forgotten here and now.
    */
   public static List<Op> forgettingAbandoned(Tenure tenure, PartName part) {
     return commitAllButNewest(tenure, findIds(tenure.session(), origins(tenure, List.of(part))));

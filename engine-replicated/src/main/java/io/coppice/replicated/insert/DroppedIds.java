@@ -35,11 +35,10 @@ public final class DroppedIds {
 
   private DroppedIds() {}
 
-  /** Whether all replicas look for the znode, as the releases with transactions do. 2 RTT. */
+  /** Whether all replicas look for the znode. 2 RTT. */
   static boolean isKnownToAll(Coordinator session, TablePaths table) {
     return Peer.all(session, table).stream()
-        .allMatch(
-            peer -> peer.loader() || peer.mark().filter(ReplicaMark::transactions).isPresent());
+        .allMatch(peer -> peer.loader() || peer.mark().filter(ReplicaMark::droppedIds).isPresent());
   }
 
   /** The operation that drops a table's ids of some parts. It must be {@link DedupIds#guarded}. */

@@ -62,6 +62,7 @@ public final class Partitions {
   private final Tenures tenures;
   private final Replica replica;
   private final TablePaths paths;
+  private final boolean forced;
 
   /** Copies the active parts in a range of another table into this one's directory. */
   public interface Copying {
@@ -70,9 +71,21 @@ public final class Partitions {
   }
 
   public Partitions(Tenures tenures) {
+    this(tenures, false);
+  }
+
+  private Partitions(Tenures tenures, boolean forced) {
+    this.forced = forced;
     this.tenures = tenures;
     this.replica = tenures.replica();
     this.paths = replica.paths();
+  }
+
+  /**
+   * Says whether a large drop may forget ids before its commit; see {@link DedupIds#forgetting}.
+   */
+  public Partitions withForced(boolean other) {
+    return new Partitions(tenures, other);
   }
 
   /** The ids of all that ever had a part. */
@@ -108,7 +121,12 @@ public final class Partitions {
     List<String> chosen = partitions.stream().filter(known::contains).distinct().toList();
     int maxStep = tenures.during(this::rangesAtOnce);
     int step = maxStep;
+    boolean checked = forced || !dropping;
     for (int from = 0; from < chosen.size(); ) {
+      if (!checked && step < chosen.size()) {
+        requireForgettable(chosen);
+        checked = true;
+      }
       List<String> batch = chosen.subList(from, Math.min(chosen.size(), from + step));
       Optional<List<Waiting.Logged>> logged =
           tenures.once(
@@ -124,6 +142,14 @@ public final class Partitions {
       }
     }
     new Waiting(tenures, awaited).forEntries(entries);
+  }
+
+  private void requireForgettable(List<String> partitions) {
+    tenures.during(
+        tenure -> {
+          DedupIds.requireForgettable(tenure, partitions);
+          return tenure;
+        });
   }
 
   /** Ids take up to half of a request. The range of a shared table lists all its parts. */
@@ -153,7 +179,7 @@ public final class Partitions {
     try (BlockLocks locks = new BlockLocks(tenure)) {
       List<PartName> ranges = below(tenure, locks, partitions);
       if (dropping) {
-        Optional<List<Op>> ids = DedupIds.forgetting(tenure, ranges);
+        Optional<List<Op>> ids = DedupIds.forgetting(tenure, ranges, forced);
         if (ids.isEmpty()) {
           return Optional.of(List.of());
         }
@@ -208,7 +234,8 @@ public final class Partitions {
   }
 
   private List<Op> forgetting(Tenure tenure, PartName range) {
-    return forgetting(tenure, List.of(range), DedupIds.forgetting(tenure, range));
+    List<PartName> ranges = List.of(range);
+    return forgetting(tenure, ranges, DedupIds.forgetting(tenure, ranges, forced).orElseThrow());
   }
 
   /** What goes with ranges: the ids of their rows, their quorums, and plans that are being made. */
@@ -576,8 +603,7 @@ public final class Partitions {
             if (session.children(paths.blockNumbers(partition)).size() > 1) {
               throw unforgettable(partition, "a block number is in use");
             }
-            List<Op> ops =
-                forgetting(tenure, new PartName(partition, 0, lock.number(), PartName.MAX_LEVEL));
+            List<Op> ops = new ArrayList<>();
             ops.add(
                 Op.check(
                     paths.mutations(), tenure.require(Read.data(paths.mutations())).version()));
@@ -598,6 +624,9 @@ public final class Partitions {
               throw unforgettable(
                   partition, "it has detached parts, or objects that are not deleted yet");
             }
+            // Only now is it known that the ids guard no rows.
+            PartName range = new PartName(partition, 0, lock.number(), PartName.MAX_LEVEL);
+            ops.addAll(forgetting(tenure, List.of(range), DedupIds.forgetting(tenure, range)));
             mutations.forEach(name -> ops.add(Op.delete(paths.mutations() + "/" + name)));
             session.children(paths.quorumFailed()).stream()
                 .filter(part -> part.startsWith(partition + "_"))

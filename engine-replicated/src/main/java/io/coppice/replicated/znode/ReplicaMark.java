@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
  * producers: by source                 missing in release ba281d02
  * inserts: by identity                 missing up to release c3a5bef4
  * transactions: whole                  missing up to release c3a5bef4
+ * dropped ids: noted                   missing up to commit 55c963616
  * views: fed                           only if the table feeds materialized views
  * </pre>
  *
@@ -27,6 +28,7 @@ import java.util.regex.Pattern;
  * @param knowsSources whether it keeps the marks of producers by their source tables
  * @param identities whether it knows an insert by what the client has sent
  * @param transactions whether it shows all of a transaction or none
+ * @param droppedIds whether it looks for the note of deduplication ids that a large drop leaves
  */
 public record ReplicaMark(
     int hostVersion,
@@ -34,7 +36,9 @@ public record ReplicaMark(
     boolean partitionIds,
     boolean knowsSources,
     boolean identities,
-    boolean transactions) {
+    boolean transactions,
+    boolean droppedIds) {
+  private static final String DROPPED_IDS = "dropped ids: noted\n";
   private static final String TRANSACTIONS = "transactions: whole\n";
   private static final String IDENTITIES = "inserts: by identity\n";
   private static final String KNOWS_SOURCES = "producers: by source\n";
@@ -45,7 +49,18 @@ public record ReplicaMark(
 
   /** The mark of a replica of this release. */
   public ReplicaMark(int hostVersion, boolean loader) {
-    this(hostVersion, loader, true, true, true, true);
+    this(hostVersion, loader, true, true, true, true, true);
+  }
+
+  /** The mark of a release that trusts the ids which a large drop leaves. */
+  public ReplicaMark(
+      int hostVersion,
+      boolean loader,
+      boolean partitionIds,
+      boolean knowsSources,
+      boolean identities,
+      boolean transactions) {
+    this(hostVersion, loader, partitionIds, knowsSources, identities, transactions, false);
   }
 
   /** The mark of a release without replicated transactions. */
@@ -75,7 +90,8 @@ public record ReplicaMark(
                     text.contains("\n" + PARTITION_IDS),
                     text.contains("\n" + KNOWS_SOURCES),
                     text.contains("\n" + IDENTITIES),
-                    text.contains("\n" + TRANSACTIONS)));
+                    text.contains("\n" + TRANSACTIONS),
+                    text.contains("\n" + DROPPED_IDS)));
   }
 
   /** The text of a mark for another version of the host. It keeps the lines of later releases. */
@@ -93,6 +109,7 @@ public record ReplicaMark(
         + (partitionIds ? PARTITION_IDS : "")
         + (knowsSources ? KNOWS_SOURCES : "")
         + (identities ? IDENTITIES : "")
-        + (transactions ? TRANSACTIONS : "");
+        + (transactions ? TRANSACTIONS : "")
+        + (droppedIds ? DROPPED_IDS : "");
   }
 }

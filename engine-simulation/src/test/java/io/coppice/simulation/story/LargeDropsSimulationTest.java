@@ -90,7 +90,11 @@ class LargeDropsSimulationTest {
       case 2 -> a.ensemble().failNext(Fault.LOSE_REQUEST, TwoReplicas.COMMIT);
       default -> world.setWeather(new Weather(0.3, 0.05, 0.02, 0.2));
     }
-    SeededRuns.succeeds(a, SeededRuns.any(world, DROPS) + " SETTINGS alter_sync = 0");
+    SeededRuns.succeeds(
+        a,
+        SeededRuns.any(world, DROPS)
+            + " SETTINGS alter_sync = 0, coppice_allow_row_loss = "
+            + !upgraded);
     a.crash();
     world.setWeather(Weather.CALM);
     world.run(Duration.ofMinutes(1));

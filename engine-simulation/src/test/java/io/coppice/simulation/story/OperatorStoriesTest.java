@@ -195,6 +195,50 @@ class OperatorStoriesTest extends TwoReplicas {
     a.ensemble().setRequestLimitBytes(6000);
   }
 
+  /** The replica b is of the last release that trusts the ids which a large drop leaves. */
+  private void downgradeB() {
+    String mark = "/t/replicas/b/coppice";
+    String text = world.keeper().get(mark).orElseThrow().text();
+    world.keeper().apply(Op.set(mark, text.replace("dropped ids: noted\n", "")));
+  }
+
+  /** Regression: if it failed after its first deletions, a retried insert counted twice. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "TRUNCATE TABLE t",
+        "ALTER TABLE t DROP PARTITION 1",
+        "ALTER TABLE t DETACH PARTITION 1",
+        "ALTER TABLE t DROP PART '%s'",
+        "ALTER TABLE t REPLACE PARTITION 1 FROM u",
+        "ALTER TABLE t MOVE PARTITION 1 TO TABLE u"
+      })
+  void aLargeDropBesideAnEarlierReleaseMustBeForced(String statement) {
+    create();
+    world.everywhere(table("u"));
+    a.sql("INSERT INTO u VALUES (1, -2, 0)");
+    insert(a, -1);
+    String blocks = FIFTY_BLOCKS.replace("SELECT 0", "SELECT 1");
+    a.sql(blocks);
+    world.settle();
+    a.sql("OPTIMIZE TABLE t FINAL");
+    world.settle();
+    downgradeB();
+    a.ensemble().setRequestLimitBytes(6000);
+    String drop = statement.replace("%s", a.parts("t").get(1));
+    assertThat(refused(ErrorCode.LIMIT_EXCEEDED, () -> a.sql(drop)))
+        .contains("coppice_allow_row_loss = 1");
+    refused(ErrorCode.CANNOT_FORGET_PARTITION, () -> a.sql("ALTER TABLE t FORGET PARTITION 1"));
+    b.sql(blocks);
+    seconds(10);
+    assertThat(rows(b)).hasSize(51);
+
+    a.sql(drop + " SETTINGS coppice_allow_row_loss = 1, alter_sync = 2");
+    assertThat(b.sql("SELECT count() FROM t WHERE x >= 0")).containsExactly("0");
+    b.sql(blocks);
+    assertThat(b.sql("SELECT count() FROM t WHERE x >= 0")).containsExactly("50");
+  }
+
   /** Regression: the ids that did not fit were deleted before the commit. */
   @ParameterizedTest
   @ValueSource(

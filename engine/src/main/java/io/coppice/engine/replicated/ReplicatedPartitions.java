@@ -87,7 +87,7 @@ public final class ReplicatedPartitions {
   }
 
   /** DROP and DETACH of a part, a partition or all. */
-  void drop(PartitionId partition, boolean detach, Awaited awaited) {
+  void drop(PartitionId partition, boolean detach, boolean forced, Awaited awaited) {
     if (detach) {
       requireMutated(partition, awaited);
       Predicate<PartName> meant =
@@ -99,9 +99,10 @@ public final class ReplicatedPartitions {
     if (partition instanceof PartitionId.Part named) {
       protocol
           .partitions()
+          .withForced(forced)
           .dropPart(PartitionCommands.partName(table, named.name()), detach, awaited);
     } else {
-      protocol.partitions().drop(ids(partition), detach, awaited);
+      protocol.partitions().withForced(forced).drop(ids(partition), detach, awaited);
     }
   }
 
@@ -343,7 +344,8 @@ public final class ReplicatedPartitions {
   }
 
   /** REPLACE and ATTACH PARTITION FROM. */
-  void copy(TableState from, Alter.ReplacePartition command, Awaited awaited) throws IOException {
+  void copy(TableState from, Alter.ReplacePartition command, boolean forced, Awaited awaited)
+      throws IOException {
 
     for (String partition :
         PartitionCommands.source(from, table, command).stream()
@@ -351,17 +353,21 @@ public final class ReplicatedPartitions {
             .distinct()
             .toList()) {
       try (Copies copies = new Copies(from)) {
-        protocol.partitions().copy(partition, from.name(), copies, command.replace(), awaited);
+        protocol
+            .partitions()
+            .withForced(forced)
+            .copy(partition, from.name(), copies, command.replace(), awaited);
       }
     }
   }
 
   /** MOVE PARTITION TO TABLE. */
-  void move(PartitionId partition, ReplicatedPartitions to, Awaited awaited) throws IOException {
+  void move(PartitionId partition, ReplicatedPartitions to, boolean forced, Awaited awaited)
+      throws IOException {
     String id = id(partition);
     requireMutated(partition, awaited);
     try (Copies copies = to.new Copies(table)) {
-      protocol.partitions().move(id, to.protocol.partitions(), copies, awaited);
+      protocol.partitions().withForced(forced).move(id, to.protocol.partitions(), copies, awaited);
     }
   }
 

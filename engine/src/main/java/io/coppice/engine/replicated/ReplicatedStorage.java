@@ -950,10 +950,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     if (!(command instanceof Alter.FetchPartition || command instanceof Alter.ForgetPartition)) {
       flushOtherReplicas(settings);
     }
+    boolean forced = ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(settings);
     if (command instanceof Alter.DropPartition drop) {
-      partitions.drop(drop.partition(), false, awaited);
+      partitions.drop(drop.partition(), false, forced, awaited);
     } else if (command instanceof Alter.DetachPartition detach) {
-      partitions.drop(detach.partition(), true, awaited);
+      partitions.drop(detach.partition(), true, forced, awaited);
     } else if (command instanceof Alter.AttachPartition attach) {
       partitions.attach(() -> partitionCommands.attachable(table, attach.partition()), settings);
     } else if (command instanceof Alter.ReplacePartition replace) {
@@ -964,13 +965,13 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
               () -> {
                 from.awaitMutated(replace.partition(), settings);
                 AddedChecks.checkCopy(from.state(), table, settings);
-                partitions.copy(from.state(), replace, awaited);
+                partitions.copy(from.state(), replace, forced, awaited);
               });
     } else if (command instanceof Alter.MovePartitionToTable move) {
       ReplicatedStorage to = moveTarget(move, ReplicatedStorage.class);
       if (to != this) {
         AddedChecks.checkCopy(table, to.table, settings);
-        to.table.using(() -> partitions.move(move.partition(), to.partitions, awaited));
+        to.table.using(() -> partitions.move(move.partition(), to.partitions, forced, awaited));
       }
     } else if (command instanceof Alter.FetchPartition fetch) {
       partitions.fetch(fetch);
