@@ -2,6 +2,7 @@ package io.coppice.distributed.ddl;
 
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.DeleteRows;
@@ -16,13 +17,17 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The settings that let a host lose rows or values. Each host refuses a loss by itself, so an entry
- * must carry them. ClickHouse fails an entry with a setting that it does not know, so each travels
- * as a comment before the query, with the text {@code coppice_v1 NAME}. Stateless.
+ * The settings that let a host lose rows or values, and {@code standard_sql}, which makes it
+ * stricter. Each host refuses a loss by itself, so an entry must carry them. ClickHouse fails an
+ * entry with a setting that it does not know, so each travels as a comment before the query, with
+ * the text {@code coppice_v1 NAME}. Stateless.
  */
 public final class LossPermissions {
   private static final List<SettingKey<Boolean>> KEYS =
-      List.of(ChangeKeys.COPPICE_ALLOW_ROW_LOSS, ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
+      List.of(
+          ChangeKeys.COPPICE_ALLOW_ROW_LOSS,
+          ChangeKeys.COPPICE_ALLOW_VALUE_LOSS,
+          QueryKeys.STANDARD_SQL);
 
   private LossPermissions() {}
 

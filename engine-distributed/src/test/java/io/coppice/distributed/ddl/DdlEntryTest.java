@@ -46,6 +46,16 @@ class DdlEntryTest {
         .containsOnlyKeys("alter_sync");
   }
 
+  /** Regression: ClickHouse fails an entry with this setting. */
+  @Test
+  void standardSqlTravelsAsAComment() {
+    String text = NEWEST.replace("query: ", "query: /* coppice_v1 standard_sql */ ");
+    DdlEntry entry = DdlEntry.parse(ByteText.bytes(text));
+    assertThat(entry.settings()).containsEntry("standard_sql", Literal.IntegerLiteral.of(1));
+    assertThat(ByteText.of(entry.bytes())).isEqualTo(text);
+    assertThat(DdlEntry.forwarded(Map.of("standard_sql", Literal.IntegerLiteral.of(0)))).isEmpty();
+  }
+
   @Test
   void theBasisOfATranslationTravelsAsAComment() {
     String text = NEWEST.replace("query: ", "query: /* coppice_v1 basis r 1f */ ");

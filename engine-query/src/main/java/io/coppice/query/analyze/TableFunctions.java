@@ -1,5 +1,6 @@
 package io.coppice.query.analyze;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -331,6 +332,7 @@ public final class TableFunctions {
       columns(((Literal.StringLiteral) first.bare()).value());
       return true;
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return false; // a text among the rows
     }
   }

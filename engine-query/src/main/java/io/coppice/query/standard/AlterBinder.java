@@ -4,6 +4,8 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.table.AddedChecks;
+import io.coppice.engine.table.FormerNames;
+import io.coppice.engine.table.TranslationBasis;
 import io.coppice.engine.table.UnstoredColumns;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -20,7 +22,6 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
-import io.coppice.language.text.Identifiers;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.table.ColumnDefinition;
@@ -35,7 +36,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Binds ALTER TABLE. It refuses what would change or fail to check the rows that exist. */
@@ -100,8 +100,43 @@ final class AlterBinder {
                     alter.table(),
                     alter.commands().stream().flatMap(one -> commands(one).stream()).toList(),
                     alter.settings()));
-    new UncheckedCommands(binding.context(), retyped, bound.commands()).check();
+    FormerNames former = new FormerNames(table.create(), bound.commands());
+    requireSameMeaning(former);
+    List<Alter.Command> commands = former.applied();
+    for (Alter.Command command : commands) {
+      if (command instanceof Alter.RemoveProperty) {
+        UnstoredColumns.redefined(command)
+            .ifPresent(name -> requireStored(name, DefaultKind.DEFAULT));
+      }
+    }
+    new UncheckedCommands(binding.context(), retyped, commands).check();
     return bound;
+  }
+
+  /** An expression was translated, and a CHECK tried, for the column that had a name before. */
+  private void requireSameMeaning(FormerNames former) {
+    if (ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(binding.context().settings())) {
+      return;
+    }
+    Map<String, DataType> types = table.types();
+    boolean checks = former.commands().stream().anyMatch(Alter.AddConstraint.class::isInstance);
+    for (int i = 0; i < former.commands().size(); i++) {
+      Map<String, String> names = former.at(i);
+      for (Expression one : TranslationBasis.translated(former.commands().get(i))) {
+        for (Identifier used : ExpressionRewriter.freeNames(one)) {
+          String name = used.name();
+          if (names.containsKey(name)
+              && types.containsKey(name)
+              && (checks || !types.get(name).equals(types.get(names.get(name))))) {
+            throw EngineException.of(
+                ErrorCode.NOT_IMPLEMENTED,
+                "with standard_sql, an ALTER cannot compute with %s after it gives this name to another column; use two statements, or set %s = 1",
+                name,
+                ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
+          }
+        }
+      }
+    }
   }
 
   /** Each command is bound to the columns that the table has before the statement. */
@@ -165,11 +200,8 @@ final class AlterBinder {
       return new Alter.CommentColumn(
           table.spelled(comment.column()), comment.ifExists(), comment.comment());
     } else if (command instanceof Alter.RemoveProperty remove) {
-      String column = table.spelled(remove.column());
-      if (UnstoredColumns.redefined(remove).isPresent()) {
-        requireStored(column);
-      }
-      return new Alter.RemoveProperty(column, remove.ifExists(), remove.property());
+      return new Alter.RemoveProperty(
+          table.spelled(remove.column()), remove.ifExists(), remove.property());
     }
     return command;
   }
@@ -290,7 +322,7 @@ final class AlterBinder {
     }
     if (written.defaults().isPresent()
         && (written.kind() != DefaultKind.ALIAS || table.column(written.name()).stored())) {
-      requireStored(written.name());
+      requireStored(written.name(), written.kind());
     }
     List<Alter.Command> commands = new ArrayList<>();
     if (written.type().isPresent()) {
@@ -326,9 +358,6 @@ final class AlterBinder {
   }
 
   private void requireNoView(String column) {
-    Pattern word =
-        Pattern.compile(
-            "(?<!\\w)" + Pattern.quote(Identifiers.backQuoteIfNeeded(column)) + "(?!\\w)");
     CatalogVersion catalog = binding.context().engine().snapshots().catalog();
     if (catalog
         .names()
@@ -338,7 +367,7 @@ final class AlterBinder {
                 view.to().equals(Optional.of(table.name()))
                     || QueryTables.of(view.body()).all().contains(table.name()))
         .map(CreateTable.Source.View::body)
-        .anyMatch(query -> word.matcher(query.text(0)).find())) {
+        .anyMatch(query -> ReadTypes.mentions(query.text(0), column))) {
       throw Refusals.unsupported(
           "a new type for column " + column + ", which a view reads or writes,");
     }
@@ -453,10 +482,13 @@ final class AlterBinder {
   /**
    * A part that lacks a column reads its present default, so a new default would change its rows.
    */
-  private void requireStored(String column) {
+  private void requireStored(String column, DefaultKind kind) {
+    if (!table.types().containsKey(column)
+        || ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(binding.context().settings())) {
+      return;
+    }
     boolean lacking =
-        table.types().containsKey(column)
-            && table.column(column).stored()
+        table.column(column).stored()
             && binding.context().storage(alter.table()).table().stream()
                 .flatMap(stored -> stored.activeParts().stream())
                 .filter(part -> !part.name().patch())
@@ -465,6 +497,11 @@ final class AlterBinder {
     if (lacking) {
       throw UnstoredColumns.takesNewDefault(table.name(), column);
     }
-    requireAllRowsHere("a change of a default");
+    // Otherwise the other servers write the former values out.
+    if (kind == DefaultKind.ALIAS
+        || kind == DefaultKind.EPHEMERAL
+        || UnstoredColumns.storing(table.column(column), table.columns()).isEmpty()) {
+      requireAllRowsHere("this change of a default");
+    }
   }
 }

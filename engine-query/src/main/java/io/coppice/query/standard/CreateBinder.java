@@ -98,6 +98,15 @@ final class CreateBinder {
       throw Refusals.unsupported("VARCHAR(n) in the columns of a view without a table of its own");
     }
     constraints.addAll(lengths);
+    if (temporary
+        && columns.isEmpty()
+        && source.orElse(null) instanceof CreateTable.Source.Like like
+        && (binding.context().isOfSession(like.table())
+            || binding.context().find(like.table()).isPresent())) {
+      TargetTable.of(binding.context(), like.table()).create().constraints().stream()
+          .filter(one -> !one.assume())
+          .forEach(constraints::add);
+    }
     boolean unique = create.primaryKey().isPresent() && create.engine().isEmpty();
     if (unique) {
       requireUniqueKey(types);

@@ -2,8 +2,10 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.table.AddedChecks;
 import io.coppice.engine.table.UniqueKey;
+import io.coppice.engine.table.UnstoredColumns;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
@@ -12,6 +14,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Column;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Insert;
@@ -31,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /** Binds INSERT, UPDATE and DELETE. Each value is converted to the type of its column. */
 final class RowChanges {
@@ -230,11 +234,39 @@ final class RowChanges {
       }
     }
     return new Alter.Update(
-        checked.entrySet().stream()
-            .map(set -> new CreateTable.Assignment(set.getKey(), set.getValue().sql()))
+        Stream.concat(
+                checked.entrySet().stream()
+                    .map(set -> new CreateTable.Assignment(set.getKey(), set.getValue().sql())),
+                kept(table, values.keySet()))
             .toList(),
         update.partition().map(this::partition),
         condition(table, update.where()));
+  }
+
+  /**
+   * A DEFAULT that a part does not store would follow the changed columns, so it is written too.
+   */
+  private Stream<CreateTable.Assignment> kept(TargetTable table, Set<String> changed) {
+    return table.columns().stream()
+        .filter(
+            one -> one.defaultKind() == Column.DefaultKind.DEFAULT && !changed.contains(one.name()))
+        .filter(
+            one ->
+                one.expression()
+                    .flatMap(value -> firstUsed(recomputed(table, value, changed), changed))
+                    .isPresent())
+        .map(ColumnDefinition::name)
+        .filter(
+            name ->
+                binding
+                    .context()
+                    .find(table.name())
+                    .filter(
+                        one ->
+                            one.storage() instanceof AbstractMergeTreeStorage stored
+                                && UnstoredColumns.isLacking(stored.state(), name))
+                    .isPresent())
+        .map(name -> new CreateTable.Assignment(name, Expression.Identifier.of(name)));
   }
 
   /** Replaces the MATERIALIZED and ALIAS columns that follow some changed ones by their values. */

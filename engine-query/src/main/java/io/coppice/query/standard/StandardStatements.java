@@ -188,35 +188,49 @@ public final class StandardStatements {
 
   /**
    * The context in which a translation runs, with its {@link TranslationBasis}. A transaction needs
-   * none, because it compares the definitions when it commits.
+   * none, because it compares the definitions when it commits. Nor does a statement that may lose
+   * values.
    *
    * @param context still has the snapshot of the translation
    */
   public static Context withBasis(Context context, Statement bound) {
     Statement statement = bound instanceof OnCluster on ? on.statement() : bound;
-    if (context.snapshot().transaction().isPresent()) {
+    if (context.snapshot().transaction().isPresent()
+        || ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(context.settings())) {
       return context;
-    } else if (statement instanceof UpdateRows update) {
-      return withBasis(context, update.table(), List.of(update.update()));
+    }
+    Optional<String> basis = basis(context, statement);
+    String read =
+        bound instanceof OnCluster && (basis.isPresent() || statement instanceof CreateTable)
+            ? ReadTypes.of(context, statement)
+            : "";
+    if (basis.isEmpty() && read.isEmpty()) {
+      return context;
+    }
+    Map<String, Literal> all = new LinkedHashMap<>(context.settings());
+    all.put(
+        ChangeKeys.COPPICE_TRANSLATION_BASIS.name(),
+        new Literal.StringLiteral(basis.orElse(TranslationBasis.OF_ROWS) + read));
+    return context.under(all);
+  }
+
+  private static Optional<String> basis(Context context, Statement statement) {
+    if (statement instanceof UpdateRows update) {
+      return basis(context, update.table(), List.of(update.update()));
     } else if (statement instanceof DeleteRows delete) {
-      return withBasis(
+      return basis(
           context, delete.table(), List.of(new Alter.Delete(delete.partition(), delete.where())));
     }
     return statement instanceof Alter alter
-        ? withBasis(context, alter.table(), alter.commands())
-        : context;
+        ? basis(context, alter.table(), alter.commands())
+        : Optional.empty();
   }
 
-  private static Context withBasis(Context context, TableName name, List<Alter.Command> commands) {
-    Map<String, Literal> all = new LinkedHashMap<>(context.settings());
-    context
+  private static Optional<String> basis(
+      Context context, TableName name, List<Alter.Command> commands) {
+    return context
         .find(name)
-        .map(table -> TranslationBasis.of(table.create(), table.definition(), commands))
-        .ifPresent(
-            basis ->
-                all.put(
-                    ChangeKeys.COPPICE_TRANSLATION_BASIS.name(), new Literal.StringLiteral(basis)));
-    return context.under(all);
+        .map(table -> TranslationBasis.of(table.create(), table.definition(), commands));
   }
 
   private static Statement translated(Context context, Statement statement, boolean local) {

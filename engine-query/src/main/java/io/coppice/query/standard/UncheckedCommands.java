@@ -1,16 +1,15 @@
 package io.coppice.query.standard;
 
 import io.coppice.engine.table.AddedChecks;
-import io.coppice.engine.table.TranslationBasis;
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.table.UnstoredColumns;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.Column.DefaultKind;
-import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDependencies;
 import io.coppice.query.context.Context;
@@ -126,34 +125,8 @@ final class UncheckedCommands {
     for (Alter.Command command : commands) {
       requireChecked(command);
       UnstoredColumns.redefined(command).ifPresent(this::requireFed);
-      if (command instanceof Alter.RenameColumn rename
-          && commands.stream().anyMatch(other -> needs(other, rename.to()))) {
-        throw Refusals.unsupported(
-            "using column " + rename.to() + " in the ALTER that gives it this name");
-      }
     }
     MergedChecks.checkAlter(before.create(), commands);
-  }
-
-  /** Whether the translation of a command, or its check, has looked a column up. */
-  private static boolean needs(Alter.Command command, String column) {
-    Set<String> names = new HashSet<>();
-    TranslationBasis.translated(command).forEach(one -> one.collectNames(names));
-    UnstoredColumns.redefined(command).ifPresent(names::add);
-    if (command instanceof Alter.ModifyColumn modify) {
-      names.add(modify.column().name());
-    } else if (command instanceof Alter.ClearElement clear) {
-      names.add(clear.name());
-    } else if (command instanceof Alter.MaterializeElement again) {
-      names.add(again.name());
-    } else if (command instanceof Alter.ModifyTtl modify) {
-      for (CreateTable.TtlElement rule : modify.elements()) {
-        if (rule.action() instanceof CreateTable.TtlAction.GroupBy group) {
-          group.assignments().forEach(set -> names.add(set.column()));
-        }
-      }
-    }
-    return names.contains(column);
   }
 
   private void requireChecked(Alter.Command command) {
@@ -209,7 +182,8 @@ final class UncheckedCommands {
     if (is(after, column, TargetTable::needsValue) || isChecked(column)) {
       throw Refusals.unsupported("CLEAR COLUMN of a column with NOT NULL or a CHECK");
     }
-    if (is(after, column, one -> one.expression().filter(UnstoredColumns::varies).isPresent())) {
+    if (!allowsLoss()
+        && is(after, column, one -> one.expression().filter(UnstoredColumns::varies).isPresent())) {
       throw Refusals.unsupported(
           "CLEAR COLUMN of a column whose default would differ at each read");
     }
@@ -217,7 +191,8 @@ final class UncheckedCommands {
 
   /** A materialized view would store 0 in a NOT NULL column that it does not know. */
   private void requireFed(String column) {
-    if (is(after, column, one -> one.stored() && TargetTable.needsValue(one))
+    if (!allowsLoss()
+        && is(after, column, one -> one.stored() && TargetTable.needsValue(one))
         && !is(before, column, TargetTable::needsValue)
         && context.engine().snapshots().catalog().routes().viewsInto(before.name()).stream()
             .anyMatch(
@@ -227,6 +202,10 @@ final class UncheckedCommands {
               + column
               + ", which a materialized view does not fill,");
     }
+  }
+
+  private boolean allowsLoss() {
+    return ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(context.settings());
   }
 
   private static boolean is(TargetTable table, String column, Predicate<ColumnDefinition> test) {

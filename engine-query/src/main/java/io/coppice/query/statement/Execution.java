@@ -31,6 +31,7 @@ import io.coppice.query.resolve.ImpliedClauses;
 import io.coppice.query.resolve.StatementResolver;
 import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.StagedSelect;
+import io.coppice.query.standard.ReadTypes;
 import io.coppice.query.standard.StandardStatements;
 import io.coppice.query.standard.TranslatedTables;
 import java.io.IOException;
@@ -74,6 +75,9 @@ public record Execution(
       if (standard) {
         return runStandard(StandardStatements.named(context, given));
       }
+    }
+    if (standard) {
+      ReadTypes.require(context, given);
     }
     return transaction.run(context, given, () -> resolveAndRun(given, entersHere));
   }

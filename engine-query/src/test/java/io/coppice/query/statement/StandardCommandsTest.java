@@ -35,8 +35,11 @@ class StandardCommandsTest {
       MODIFY COLUMN x INT ALIAS -k => its new default
       MODIFY COLUMN e REMOVE EPHEMERAL => NOT NULL
       MODIFY COLUMN e INT DEFAULT rand() % 9 => not constant
-      RENAME COLUMN z TO y, ALTER COLUMN y DROP DEFAULT => this name
-      RENAME COLUMN a TO y, CLEAR COLUMN y => this name
+      RENAME COLUMN z TO y, ALTER COLUMN y DROP DEFAULT => its new default
+      RENAME COLUMN a TO y, CLEAR COLUMN y => CLEAR COLUMN
+      RENAME COLUMN a TO y, MODIFY TTL d + INTERVAL 1 DAY GROUP BY k SET y = min(-k) => a TTL computes
+      RENAME COLUMN e TO y, MODIFY COLUMN y REMOVE EPHEMERAL => NOT NULL
+      DROP COLUMN b, RENAME COLUMN r TO b, DELETE WHERE b + 1 = 2 => this name
       DROP COLUMN b, RENAME COLUMN z TO b, ADD CONSTRAINT c CHECK (b = 1) => this name
       CLEAR COLUMN a => CLEAR COLUMN
       CLEAR COLUMN r => each read

@@ -674,6 +674,60 @@ class StandardWritesTest {
   }
 
   @Test
+  void anAlterMayUseTheNameThatItGives() throws IOException {
+    run(
+        "CREATE TABLE t (a INT DEFAULT 1, b INT, m INT MATERIALIZED 4, n INT)",
+        "INSERT INTO t VALUES (2, 3, 5), (2, 3, 6)",
+        "SET mutations_sync = 1",
+        "ALTER TABLE t RENAME COLUMN a TO x, ALTER COLUMN x DROP DEFAULT",
+        "ALTER TABLE t RENAME COLUMN IF EXISTS a TO x, ADD CONSTRAINT c CHECK (x > 0)",
+        "ALTER TABLE t RENAME COLUMN b TO y, CLEAR COLUMN y",
+        "ALTER TABLE t RENAME COLUMN m TO z, MATERIALIZE COLUMN z");
+    assertThat(numbers("SELECT x + z FROM t WHERE y IS NULL")).containsExactly(6, 6);
+    run("ALTER TABLE t DROP COLUMN y, RENAME COLUMN n TO y, DELETE WHERE y = 5");
+    assertThat(numbers("SELECT y FROM t")).containsExactly(6);
+  }
+
+  /** Regression: an UPDATE of one column changed another. */
+  @Test
+  void aClearedDefaultDoesNotFollowAnUpdate() throws IOException {
+    run(
+        "CREATE TABLE t (a INT, b INT DEFAULT a)",
+        "INSERT INTO t VALUES (1, 0), (2, 0)",
+        "ALTER TABLE t CLEAR COLUMN b",
+        "UPDATE t SET a = 7 WHERE a = 1",
+        "UPDATE t SET a = 8");
+    assertThat(numbers("SELECT b FROM t ORDER BY b")).containsExactly(1, 2);
+  }
+
+  @Test
+  void aDetachedPartDoesNotTakeANewDefault() throws IOException {
+    String change = "ALTER TABLE t ALTER COLUMN z SET DEFAULT 6";
+    run(
+        "CREATE TABLE t (a INT) AS SELECT 1",
+        "ALTER TABLE t ADD COLUMN z INT DEFAULT 5",
+        "ALTER TABLE t DETACH PARTITION tuple()",
+        "ALTER TABLE t RENAME COLUMN a TO b",
+        "ALTER TABLE t ALTER COLUMN b SET DEFAULT 2");
+    assertFails(change, "detached part");
+    run(
+        change + " SETTINGS coppice_allow_value_loss = 1",
+        "ALTER TABLE t ATTACH PARTITION tuple()");
+    assertThat(numbers("SELECT b + z FROM t")).containsExactly(7);
+  }
+
+  @Test
+  void aTemporaryCopyHasTheChecksOfItsTable() throws IOException {
+    run(
+        "CREATE TABLE t (a INT PRIMARY KEY CHECK (a + 1 > 1), s VARCHAR(1))",
+        "CREATE TEMPORARY TABLE u AS t",
+        "CREATE TEMPORARY TABLE v AS u",
+        "INSERT INTO v VALUES (1, 'a')");
+    assertFails("INSERT INTO u VALUES (-1, 'a')", "violated");
+    assertFails("INSERT INTO v VALUES (2, 'ab')", "length_of_s");
+  }
+
+  @Test
   void aNewComputedColumnNeedsOneValueInEachRow() throws IOException {
     run("CREATE TABLE t (a INT)", "INSERT INTO t VALUES (0), (NULL)");
     assertFails("ALTER TABLE t ADD COLUMN z INT MATERIALIZED 1 / a", "division by zero");

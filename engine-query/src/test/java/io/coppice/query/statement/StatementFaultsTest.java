@@ -350,6 +350,24 @@ class StatementFaultsTest {
     }
   }
 
+  @Test
+  void soItDoesWithAUniqueKey() throws IOException {
+    for (String statement :
+        List.of(
+            "INSERT INTO q VALUES (3, 1, 0), (4, 2, 0)",
+            "UPDATE q SET v = v + 1",
+            "BEGIN;\nDELETE FROM q WHERE k = 1;\nINSERT INTO q VALUES (1, 2, 0);\nCOMMIT")) {
+      String on = "SET standard_sql = 1;\n";
+      trySteps(
+          Site.plain(FIRST_SEED),
+          on
+              + "CREATE TABLE q (k INT PRIMARY KEY, p INT, v INT) PARTITION BY p; INSERT INTO q VALUES (1, 1, 0), (2, 2, 0); "
+              + on
+              + statement,
+          Integer.getInteger("coppice.steps", Sweep.size(0, 3)));
+    }
+  }
+
   /** Regression: workloads were read from files that lacked a committed change. */
   @Test
   void aDroppedWorkloadIsGoneAlthoughTheDiskHasDied() throws IOException {

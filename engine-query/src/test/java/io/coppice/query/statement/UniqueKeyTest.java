@@ -3,6 +3,7 @@ package io.coppice.query.statement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Appender;
@@ -20,6 +21,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -89,6 +91,65 @@ class UniqueKeyTest {
     plain.update(restore);
     assertThat(plain.query(Integer.class, "SELECT id FROM parted ORDER BY id"))
         .containsExactly(1, 2);
+  }
+
+  @Test
+  void aTokenCountsOnlyOnceItsRowsAreStored() throws IOException {
+    String insert = "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (1, 1), (2, 2)";
+    standard.update("ALTER TABLE t MODIFY SETTING non_replicated_deduplication_window = 10");
+    standard.update("INSERT INTO t VALUES (1, 0)");
+    assertDuplicate(() -> standard.update(insert));
+    standard.update("DELETE FROM t");
+    standard.update(insert);
+    standard.update(insert);
+    assertThat(ids()).containsExactly(1, 2);
+  }
+
+  /** A class whose initializer fails would stay unusable for all later tests. */
+  private static boolean initializesClass() {
+    return StackWalker.getInstance()
+        .walk(frames -> frames.anyMatch(one -> one.getMethodName().equals("<clinit>")));
+  }
+
+  /** Regression: values() took the text of its own structure for a row. */
+  @Test
+  void holdsWhenARequestForMemoryIsRefused() throws IOException {
+    standard.update("INSERT INTO t VALUES (1, 1)");
+    standard.update("CREATE TABLE texts (s TEXT)");
+    String sum = "SELECT toInt32(sum(v) + (SELECT count() FROM texts)) FROM t";
+    for (String statement :
+        List.of(
+            "INSERT INTO texts SELECT * FROM values('c1 String', 'a')",
+            "INSERT INTO t VALUES (0, 1), (1, 1)",
+            "INSERT INTO t SELECT max(id) + 1, 1 FROM t",
+            "UPDATE t SET v = v + 1 WHERE id = 1")) {
+      AtomicInteger left = new AtomicInteger();
+      int request = 0;
+      while (left.get() <= 0) {
+        int expected = plain.query(Integer.class, sum).get(0);
+        request += statement.contains("texts") ? 1 : Integer.getInteger("coppice.stride", 17);
+        left.set(request);
+        boolean stored = false;
+        Heap.refuseWhen(() -> left.decrementAndGet() == 0 && !initializesClass());
+        try {
+          standard.update(statement);
+          expected++;
+          stored = true;
+        } catch (EngineException e) {
+          assertThat(e.getMessage()).containsAnyOf("memory", "heap", "two rows");
+        } finally {
+          Heap.refuseWhen(null);
+        }
+        assertThat(plain.query(Integer.class, sum))
+            .as("%s, request %d", statement, request)
+            .containsExactly(expected);
+        if (stored && !statement.contains("texts")) {
+          plain.update("OPTIMIZE TABLE t FINAL"); // more parts would bring ever more requests
+        }
+      }
+      assertThat(request).as("requests of %s", statement).isGreaterThan(17);
+    }
+    assertThat(ids()).doesNotHaveDuplicates();
   }
 
   @Test

@@ -3,6 +3,13 @@ package io.coppice.simulation.ddl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.query.Session;
+import java.io.ByteArrayInputStream;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -37,6 +44,17 @@ class StandardAltersTest {
         assertFails(grid, "UPDATE t ON CLUSTER grid SET n = -1 WHERE true", "translated for");
         assertFails(grid, "DELETE FROM t ON CLUSTER grid WHERE v + 1 = 2", "translated for");
         assertFails(grid, alter + "CLEAR COLUMN n", "translated for");
+        String view = "CREATE OR REPLACE VIEW w ON CLUSTER grid AS SELECT ";
+        assertFails(grid, view + "v * 2 AS x FROM t", "translated for");
+        assertFails(
+            grid, "CREATE TABLE u ON CLUSTER grid AS SELECT v * 2 AS x FROM t", "translated for");
+        assertFails(grid, alter + "DELETE WHERE n IN (SELECT v * 1 FROM t)", "translated for");
+        grid.sql(
+            grid.a,
+            ON,
+            view + "k * 2 AS x FROM t",
+            "SET coppice_allow_value_loss = 1",
+            view + "v * 2 AS x FROM t");
         assertFails(grid, alter + "ADD COLUMN r BIGINT DEFAULT rand()", "not constant");
         assertFails(grid, alter + "ADD COLUMN m VARCHAR(2) MATERIALIZED k", "length_of_m");
         assertFails(grid, alter + "ADD COLUMN l VARCHAR(2) DEFAULT 'abc'", "length_of_l");
@@ -66,6 +84,74 @@ class StandardAltersTest {
       grid.sql(grid.b, "INSERT INTO t VALUES (1)");
       assertFails(grid, "ALTER TABLE t ADD COLUMN r BIGINT DEFAULT rand()", "this replica lacks");
       grid.sql(grid.a, ON, "ALTER TABLE t ADD COLUMN s VARCHAR(3) DEFAULT 'a'");
+      grid.sql(grid.a, ON, "ALTER TABLE t ADD COLUMN m INT MATERIALIZED 1 / (k - 1)");
+      assertThatThrownBy(() -> grid.sql(grid.b, "SELECT m FROM t")).hasMessageContaining("zero");
+      grid.sql(grid.a, "SYSTEM START FETCHES t", "ALTER TABLE t DROP COLUMN m");
+      assertFails(grid, "ALTER TABLE t ADD COLUMN m INT MATERIALIZED 1 / (k - 1)", "zero");
+    }
+  }
+
+  @Test
+  void aRunningInsertCannotMissANewColumnOfItsReplica() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(
+          grid.a, ON, "CREATE TABLE t (k INT) ENGINE = " + DdlWorld.REPLICATED + " ORDER BY k");
+      assertThatThrownBy(
+              () ->
+                  grid.a.call(
+                      Duration.ofMinutes(5),
+                      engine -> {
+                        Session other = new Session(engine);
+                        other.update(ON);
+                        InputStream rows =
+                            new FilterInputStream(
+                                new ByteArrayInputStream("1\n".getBytes(StandardCharsets.UTF_8))) {
+                              @Override
+                              public int read(byte[] to, int from, int length) throws IOException {
+                                other.update(
+                                    "ALTER TABLE t ADD COLUMN IF NOT EXISTS r BIGINT DEFAULT rand()");
+                                return super.read(to, from, length);
+                              }
+                            };
+                        new Session(engine).execute("INSERT INTO t (k) FORMAT TSV", rows).close();
+                        return engine;
+                      }))
+          .hasMessageContaining("not constant");
+      assertThat(grid.sql(grid.a, "INSERT INTO t (k) VALUES (2)", "SELECT k FROM t WHERE r >= 0"))
+          .containsExactly("2");
+    }
+  }
+
+  @Test
+  void aShardKeepsItsDefaultUntilItHasWrittenItOut() {
+    for (String engine : List.of("MergeTree", "ReplicatedMergeTree")) {
+      try (DdlWorld grid = new DdlWorld(1)) {
+        grid.sql(
+            grid.a,
+            ON,
+            "CREATE DATABASE d ON CLUSTER grid ENGINE = Replicated('/db', '{shard}', '{replica}')",
+            "CREATE TABLE d.t (k INT) ENGINE = " + engine + " ORDER BY k");
+        grid.sql(grid.c, "INSERT INTO d.t VALUES (1)", "SYSTEM STOP MERGES d.t");
+        grid.sql(
+            grid.a,
+            ON,
+            "ALTER TABLE d.t ADD COLUMN z INT DEFAULT 5",
+            "SET distributed_ddl_task_timeout = 0",
+            "ALTER TABLE d.t ALTER COLUMN z SET DEFAULT 6");
+        grid.world.runUntil(Duration.ofMinutes(1), () -> false);
+        assertThat(grid.sql(grid.c, "SELECT z FROM d.t")).containsExactly("5");
+        assertThat(grid.sql(grid.c, "SELECT 1 FROM system.mutations")).hasSizeLessThan(2);
+        grid.c.crash();
+        grid.restart(grid.c);
+        grid.finishMutations();
+        assertThat(
+                grid.sql(
+                    grid.c,
+                    "SYSTEM SYNC DATABASE REPLICA d",
+                    "INSERT INTO d.t (k) VALUES (2)",
+                    "SELECT z FROM d.t ORDER BY k"))
+            .containsExactly("5", "6");
+      }
     }
   }
 
@@ -91,8 +177,18 @@ class StandardAltersTest {
             grid.a,
             ON,
             alter + " UPDATE v = v + 1 WHERE true",
-            alter + " ADD COLUMN z INT DEFAULT 5");
-        assertFails(grid, alter + " ALTER COLUMN z SET DEFAULT 6", "only other servers");
+            alter + " ALTER COLUMN v SET DEFAULT 9",
+            alter + " ADD COLUMN x INT DEFAULT 3, ADD COLUMN y INT");
+        grid.sql(grid.c, "INSERT INTO " + table + " VALUES (2, 1, 7, 7)");
+        grid.sql(grid.a, ON, alter + " ALTER COLUMN x SET DEFAULT 4, ALTER COLUMN y SET DEFAULT 4");
+        assertThat(grid.sql(grid.c, "SELECT x, y FROM " + table + " ORDER BY k"))
+            .containsExactly("3\tnull", "7\t7");
+        grid.sql(
+            grid.a,
+            ON,
+            alter + " DELETE WHERE k = 2",
+            alter + " ADD COLUMN z INT DEFAULT 5, ADD COLUMN m INT MATERIALIZED k");
+        assertFails(grid, alter + " MODIFY COLUMN m INT MATERIALIZED 6", "only other servers");
         assertFails(grid, alter + " ADD COLUMN r BIGINT DEFAULT rand()", "only other servers");
         assertThat(grid.sql(grid.c, "SELECT v, z FROM " + table)).containsExactly("2\t5");
         grid.sql(

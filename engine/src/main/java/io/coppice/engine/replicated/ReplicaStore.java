@@ -88,6 +88,7 @@ import java.util.function.UnaryOperator;
 
 /** A table as the protocol of replication sees it. Thread-safe. */
 final class ReplicaStore implements LocalTable {
+  final RequiredColumns required = new RequiredColumns();
   private final TableState table;
   private final ReplicatedStorage storage;
   private final EngineResources engine;
@@ -519,6 +520,7 @@ final class ReplicaStore implements LocalTable {
         .checking(
             part -> {
               table.requireHistorySince(begun);
+              required.checkInserted(table, begun);
               if (history().version() != begun.history().orElseThrow().version()
                   || !table.definition().columns().equals(begun.definition().columns())) {
                 new AlterPreflight(table)

@@ -711,34 +711,36 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                       .isPresent(),
               awaited.limit());
     }
-    protocol
-        .alters()
-        .run(
-            new Alters.Plan() {
-              private Optional<Tenure.Work> lastCheck = Optional.empty();
+    Alters.Plan plan =
+        new Alters.Plan() {
+          private Optional<Tenure.Work> lastCheck = Optional.empty();
 
-              @Override
-              public Optional<Tenure.Work> lastCheck() {
-                return lastCheck;
-              }
+          @Override
+          public Optional<Tenure.Work> lastCheck() {
+            return lastCheck;
+          }
 
-              @Override
-              public Alters.Change of(Map<String, MutationEntry> unfinished) throws IOException {
-                TranslationBasis.require(table, settings);
-                Alteration alteration =
-                    Alteration.of(table.create(), shared, store.profile(), settings);
-                unfinished.forEach(
-                    (id, mutation) ->
-                        mutating.refuseAffected(
-                            atOnce, id, mutation.parsedCommands().orElse(List.of())));
-                lastCheck = requireConvertible(alteration, shared, settings, awaited.limit());
-                requireColumnsLeft(alteration);
-                PartFileRules.check(
-                    table.definition(alteration.create()), table.directory().nameRules());
-                return new Alters.Change(alteration.create(), alteration.mutation());
-              }
-            },
-            awaited);
+          @Override
+          public Alters.Change of(Map<String, MutationEntry> unfinished) throws IOException {
+            TranslationBasis.require(table, settings);
+            Alteration alteration =
+                Alteration.of(table.create(), shared, store.profile(), settings);
+            unfinished.forEach(
+                (id, mutation) ->
+                    mutating.refuseAffected(
+                        atOnce, id, mutation.parsedCommands().orElse(List.of())));
+            lastCheck = requireConvertible(alteration, shared, settings, awaited.limit());
+            requireColumnsLeft(alteration);
+            PartFileRules.check(
+                table.definition(alteration.create()), table.directory().nameRules());
+            return new Alters.Change(alteration.create(), alteration.mutation());
+          }
+        };
+    try {
+      protocol.alters().run(plan, awaited);
+    } finally {
+      store.required.endCommit();
+    }
   }
 
   /**
@@ -754,6 +756,10 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     UnstoredColumns unstored =
         new UnstoredColumns(
             table, alteration.create(), TranslationBasis.isIn(settings) ? commands : List.of());
+    if (unstored.computesFromRows() && !unstored.dependsOnRows()) {
+      tryToFetch();
+      preflight.checkAlter(alteration, settings);
+    }
     unstored.check();
     if (!(preflight.narrows(alteration) || unstored.dependsOnRows())
         || ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings)) {
@@ -766,7 +772,22 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
           unstored.check();
         };
     check.run(); // leaves little to do while inserts wait
-    return Optional.of(check);
+    return Optional.of(
+        () -> {
+          check.run();
+          store.required.beginCommit(unstored.required());
+        });
+  }
+
+  /** Waits a short time for the parts that this replica lacks. */
+  public void tryToFetch() {
+    try {
+      protocol.sync(SyncMode.LIGHTWEIGHT, FETCH_TIMEOUT);
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.TIMEOUT_EXCEEDED) {
+        throw e;
+      }
+    }
   }
 
   private void fetchForCheck(Duration limit, String forcing) {

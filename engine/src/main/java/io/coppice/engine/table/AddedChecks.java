@@ -167,10 +167,9 @@ public final class AddedChecks {
     }
   }
 
-  /** The present names of the columns that an insert began with. */
-  private static Set<String> known(TableState.Present begun, List<Alter.Command> missed) {
-    Set<String> known = new HashSet<>();
-    begun.definition().storedColumns().forEach(column -> known.add(column.name()));
+  /** The present names of columns that have missed some ALTERs. */
+  static Set<String> known(List<String> former, List<Alter.Command> missed) {
+    Set<String> known = new HashSet<>(former);
     for (Alter.Command command : missed) {
       if (command instanceof Alter.RenameColumn rename && known.remove(rename.from())) {
         known.add(rename.to());
@@ -196,7 +195,10 @@ public final class AddedChecks {
       return;
     }
     List<Alter.Command> missed = table.mutations().changesSince(begun.lastMutation(), name);
-    Set<String> known = known(begun, missed);
+    Set<String> known =
+        known(
+            begun.definition().storedColumns().stream().map(ColumnDefinition::name).toList(),
+            missed);
     for (ColumnDefinition column : table.definition().columns()) {
       if (columns.contains(column.name()) && column.stored() && !known.contains(column.name())) {
         LoadedPart part = open(directory, name);

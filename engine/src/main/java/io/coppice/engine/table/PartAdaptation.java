@@ -176,6 +176,14 @@ public final class PartAdaptation {
         .toList();
   }
 
+  /** Whether a directory of {@code detached/} has a part without one of the table's columns. */
+  boolean lacksAny(String detached, List<String> columns) throws IOException {
+    String part = "detached/" + detached;
+    return table.directory().exists(part + "/" + ColumnsFile.NAME)
+        && !AddedChecks.known(columnNames(table.directory(), part), history.missedBy(detached))
+            .containsAll(columns);
+  }
+
   /** Adapts a part that has the table's columns, in its temporary directory. */
   void adopted(String directory, PartName name) throws IOException {
     List<Command> commands = dropRowIds(columnNames(table.directory(), directory));

@@ -34,7 +34,10 @@ import java.util.stream.Stream;
  */
 public final class TranslationBasis {
   private static final String OF_DEFINITION = "d";
-  private static final String OF_ROWS = "r";
+  public static final String OF_ROWS = "r";
+
+  /** Begins a word about a table that a query reads. The changed table does not compare those. */
+  public static final String OF_QUERY = "q";
 
   private final TableDependencies dependencies;
 
@@ -92,8 +95,11 @@ public final class TranslationBasis {
   }
 
   private String hash(String name) {
-    return Long.toHexString(
-        new SipHash().update((name + facts.get(name)).getBytes(StandardCharsets.UTF_8)).hash64());
+    return hashOf(name + facts.get(name));
+  }
+
+  public static String hashOf(String fact) {
+    return Long.toHexString(new SipHash().update(fact.getBytes(StandardCharsets.UTF_8)).hash64());
   }
 
   /** The value of the setting, for commands that were translated for a table. */
@@ -101,12 +107,13 @@ public final class TranslationBasis {
       CreateTable create, TableDefinition definition, List<Alter.Command> commands) {
     TranslationBasis table = new TranslationBasis(create, definition);
     return (commands.stream().anyMatch(TranslationBasis::changesFacts) ? OF_DEFINITION : OF_ROWS)
-        + commands.stream()
-            .flatMap(command -> table.neededBy(command).stream())
-            .distinct()
-            .filter(table.facts::containsKey)
-            .map(name -> " " + table.hash(name))
-            .collect(Collectors.joining());
+        + new FormerNames(create, commands)
+            .applied().stream()
+                .flatMap(command -> table.neededBy(command).stream())
+                .distinct()
+                .filter(table.facts::containsKey)
+                .map(name -> " " + table.hash(name))
+                .collect(Collectors.joining());
   }
 
   private static boolean changesFacts(Alter.Command command) {
@@ -183,7 +190,10 @@ public final class TranslationBasis {
   /** Throws if a fact is not true of a table. No ALTER may come between this and the commit. */
   public static void require(TableState table, Map<String, Literal> settings) {
     List<String> needed =
-        Stream.of(ChangeKeys.COPPICE_TRANSLATION_BASIS.in(settings).split(" ")).skip(1).toList();
+        Stream.of(ChangeKeys.COPPICE_TRANSLATION_BASIS.in(settings).split(" "))
+            .skip(1)
+            .filter(word -> !word.startsWith(OF_QUERY))
+            .toList();
     if (needed.isEmpty()) {
       return;
     }

@@ -7,11 +7,13 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.ExpressionCompiler;
+import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.table.ColumnDefinition;
@@ -37,6 +39,9 @@ public final class UnstoredColumns {
 
   private final TableState table;
   private final List<Obstacle> obstacles = new ArrayList<>();
+  private final List<String> revalued = new ArrayList<>();
+  private final List<ColumnDefinition> required = new ArrayList<>();
+  private boolean computes;
 
   /** The rows that forbid the ALTER: they do not store a column, and meet a condition. */
   private record Obstacle(String column, Expression condition, Supplier<EngineException> error) {}
@@ -50,14 +55,15 @@ public final class UnstoredColumns {
         renamed.put(rename.from(), rename.to());
       }
     }
-    commands.stream()
-        .flatMap(command -> redefined(command).stream())
-        .distinct()
-        .forEach(
-            name ->
-                after
-                    .column(renamed.getOrDefault(name, name))
-                    .ifPresent(column -> add(name, column, altered)));
+    new FormerNames(table.create(), commands)
+        .applied().stream()
+            .flatMap(command -> redefined(command).stream())
+            .distinct()
+            .forEach(
+                name ->
+                    after
+                        .column(renamed.getOrDefault(name, name))
+                        .ifPresent(column -> add(name, column, altered)));
   }
 
   private void add(String name, ColumnDefinition column, CreateTable altered) {
@@ -80,6 +86,7 @@ public final class UnstoredColumns {
                                 .closure(dependencies.named(value), one -> !one.stored())
                                 .contains(name))
                     .isPresent()) {
+          revalued.add(user.name());
           obstacles.add(
               new Obstacle(user.name(), ANY_ROW, () -> takesNewDefault(table.name(), user.name())));
         }
@@ -89,9 +96,12 @@ public final class UnstoredColumns {
       return;
     }
     if (!hasFixedValue(column)) {
+      required.add(column);
       obstacles.add(new Obstacle(name, ANY_ROW, () -> lacksValue(table.name(), column)));
       return;
     }
+    computes |=
+        column.expression().filter(one -> !ExpressionRewriter.freeNames(one).isEmpty()).isPresent();
     for (CreateTable.Constraint check : altered.constraints()) {
       if (!check.assume()
           && column.expression().isPresent()
@@ -136,22 +146,85 @@ public final class UnstoredColumns {
   public void check() throws IOException {
     for (Obstacle obstacle : obstacles) {
       try (HeldTable rows = table.publisher().hold(true)) {
-        Set<PartName> lacking =
-            rows.storedParts().stream()
-                .filter(part -> !part.name().patch())
-                .filter(part -> !rows.schema().seen(part, List.of()).holds(obstacle.column()))
-                .map(Part::name)
-                .collect(Collectors.toSet());
+        Set<PartName> lacking = lacking(rows, obstacle.column());
         if (!lacking.isEmpty()
             && AddedChecks.hasRow(table, rows.scan(lacking::contains), obstacle.condition())) {
           throw obstacle.error().get();
         }
       }
     }
+    if (!revalued.isEmpty()) {
+      checkDetached();
+    }
+  }
+
+  /** A part with a reason in its name was not detached by a user. */
+  private void checkDetached() throws IOException {
+    PartAdaptation adaptation = new PartAdaptation(table);
+    for (String part : table.partSet().detached()) {
+      if (DetachedName.tryParse(part)
+              .filter(name -> name.reason().isEmpty() && !name.part().patch())
+              .isPresent()
+          && adaptation.lacksAny(part, revalued)) {
+        throw EngineException.of(
+            ErrorCode.NOT_IMPLEMENTED,
+            "detached part %s of table %s does not store a column, and would take its new default; attach or drop it first, or set %s = 1",
+            part,
+            table.name().text(),
+            ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
+      }
+    }
+  }
+
+  /** Whether a new column is computed from others, which may fail for a row. */
+  public boolean computesFromRows() {
+    return computes;
+  }
+
+  /** The new columns that each row must store. */
+  public List<ColumnDefinition> required() {
+    return List.copyOf(required);
+  }
+
+  private static Set<PartName> lacking(HeldTable rows, String column) {
+    return rows.storedParts().stream()
+        .filter(part -> !part.name().patch())
+        .filter(part -> !rows.schema().seen(part, List.of()).holds(column))
+        .map(Part::name)
+        .collect(Collectors.toSet());
+  }
+
+  /** Whether a part of a table does not store a column. */
+  public static boolean isLacking(TableState table, String column) {
+    try (HeldTable rows = table.publisher().hold(true)) {
+      return !lacking(rows, column).isEmpty();
+    }
+  }
+
+  /** The command that writes a column out; empty if it would compute stored values again. */
+  public static Optional<Alter.Command> storing(
+      ColumnDefinition column, List<ColumnDefinition> all) {
+    Identifier name = Identifier.of(column.name());
+    if (column.defaultKind() != Column.DefaultKind.DEFAULT
+        || all.stream()
+            .filter(one -> one.defaultKind() != Column.DefaultKind.DEFAULT)
+            .flatMap(one -> one.expression().stream())
+            .flatMap(value -> ExpressionRewriter.freeNames(value).stream())
+            .anyMatch(used -> (used.name() + ".").startsWith(column.name() + "."))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        column.expression().isPresent()
+            ? new Alter.MaterializeElement(
+                Alter.Element.COLUMN, column.name(), false, Optional.empty())
+            : new Alter.Update(
+                List.of(new CreateTable.Assignment(column.name(), name)),
+                Optional.empty(),
+                ANY_ROW));
   }
 
   /** Whether a row that does not store a column reads as if an insert had filled it. */
-  static boolean hasFixedValue(ColumnDefinition column) {
+  public static boolean hasFixedValue(ColumnDefinition column) {
     return column
         .expression()
         .map(value -> isFixed(column.defaultKind(), value))
@@ -171,7 +244,7 @@ public final class UnstoredColumns {
             part instanceof FunctionCall call && !ExpressionCompiler.deterministic(call.name()));
   }
 
-  static EngineException lacksValue(TableName table, ColumnDefinition column) {
+  public static EngineException lacksValue(TableName table, ColumnDefinition column) {
     boolean computed = column.expression().isPresent();
     return EngineException.of(
         computed ? ErrorCode.NOT_IMPLEMENTED : ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,

@@ -1,0 +1,46 @@
+package io.coppice.engine.replicated;
+
+import io.coppice.engine.table.TableState;
+import io.coppice.engine.table.UnstoredColumns;
+import io.coppice.parts.table.ColumnDefinition;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/**
+ * The columns without a fixed default that this replica's standard ALTERs have added. An insert
+ * that began without one must not commit. Thread-safe.
+ */
+final class RequiredColumns {
+  private final Set<String> names = ConcurrentHashMap.newKeySet();
+
+  /** By the thread of their ALTER. ZooKeeper has them before the local definition does. */
+  private final Map<Thread, List<ColumnDefinition>> coming = new ConcurrentHashMap<>();
+
+  /** Notes that this thread's ALTER has passed its last check. */
+  void beginCommit(List<ColumnDefinition> columns) {
+    columns.forEach(column -> names.add(column.name()));
+    coming.put(Thread.currentThread(), columns);
+  }
+
+  void endCommit() {
+    coming.remove(Thread.currentThread());
+  }
+
+  void checkInserted(TableState table, TableState.Present begun) {
+    if (names.isEmpty()) {
+      return;
+    }
+    List<ColumnDefinition> pending = coming.values().stream().flatMap(List::stream).toList();
+    for (ColumnDefinition column :
+        Stream.concat(pending.stream(), table.definition().storedColumns().stream()).toList()) {
+      if (names.contains(column.name())
+          && begun.definition().column(column.name()).filter(ColumnDefinition::stored).isEmpty()
+          && !UnstoredColumns.hasFixedValue(column)) {
+        throw UnstoredColumns.lacksValue(table.name(), column);
+      }
+    }
+  }
+}
