@@ -1,5 +1,6 @@
 package io.coppice.engine;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
@@ -83,6 +84,7 @@ public final class EngineObjects {
           functions.put(create.name(), create);
         }
       } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
         LOG.log(
             System.Logger.Level.WARNING, "{0} is left as it is: {1}", file.name(), e.getMessage());
       }

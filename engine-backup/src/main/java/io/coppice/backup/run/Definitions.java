@@ -1,5 +1,6 @@
 package io.coppice.backup.run;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -109,6 +110,7 @@ public final class Definitions {
                               .isPresent()
                           && create.settings().isEmpty());
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return Optional.empty();
     }
   }

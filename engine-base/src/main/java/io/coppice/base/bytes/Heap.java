@@ -305,6 +305,27 @@ public final class Heap {
    * @throws EngineException MEMORY_LIMIT_EXCEEDED
    */
   public static void taking(long sizeBytes) {
+    try {
+      admit(sizeBytes);
+    } catch (EngineException e) {
+      if (sizeBytes >= SMALL_BYTES || !isInitializingClass()) {
+        throw e;
+      }
+    }
+  }
+
+  /** A class whose initializer has failed stays unusable until the JVM ends. */
+  private static boolean isInitializingClass() {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames.anyMatch(
+                    frame ->
+                        frame.getMethodName().equals("<clinit>")
+                            && frame.getClassName().startsWith("io.coppice.")));
+  }
+
+  private static void admit(long sizeBytes) {
     injectRefusal(sizeBytes);
     long[] unchecked = UNCHECKED.get();
     boolean medium = sizeBytes >= SharedHeap.MIN_REGION_BYTES / 2 && sizeBytes < SMALL_BYTES;

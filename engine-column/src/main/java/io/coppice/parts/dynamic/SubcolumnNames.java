@@ -1,5 +1,6 @@
 package io.coppice.parts.dynamic;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.text.Quoted;
@@ -112,6 +113,7 @@ final class SubcolumnNames {
       boolean quoted = written.startsWith("`") && Quoted.end(written, 0) == written.length();
       return Optional.of(Parser.type(quoted ? Quoted.value(written) : written));
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return Optional.empty(); // the name is not that of a subcolumn
     }
   }

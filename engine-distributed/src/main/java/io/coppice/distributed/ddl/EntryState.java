@@ -1,5 +1,6 @@
 package io.coppice.distributed.ddl;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Read;
@@ -95,6 +96,7 @@ public record EntryState(
           .filter(OnCluster.class::isInstance)
           .map(OnCluster.class::cast);
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return Optional.empty();
     }
   }

@@ -1,5 +1,6 @@
 package io.coppice.distributed.send;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -169,6 +170,7 @@ public final class Delivery {
           ? insert.table()
           : Optional.empty();
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return Optional.empty(); // ClickHouse may have written what only it understands
     }
   }

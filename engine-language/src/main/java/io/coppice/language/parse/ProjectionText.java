@@ -1,5 +1,6 @@
 package io.coppice.language.parse;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Query;
@@ -25,6 +26,7 @@ final class ProjectionText {
       }
       return written;
     } catch (EngineException notUnderstood) {
+      Heap.rethrowIfFull(notUnderstood);
       return written;
     }
   }

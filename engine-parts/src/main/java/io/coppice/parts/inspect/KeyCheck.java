@@ -167,6 +167,7 @@ final class KeyCheck implements AutoCloseable {
         compiled.add(compiler.compile(element));
       }
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       notes.add("the " + what + " was not compared with the rows: " + e.getMessage());
       return List.of();
     }

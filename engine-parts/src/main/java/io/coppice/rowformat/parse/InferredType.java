@@ -1,5 +1,6 @@
 package io.coppice.rowformat.parse;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.parse.TextCursor;
@@ -137,6 +138,7 @@ public final class InferredType {
       Parser.type(text);
       return text;
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return e.code() == ErrorCode.TOO_DEEP_RECURSION && object ? "JSON" : text;
     }
   }

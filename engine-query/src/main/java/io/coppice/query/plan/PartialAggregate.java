@@ -1,5 +1,6 @@
 package io.coppice.query.plan;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -63,6 +64,7 @@ public record PartialAggregate(
               merge,
               sameInClassic(name, types)));
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return Optional.empty(); // if the call itself is wrong, planning it says so
     }
   }

@@ -1,5 +1,6 @@
 package io.coppice.replicated.log;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Parser;
@@ -109,6 +110,7 @@ public record MutationEntry(
     try {
       return Optional.of(Parser.alterCommands(commands));
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return Optional.empty();
     }
   }

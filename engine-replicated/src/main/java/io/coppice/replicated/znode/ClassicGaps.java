@@ -1,5 +1,6 @@
 package io.coppice.replicated.znode;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
@@ -276,6 +277,7 @@ public final class ClassicGaps {
     try {
       type = Parser.type(name.value());
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       add("the type " + name.value(), where);
       return;
     }
@@ -293,6 +295,7 @@ public final class ClassicGaps {
     try {
       return Optional.of(expressions.stream().map(ExpressionCompiler.of(types)::compile).toList());
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return Optional.empty();
     }
   }

@@ -1,5 +1,6 @@
 package io.coppice.replicated.znode;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -87,6 +88,7 @@ final class ColumnsText {
           ? value
           : Expression.FunctionCall.of("CAST", value, name(type));
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return value; // of a function that is not supported here; it means the same without the cast
     }
   }

@@ -1,5 +1,6 @@
 package io.coppice.replicated.znode;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -115,6 +116,7 @@ enum Spelling {
       // The order of a projection has no directions.
       text = Parser.statement(select).text().replaceAll("(?m) ASC(,?)$", "$1");
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       text = select; // a projection may say what no query here can
     }
     return text.strip().replaceAll("\n *", " ");

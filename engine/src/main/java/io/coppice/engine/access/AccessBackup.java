@@ -1,5 +1,6 @@
 package io.coppice.engine.access;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.access.Clause;
@@ -166,6 +167,7 @@ public final class AccessBackup {
       try {
         entities.put(id, EntityText.parse(id, paragraph(lines), random));
       } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
         String what = kind.get().noun() + " " + fields[2];
         if (kind.get() != EntityKind.USER) {
           return Optional.of(what);

@@ -1,5 +1,6 @@
 package io.coppice.engine.alter;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
@@ -161,6 +162,7 @@ public record Alteration(CreateTable create, List<Command> mutation) {
     try {
       CreateCheck.check(TableDefinition.ofStored(allowing(before, settings), profile));
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       System.getLogger(Alteration.class.getName())
           .log(System.Logger.Level.DEBUG, "altered unchecked, it was not in order before", e);
       return;

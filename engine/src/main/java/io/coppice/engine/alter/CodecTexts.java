@@ -1,5 +1,6 @@
 package io.coppice.engine.alter;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column;
@@ -62,6 +63,7 @@ public final class CodecTexts {
       return Optional.of(
           CodecChain.parse(codec.text(), type, CodecChain.LZ4).codecs().get(0).text());
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return Optional.empty(); // said where the definition is checked
     }
   }

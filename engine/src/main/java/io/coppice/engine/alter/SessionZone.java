@@ -1,5 +1,6 @@
 package io.coppice.engine.alter;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -306,6 +307,7 @@ public final class SessionZone {
     try {
       return typeOf(candidate).equals(type);
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return false; // the function takes no such arguments
     }
   }

@@ -2,6 +2,7 @@ package io.coppice.engine.backup;
 
 import io.coppice.backup.run.RestoreTarget;
 import io.coppice.backup.run.SystemTable;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.EngineObjects;
@@ -111,6 +112,7 @@ record SystemObjects(AccessControl access, EngineObjects objects, TableRegistry 
         CreateFunction stored = parse(text);
         wanted.add(new CreateFunction(stored.name(), stored.definition(), replace, !replace));
       } catch (EngineException e) {
+        Heap.rethrowIfFull(e);
         leftOut.accept(e.within("a SQL function is not restored"));
       }
     }

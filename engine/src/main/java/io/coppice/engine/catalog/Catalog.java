@@ -1,5 +1,6 @@
 package io.coppice.engine.catalog;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
@@ -249,6 +250,7 @@ public final class Catalog {
       return create.dictionary().isPresent()
           || create.view().map(view -> QueryTables.of(view.body())).isPresent();
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return false;
     }
   }
@@ -1050,6 +1052,7 @@ public final class Catalog {
                       false))
           .filter(entry -> droppedFile(entry).equals(path));
     } catch (EngineException notATable) {
+      Heap.rethrowIfFull(notATable);
       return Optional.empty();
     }
   }

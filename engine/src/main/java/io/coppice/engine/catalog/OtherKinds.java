@@ -1,5 +1,6 @@
 package io.coppice.engine.catalog;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.statement.TableName;
@@ -64,6 +65,7 @@ final class OtherKinds {
     try {
       return Optional.of(Parser.tableName(source.group(1)).in(database));
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return Optional.empty();
     }
   }

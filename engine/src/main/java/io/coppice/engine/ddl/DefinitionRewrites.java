@@ -1,5 +1,6 @@
 package io.coppice.engine.ddl;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.EngineObjects;
@@ -141,6 +142,7 @@ public final class DefinitionRewrites {
     try {
       return of(view);
     } catch (EngineException damaged) {
+      Heap.rethrowIfFull(damaged);
       return FormerNames.NONE;
     }
   }
@@ -288,6 +290,7 @@ public final class DefinitionRewrites {
                   forGood)
               .renamed(entry.create());
     } catch (EngineException notUnderstood) {
+      Heap.rethrowIfFull(notUnderstood);
       return Optional.empty(); // such a dictionary of ClickHouse is not served either
     }
     FormerNames after =
@@ -362,6 +365,7 @@ public final class DefinitionRewrites {
     try {
       return Optional.of(BufferStorage.target(entry.create(), entry.name()));
     } catch (EngineException notServed) {
+      Heap.rethrowIfFull(notServed);
       return Optional.empty();
     }
   }

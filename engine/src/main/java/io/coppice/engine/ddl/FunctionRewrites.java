@@ -1,5 +1,6 @@
 package io.coppice.engine.ddl;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.EngineObjects;
@@ -55,6 +56,7 @@ public final class FunctionRewrites {
       try {
         remembered.put(function, FormerNames.read(disk, file(function)));
       } catch (EngineException damaged) {
+        Heap.rethrowIfFull(damaged);
         return FormerNames.NONE; // the function keeps the tables that it names now
       }
     }

@@ -1,6 +1,7 @@
 package io.coppice.engine.store;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -187,6 +188,7 @@ public final class Mutations {
     try {
       return Optional.of(Parser.alterCommands(text));
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       System.getLogger(Mutations.class.getName())
           .log(System.Logger.Level.WARNING, "a mutation that is not understood: " + text, e);
       return Optional.empty();

@@ -1,5 +1,6 @@
 package io.coppice.engine.view;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
@@ -150,6 +151,7 @@ public final class ViewDefinitions {
           insertable(target.get().definition().columns()));
       return true;
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return false;
     }
   }
@@ -548,6 +550,7 @@ public final class ViewDefinitions {
                       List.of()))
           .map(columns -> columns.stream().map(ColumnDefinition::name).toList());
     } catch (EngineException doesNotRunHere) {
+      Heap.rethrowIfFull(doesNotRunHere);
       return Optional.empty();
     }
   }
@@ -628,6 +631,7 @@ public final class ViewDefinitions {
     try {
       before = columns(query, Optional.of(noRows(table.name(), table.columns())), List.of());
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return ViewRules.mentions(query.text(0), column); // its query does not run here
     }
     try {
@@ -639,6 +643,7 @@ public final class ViewDefinitions {
           .equals(
               columns(query, Optional.of(without), List.of()).stream().filter(counted).toList());
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return true;
     }
   }

@@ -3,6 +3,7 @@ package io.coppice.expression.function.json;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.EAGER;
 import static io.coppice.parts.function.FunctionDeclaration.Trait.HANDLES_NULLS;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
@@ -122,6 +123,7 @@ public final class SubcolumnFunctions {
     try {
       return Optional.of(Parser.type(written));
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return Optional.empty(); // the caller words the error
     }
   }
