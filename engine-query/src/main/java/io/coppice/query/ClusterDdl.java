@@ -82,6 +82,7 @@ public final class ClusterDdl {
             statement instanceof CreateTable create
                 ? create.database().orElse(database)
                 : database);
+    session.leaveStandardSql(); // an entry tells only when it is on
     try {
       Map<String, Literal> sent = new LinkedHashMap<>(settings);
       if (sent.remove(DdlEntry.USER) instanceof Literal.StringLiteral user) {

@@ -14,6 +14,7 @@ import io.coppice.distributed.ddl.HostStatus;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.ddl.TableRegistry;
+import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.RunningEntry;
 import io.coppice.engine.view.Tables;
 import io.coppice.language.expression.Expression;
@@ -173,16 +174,17 @@ public final class LoggedStatements {
    */
   public boolean isSpread(TableName name) {
     String database = name.database().orElseThrow();
-    Optional<Table> table = engine.findTable(name);
-    if (databases.find(database).isEmpty() || table.isEmpty()) {
+    if (databases.find(database).isEmpty() || engine.findTable(name).isEmpty()) {
       return false;
     }
-    boolean replicated = table.get().replica().isPresent();
-    return databases.replica(database).currentMembers().stream()
-            .map(member -> replicated ? member.shard() : member.name())
-            .distinct()
-            .count()
-        > 1;
+    // The macros of a table's path need not agree with the shards of the database.
+    List<DatabaseNodes.Member> members = databases.replica(database).currentMembers();
+    int others =
+        registry.find(name).map(Tables::holder).orElse(null) instanceof ReplicatedStorage replica
+            ? replica.otherReplicas()
+            : 0;
+    return members.size() > others + 1
+        || members.stream().map(DatabaseNodes.Member::shard).distinct().count() > 1;
   }
 
   /**

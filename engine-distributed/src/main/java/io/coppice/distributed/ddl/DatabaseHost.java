@@ -1,8 +1,6 @@
 package io.coppice.distributed.ddl;
 
-import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.TableName;
-import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -28,9 +26,6 @@ public interface DatabaseHost {
 
   /** Lets a replicated table take the definition that its znodes have now. */
   void follow(String table);
-
-  /** Writes out the values that rows read from the defaults which an ALTER changes. */
-  default void storeDefaults(Alter alter) throws IOException {}
 
   /** The names of the tables that are not detached. */
   Set<String> names();

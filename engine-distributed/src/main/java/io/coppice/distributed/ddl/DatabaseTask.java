@@ -45,9 +45,6 @@ final class DatabaseTask {
   private final Statement statement;
   private final DdlSteps steps;
 
-  /** Whether another replica has checked a standard statement, which this one cannot refuse. */
-  private final boolean checkedElsewhere;
-
   /**
    * How the statement has ended here.
    *
@@ -72,7 +69,6 @@ final class DatabaseTask {
     this.children = children;
     DdlEntry stored = DdlEntry.parse(node.data());
     this.entry = children.contains(DatabaseLog.COMMITTED) ? stored.decided() : stored;
-    this.checkedElsewhere = !entry.settings().equals(stored.settings());
     this.statement = DdlStatements.movedTo(Parser.statement(entry.query()), parts.database());
     this.steps =
         new DdlSteps(context, parts.host().runner(source()), parts.receipts(), name, node, true);
@@ -118,11 +114,6 @@ final class DatabaseTask {
             .flatMap(parts.host()::place)
             .map(FileNames::escape)
             .orElse(parts.shard());
-    if (checkedElsewhere
-        && statement instanceof Alter alter
-        && !ShardLock.marked(session.children(path + "/shards/" + shard))) {
-      storeDefaults(alter);
-    }
     HostStatus status =
         steps.execute(session, new DdlSteps.Work(entry, shard, parts.database(), statement));
     Optional<EngineException> error =
@@ -156,21 +147,6 @@ final class DatabaseTask {
                 DdlStatements.losesValues(statement)
                     || (redefined && DdlStatements.redefinesValues(statement)))
         .flatMap(parts.host()::plainTable);
-  }
-
-  /** A table that can never run the mutation must not stop the log. */
-  private void storeDefaults(Alter alter) throws IOException {
-    try {
-      steps.storeDefaults(parts.host(), alter);
-    } catch (EngineException e) {
-      if (!isRefusal(e)) {
-        throw e;
-      }
-      DdlContext.LOG.log(
-          System.Logger.Level.WARNING,
-          "rows of " + alter.table().text() + " take a new default",
-          e);
-    }
   }
 
   /** Another replica of the shard may have run the ALTER. */

@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.SetSettings;
 import io.coppice.language.text.ByteText;
@@ -107,10 +108,16 @@ public record DdlEntry(
     return forwarded;
   }
 
-  /** The entry for a replica that must follow it, because another has checked and committed it. */
+  /**
+   * The entry for a replica that must follow it, because another has checked and committed it. For
+   * a translated ALTER, {@code standard_sql} only adds refusals, which would set the table aside.
+   */
   DdlEntry decided() {
-    return new DdlEntry(
-        version, query, hosts, initiator, BasisComment.without(settings), queryId, user, trace);
+    Map<String, Literal> kept = BasisComment.without(settings);
+    if (query.startsWith("ALTER ")) {
+      kept.remove(QueryKeys.STANDARD_SQL.name());
+    }
+    return new DdlEntry(version, query, hosts, initiator, kept, queryId, user, trace);
   }
 
   /** The settings for a host's executor, with the {@link #USER}. */

@@ -106,15 +106,6 @@ final class DdlSteps {
     return HostStatus.of(e);
   }
 
-  /** This step may be repeated, so it needs no receipt. {@link #cancel} ends it. */
-  void storeDefaults(DatabaseHost database, Alter alter) throws IOException {
-    try (Cancellation.Binding bound = stopping.bind()) {
-      database.storeDefaults(alter);
-    } finally {
-      stopping.check();
-    }
-  }
-
   /** Runs the steps. Throws only what calls for another attempt. */
   HostStatus execute(Coordinator session, Work task) {
     // A traced statement is always logged, so that a search for the trace finds every host.

@@ -105,8 +105,7 @@ final class AlterBinder {
     List<Alter.Command> commands = former.applied();
     for (Alter.Command command : commands) {
       if (command instanceof Alter.RemoveProperty) {
-        UnstoredColumns.redefined(command)
-            .ifPresent(name -> requireStored(name, DefaultKind.DEFAULT));
+        UnstoredColumns.redefined(command).ifPresent(this::requireStored);
       }
     }
     new UncheckedCommands(binding.context(), retyped, commands).check();
@@ -322,7 +321,7 @@ final class AlterBinder {
     }
     if (written.defaults().isPresent()
         && (written.kind() != DefaultKind.ALIAS || table.column(written.name()).stored())) {
-      requireStored(written.name(), written.kind());
+      requireStored(written.name());
     }
     List<Alter.Command> commands = new ArrayList<>();
     if (written.type().isPresent()) {
@@ -482,7 +481,7 @@ final class AlterBinder {
   /**
    * A part that lacks a column reads its present default, so a new default would change its rows.
    */
-  private void requireStored(String column, DefaultKind kind) {
+  private void requireStored(String column) {
     if (!table.types().containsKey(column)
         || ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(binding.context().settings())) {
       return;
@@ -497,11 +496,6 @@ final class AlterBinder {
     if (lacking) {
       throw UnstoredColumns.takesNewDefault(table.name(), column);
     }
-    // Otherwise the other servers write the former values out.
-    if (kind == DefaultKind.ALIAS
-        || kind == DefaultKind.EPHEMERAL
-        || UnstoredColumns.storing(table.column(column), table.columns()).isEmpty()) {
-      requireAllRowsHere("this change of a default");
-    }
+    requireAllRowsHere("a change of a default");
   }
 }

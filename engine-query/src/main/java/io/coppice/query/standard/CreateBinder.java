@@ -67,7 +67,11 @@ final class CreateBinder {
     if (bound.source().orElse(null) instanceof CreateTable.Source.Like like
         && like.withRows()
         && !bound.constraints().isEmpty()) {
-      AddedChecks.requirePassed(bound, TargetTable.of(binding.context(), like.table()).checks());
+      List<Expression> passed = TargetTable.of(binding.context(), like.table()).checks();
+      if (!AddedChecks.havePassed(bound, passed)) {
+        Refusals.unlessForced(
+            binding.context(), Refusals.unsupported("CLONE AS of rows that may violate a CHECK"));
+      }
     }
     return bound;
   }
@@ -181,7 +185,7 @@ final class CreateBinder {
             && column.defaults().isEmpty()
             && types.containsKey(column.name())
             && types.get(column.name()).canBecomeNullable()) {
-          RowChanges.requireField(query, column.name());
+          changes.requireField(query, column.name());
         }
       }
       if (!types.isEmpty()) {

@@ -2,7 +2,9 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.type.DataType;
+import io.coppice.query.context.Context;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -13,6 +15,13 @@ final class Refusals {
   static EngineException unsupported(String what) {
     return EngineException.of(
         ErrorCode.NOT_IMPLEMENTED, "%s is not supported with standard_sql", what);
+  }
+
+  /** Throws a refusal that names the setting which forces the statement, unless that is set. */
+  static void unlessForced(Context context, EngineException refusal) {
+    if (!ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(context.settings())) {
+      throw refusal.within("without " + ChangeKeys.COPPICE_ALLOW_VALUE_LOSS + " = 1");
+    }
   }
 
   static EngineException outOfRange(Object value, DataType type) {

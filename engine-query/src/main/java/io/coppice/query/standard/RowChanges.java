@@ -121,9 +121,9 @@ final class RowChanges {
     return feeding(query, columns);
   }
 
-  static void requireField(BoundQuery query, String notNull) {
+  void requireField(BoundQuery query, String notNull) {
     if (query.fields().stream().noneMatch(field -> field.name().equalsIgnoreCase(notNull))) {
-      throw Refusals.notNull(notNull);
+      Refusals.unlessForced(binding.context(), Refusals.notNull(notNull));
     }
   }
 

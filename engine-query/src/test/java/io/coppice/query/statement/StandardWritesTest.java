@@ -674,6 +674,24 @@ class StandardWritesTest {
   }
 
   @Test
+  void aSettingForcesACloneAndAViewWithoutAValue() throws IOException {
+    String clone = "CREATE TABLE u (a INT CHECK (a > 0)) CLONE AS s";
+    String view =
+        "CREATE MATERIALIZED VIEW w (a INT, n INT NOT NULL) ENGINE = MergeTree ORDER BY tuple() AS SELECT a FROM s";
+    run("CREATE TABLE s (a INT) AS SELECT -1");
+    assertFails(clone, "coppice_allow_value_loss");
+    assertFails(view, "coppice_allow_value_loss");
+    run(
+        "SET coppice_allow_value_loss = 1",
+        clone,
+        view,
+        "ALTER TABLE w MODIFY QUERY SELECT a + 1 AS a FROM s",
+        "INSERT INTO s VALUES (1)");
+    assertThat(numbers("SELECT a FROM u")).containsExactly(-1);
+    assertThat(numbers("SELECT a + n FROM w")).containsExactly(2);
+  }
+
+  @Test
   void anAlterMayUseTheNameThatItGives() throws IOException {
     run(
         "CREATE TABLE t (a INT DEFAULT 1, b INT, m INT MATERIALIZED 4, n INT)",

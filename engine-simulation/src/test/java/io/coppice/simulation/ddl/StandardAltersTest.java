@@ -3,6 +3,8 @@ package io.coppice.simulation.ddl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.query.ClusterDdl;
 import io.coppice.query.Session;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
@@ -10,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -18,6 +21,9 @@ import org.junit.jupiter.api.Test;
  */
 class StandardAltersTest {
   private static final String ON = "SET standard_sql = 1, mutations_sync = 2, alter_sync = 2";
+  private static final String FORCED = " SETTINGS coppice_allow_value_loss = 1";
+  private static final String DATABASE =
+      "CREATE DATABASE d ON CLUSTER grid ENGINE = Replicated('/db', '{shard}', '{replica}')";
   private static final List<String> ENGINES = List.of("MergeTree", DdlWorld.REPLICATED);
 
   private static void assertFails(DdlWorld grid, String statement, String message) {
@@ -93,23 +99,39 @@ class StandardAltersTest {
 
   @Test
   void aRunningInsertCannotMissANewColumnOfItsReplica() {
+    for (String engine : ENGINES) {
+      assertInsertFails(engine, ON, "ALTER TABLE t ADD COLUMN r BIGINT DEFAULT rand()");
+      assertInsertFails(
+          engine,
+          ON,
+          "ALTER TABLE t ADD COLUMN q BIGINT DEFAULT rand()",
+          "ALTER TABLE t RENAME COLUMN q TO r");
+      assertInsertFails(
+          engine,
+          "ALTER TABLE t ADD COLUMN r BIGINT DEFAULT 5",
+          ON,
+          "ALTER TABLE t ALTER COLUMN r SET DEFAULT rand()");
+    }
+  }
+
+  private static void assertInsertFails(String tableEngine, String... meanwhile) {
+    Iterator<String> statements = List.of(meanwhile).iterator();
     try (DdlWorld grid = new DdlWorld(1)) {
-      grid.sql(
-          grid.a, ON, "CREATE TABLE t (k INT) ENGINE = " + DdlWorld.REPLICATED + " ORDER BY k");
+      grid.sql(grid.a, ON, "CREATE TABLE t (k INT) ENGINE = " + tableEngine + " ORDER BY k");
       assertThatThrownBy(
               () ->
                   grid.a.call(
                       Duration.ofMinutes(5),
                       engine -> {
                         Session other = new Session(engine);
-                        other.update(ON);
                         InputStream rows =
                             new FilterInputStream(
                                 new ByteArrayInputStream("1\n".getBytes(StandardCharsets.UTF_8))) {
                               @Override
                               public int read(byte[] to, int from, int length) throws IOException {
-                                other.update(
-                                    "ALTER TABLE t ADD COLUMN IF NOT EXISTS r BIGINT DEFAULT rand()");
+                                while (statements.hasNext()) {
+                                  other.update(statements.next());
+                                }
                                 return super.read(to, from, length);
                               }
                             };
@@ -122,36 +144,109 @@ class StandardAltersTest {
     }
   }
 
+  /** Regression: the shard refused the committed ALTER, and its recovery set the table aside. */
   @Test
-  void aShardKeepsItsDefaultUntilItHasWrittenItOut() {
+  void aShardFollowsAnAlterThatItWouldHaveRefused() {
     for (String engine : List.of("MergeTree", "ReplicatedMergeTree")) {
       try (DdlWorld grid = new DdlWorld(1)) {
         grid.sql(
             grid.a,
             ON,
-            "CREATE DATABASE d ON CLUSTER grid ENGINE = Replicated('/db', '{shard}', '{replica}')",
-            "CREATE TABLE d.t (k INT) ENGINE = " + engine + " ORDER BY k");
-        grid.sql(grid.c, "INSERT INTO d.t VALUES (1)", "SYSTEM STOP MERGES d.t");
+            DATABASE,
+            "CREATE TABLE d.t (k INT CHECK (k > 0), s VARCHAR(1))",
+            "CREATE TABLE d.u (k INT) ENGINE = " + engine + " ORDER BY k");
+        grid.sql(grid.c, "INSERT INTO d.t VALUES (1, 'a')", "INSERT INTO d.u VALUES (1)");
         grid.sql(
             grid.a,
-            ON,
-            "ALTER TABLE d.t ADD COLUMN z INT DEFAULT 5",
-            "SET distributed_ddl_task_timeout = 0",
-            "ALTER TABLE d.t ALTER COLUMN z SET DEFAULT 6");
-        grid.world.runUntil(Duration.ofMinutes(1), () -> false);
-        assertThat(grid.sql(grid.c, "SELECT z FROM d.t")).containsExactly("5");
-        assertThat(grid.sql(grid.c, "SELECT 1 FROM system.mutations")).hasSizeLessThan(2);
-        grid.c.crash();
-        grid.restart(grid.c);
-        grid.finishMutations();
-        assertThat(
-                grid.sql(
-                    grid.c,
-                    "SYSTEM SYNC DATABASE REPLICA d",
-                    "INSERT INTO d.t (k) VALUES (2)",
-                    "SELECT z FROM d.t ORDER BY k"))
-            .containsExactly("5", "6");
+            "SET standard_sql = 1, distributed_ddl_task_timeout = 0",
+            "ALTER TABLE d.u ADD COLUMN m INT MATERIALIZED 1 / (k - 1)",
+            "ALTER TABLE d.t UPDATE k = k - 1 WHERE true",
+            "ALTER TABLE d.t ALTER COLUMN s SET DATA TYPE VARCHAR(2)");
+        grid.world.runUntil(Duration.ofMinutes(10), () -> false);
+        assertThat(grid.sql(grid.c, "SELECT 't' FROM d.t UNION ALL SELECT 'u' FROM d.u"))
+            .containsExactlyInAnyOrder("t", "u");
+        grid.sql(grid.c, "INSERT INTO d.t VALUES (3, 'ab')");
+        assertThatThrownBy(() -> grid.sql(grid.c, "SELECT m FROM d.u"))
+            .hasMessageContaining("zero");
       }
+    }
+  }
+
+  @Test
+  void noInsertOrDetachedPartOfAnotherReplicaTakesANewDefault() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(
+          grid.a,
+          ON,
+          "CREATE TABLE t ON CLUSTER grid (k INT, v BIGINT) ENGINE = "
+              + DdlWorld.REPLICATED
+              + " ORDER BY k");
+      String add = "ALTER TABLE t ADD COLUMN r BIGINT DEFAULT rand()";
+      assertFails(grid, add, "another replica");
+      grid.sql(
+          grid.a,
+          ON,
+          "ALTER TABLE t ALTER COLUMN v SET DEFAULT rand()",
+          add + FORCED,
+          "INSERT INTO t (k) VALUES (1)");
+      grid.sql(grid.b, "SYSTEM SYNC REPLICA t");
+      grid.sql(
+          grid.a,
+          ON,
+          "ALTER TABLE t ADD COLUMN z BIGINT NOT NULL DEFAULT 5",
+          "ALTER TABLE t DETACH PARTITION tuple()",
+          "ALTER TABLE t DROP DETACHED PARTITION tuple() SETTINGS allow_drop_detached = 1",
+          "ALTER TABLE t ALTER COLUMN z SET DEFAULT 6");
+      assertFails(grid, "ALTER TABLE t ALTER COLUMN z SET DEFAULT rand()", "another replica");
+      assertFails(grid, "ALTER TABLE t ALTER COLUMN z DROP DEFAULT", "another replica");
+      String attach = "ALTER TABLE t ATTACH PARTITION tuple()";
+      assertThatThrownBy(() -> grid.sql(grid.b, ON, attach))
+          .hasMessageContaining("may have changed");
+      assertThat(grid.sql(grid.b, ON, attach + FORCED, "SELECT z FROM t")).containsExactly("6");
+    }
+  }
+
+  @Test
+  void theProfileOfAHostDoesNotTurnTheModeOn() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.c.call(
+          Duration.ofMinutes(5),
+          engine -> {
+            Session profile = new Session(engine);
+            profile.update(ON);
+            ClusterDdl.stop(engine);
+            ClusterDdl.start(
+                engine,
+                DdlConfig.of("c", 9000)
+                    .withScheduler(engine.config().distribution().scheduler().orElseThrow()),
+                profile);
+            return engine;
+          });
+      grid.sql(
+          grid.a,
+          "SET standard_sql = 0",
+          "CREATE TABLE t ON CLUSTER grid ENGINE = MergeTree ORDER BY k AS SELECT 1 AS k",
+          "ALTER TABLE t ON CLUSTER grid ADD CONSTRAINT c CHECK k > 1");
+      assertThatThrownBy(() -> grid.sql(grid.c, "INSERT INTO t VALUES (1)"))
+          .hasMessageContaining("violated");
+    }
+  }
+
+  @Test
+  void aTableMayHaveMoreShardsThanItsDatabase() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(
+          grid.a,
+          ON,
+          DATABASE.replace("{shard}", "one"),
+          "SET database_replicated_allow_replicated_engine_arguments = 1",
+          "CREATE TABLE d.t (k INT, z INT) ENGINE = " + DdlWorld.REPLICATED + " ORDER BY k");
+      String change = "ALTER TABLE d.t ALTER COLUMN z SET DEFAULT 6";
+      assertFails(grid, change, "only other servers");
+      grid.sql(grid.c, "DROP DATABASE d SYNC");
+      assertThat(
+              grid.sql(grid.a, ON, change, "INSERT INTO d.t (k) VALUES (1)", "SELECT z FROM d.t"))
+          .containsExactly("6");
     }
   }
 
@@ -160,7 +255,10 @@ class StandardAltersTest {
     try (DdlWorld grid = new DdlWorld(1)) {
       grid.sql(
           grid.a,
-          "CREATE DATABASE d ON CLUSTER grid ENGINE = Replicated('/db', '{shard}', '{replica}')");
+          ON,
+          DATABASE,
+          "CREATE TABLE d.n (z INT) ENGINE = Null",
+          "ALTER TABLE d.n ALTER COLUMN z SET DEFAULT 6");
       for (String engine : List.of("MergeTree", "ReplicatedMergeTree")) {
         String table = "d.t" + engine;
         String alter = "ALTER TABLE " + table;
@@ -177,17 +275,9 @@ class StandardAltersTest {
             grid.a,
             ON,
             alter + " UPDATE v = v + 1 WHERE true",
-            alter + " ALTER COLUMN v SET DEFAULT 9",
-            alter + " ADD COLUMN x INT DEFAULT 3, ADD COLUMN y INT");
-        grid.sql(grid.c, "INSERT INTO " + table + " VALUES (2, 1, 7, 7)");
-        grid.sql(grid.a, ON, alter + " ALTER COLUMN x SET DEFAULT 4, ALTER COLUMN y SET DEFAULT 4");
-        assertThat(grid.sql(grid.c, "SELECT x, y FROM " + table + " ORDER BY k"))
-            .containsExactly("3\tnull", "7\t7");
-        grid.sql(
-            grid.a,
-            ON,
-            alter + " DELETE WHERE k = 2",
             alter + " ADD COLUMN z INT DEFAULT 5, ADD COLUMN m INT MATERIALIZED k");
+        assertFails(grid, alter + " ALTER COLUMN z SET DEFAULT 6", "only other servers");
+        assertFails(grid, alter + " ALTER COLUMN z DROP DEFAULT", "only other servers");
         assertFails(grid, alter + " MODIFY COLUMN m INT MATERIALIZED 6", "only other servers");
         assertFails(grid, alter + " ADD COLUMN r BIGINT DEFAULT rand()", "only other servers");
         assertThat(grid.sql(grid.c, "SELECT v, z FROM " + table)).containsExactly("2\t5");

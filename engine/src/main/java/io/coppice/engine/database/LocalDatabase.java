@@ -18,7 +18,6 @@ import io.coppice.engine.ddl.DefinitionRewrites;
 import io.coppice.engine.ddl.TableCreation;
 import io.coppice.engine.ddl.TableRegistry;
 import io.coppice.engine.ddl.WaitingRows;
-import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.mergetree.MergeTreeFactory;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
@@ -124,14 +123,6 @@ public record LocalDatabase(
   @Override
   public void follow(String table) {
     replicated(table).ifPresent(one -> one.protocol().alters().follow());
-  }
-
-  @Override
-  public void storeDefaults(Alter alter) throws IOException {
-    if (registry.findAnywhere(name(alter.table().table())).orElse(null)
-        instanceof AbstractMergeTreeStorage table) {
-      FormerDefaults.store(table, alter);
-    }
   }
 
   @Override

@@ -520,7 +520,7 @@ final class ReplicaStore implements LocalTable {
         .checking(
             part -> {
               table.requireHistorySince(begun);
-              required.checkInserted(table, begun);
+              required.checkInserted(table, begun, history());
               if (history().version() != begun.history().orElseThrow().version()
                   || !table.definition().columns().equals(begun.definition().columns())) {
                 new AlterPreflight(table)

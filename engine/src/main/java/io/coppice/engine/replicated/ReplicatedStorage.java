@@ -50,6 +50,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.SyncedFiles;
@@ -370,6 +371,16 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
           tenure.session().sync();
           return tenure.others().stream()
               .anyMatch(peer -> !tenure.session().children(peer.paths().parts()).isEmpty());
+        });
+  }
+
+  /** How many other replicas ZooKeeper lists, active or not. */
+  public int otherReplicas() {
+    return ReplicaWaits.during(
+        protocol,
+        tenure -> {
+          tenure.session().sync();
+          return tenure.others().size();
         });
   }
 
@@ -770,6 +781,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
           fetchForCheck(limit, ChangeKeys.COPPICE_ALLOW_VALUE_LOSS + " = 1");
           preflight.checkAlter(alteration, settings);
           unstored.check();
+          unstored.required().forEach(this::requireKnownToInserts);
         };
     check.run(); // leaves little to do while inserts wait
     return Optional.of(
@@ -779,8 +791,27 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
         });
   }
 
+  /** Only this replica refuses an insert that began before its table had such a column. */
+  private void requireKnownToInserts(ColumnDefinition column) {
+    boolean original =
+        store.history().version() == 0
+            && !protocol.alters().classic()
+            && table
+                .definition()
+                .column(column.name())
+                .filter(ColumnDefinition::stored)
+                .isPresent();
+    if (!original && otherReplicas() > 0) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "a running insert of another replica may lack column %s, whose default would be missing or not constant; pause the inserts and set %s = 1",
+          column.name(),
+          ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
+    }
+  }
+
   /** Waits a short time for the parts that this replica lacks. */
-  public void tryToFetch() {
+  private void tryToFetch() {
     try {
       protocol.sync(SyncMode.LIGHTWEIGHT, FETCH_TIMEOUT);
     } catch (EngineException e) {

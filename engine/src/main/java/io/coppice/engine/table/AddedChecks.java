@@ -63,10 +63,7 @@ public final class AddedChecks {
         }
         names.add(add.constraint().name());
       }
-      UnstoredColumns.redefined(command)
-          .filter(
-              name -> table.definition().column(name).filter(ColumnDefinition::stored).isEmpty())
-          .ifPresent(columns::add);
+      UnstoredColumns.redefined(command).ifPresent(columns::add);
     }
   }
 
@@ -78,12 +75,17 @@ public final class AddedChecks {
         .toList();
   }
 
-  /** Refuses parts for a table unless their rows have passed each of its CHECKs. */
-  public static void requirePassed(CreateTable target, List<Expression> passed) {
-    if (!passed.stream()
+  /** Whether rows that meet some conditions meet each CHECK of a table. */
+  public static boolean havePassed(CreateTable target, List<Expression> passed) {
+    return passed.stream()
         .map(Expression::text)
         .toList()
-        .containsAll(conditions(target).stream().map(Expression::text).toList())) {
+        .containsAll(conditions(target).stream().map(Expression::text).toList());
+  }
+
+  /** Refuses parts for a table unless their rows have passed each of its CHECKs. */
+  public static void requirePassed(CreateTable target, List<Expression> passed) {
+    if (!havePassed(target, passed)) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "adding parts whose rows may violate a CHECK of table %s is not supported with standard_sql",
@@ -168,7 +170,7 @@ public final class AddedChecks {
   }
 
   /** The present names of columns that have missed some ALTERs. */
-  static Set<String> known(List<String> former, List<Alter.Command> missed) {
+  public static Set<String> known(List<String> former, List<Alter.Command> missed) {
     Set<String> known = new HashSet<>(former);
     for (Alter.Command command : missed) {
       if (command instanceof Alter.RenameColumn rename && known.remove(rename.from())) {

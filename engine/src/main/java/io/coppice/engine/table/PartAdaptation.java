@@ -219,6 +219,14 @@ public final class PartAdaptation {
           throw UnstoredColumns.lacksValue(table.name(), column)
               .within("without " + ChangeKeys.COPPICE_ALLOW_VALUE_LOSS + " = 1");
         }
+        // An ALTER sees only the detached parts of its own replica.
+        if (!seen.holds(column.name()) && table.present().history().isPresent()) {
+          throw EngineException.of(
+              ErrorCode.NOT_IMPLEMENTED,
+              "the part does not store column %s, whose default another replica may have changed; set %s = 1 to give it the present one",
+              column.name(),
+              ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
+        }
       }
     }
     for (PartChange.Column column : change.columns().values()) {

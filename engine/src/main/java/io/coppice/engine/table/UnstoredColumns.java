@@ -74,6 +74,9 @@ public final class UnstoredColumns {
             .expression()
             .map(Expression::text)
             .equals(column.expression().map(Expression::text))) {
+      if (old.get().stored() && column.stored() && !hasFixedValue(column)) {
+        required.add(column);
+      }
       TableDependencies dependencies = TableDependencies.of(before);
       for (ColumnDefinition user : before.storedColumns()) {
         if (user.name().equals(name)
@@ -181,7 +184,7 @@ public final class UnstoredColumns {
     return computes;
   }
 
-  /** The new columns that each row must store. */
+  /** The new or changed columns that each row must store. */
   public List<ColumnDefinition> required() {
     return List.copyOf(required);
   }
@@ -199,28 +202,6 @@ public final class UnstoredColumns {
     try (HeldTable rows = table.publisher().hold(true)) {
       return !lacking(rows, column).isEmpty();
     }
-  }
-
-  /** The command that writes a column out; empty if it would compute stored values again. */
-  public static Optional<Alter.Command> storing(
-      ColumnDefinition column, List<ColumnDefinition> all) {
-    Identifier name = Identifier.of(column.name());
-    if (column.defaultKind() != Column.DefaultKind.DEFAULT
-        || all.stream()
-            .filter(one -> one.defaultKind() != Column.DefaultKind.DEFAULT)
-            .flatMap(one -> one.expression().stream())
-            .flatMap(value -> ExpressionRewriter.freeNames(value).stream())
-            .anyMatch(used -> (used.name() + ".").startsWith(column.name() + "."))) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        column.expression().isPresent()
-            ? new Alter.MaterializeElement(
-                Alter.Element.COLUMN, column.name(), false, Optional.empty())
-            : new Alter.Update(
-                List.of(new CreateTable.Assignment(column.name(), name)),
-                Optional.empty(),
-                ANY_ROW));
   }
 
   /** Whether a row that does not store a column reads as if an insert had filled it. */
