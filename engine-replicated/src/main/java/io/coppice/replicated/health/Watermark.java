@@ -2,6 +2,9 @@ package io.coppice.replicated.health;
 
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.EditableFile;
+import io.coppice.base.duty.Duty;
+import io.coppice.base.duty.Scheduler.Lane;
 import io.coppice.base.duty.Turn;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -14,8 +17,11 @@ import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.System.Logger.Level;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -30,8 +36,10 @@ import java.util.stream.Stream;
  * a transaction keeps a lower version, whatever the others do.
  *
  * <p>The file {@code zookeeper_watermark.txt} in the table's directory is written with each cleanup
- * and at the close, so an insert needs no further sync. After a crash the file may lag, and {@link
- * NewerParts} finds later parts unless ZooKeeper has given out their block numbers.
+ * and at the close. {@link #noteRows} also updates it before new rows are acknowledged, mostly in
+ * place and without a sync. That changes one sector and not the file's size, so a power loss leaves
+ * the old mark or the new one. If the file lags, {@link NewerParts} finds later parts unless
+ * ZooKeeper has given out their block numbers.
  *
  * <pre>
  * format version: 2
@@ -49,13 +57,29 @@ public final class Watermark {
 
   private static final int FORMAT = 2;
   private static final int LIMIT_BYTES = 1 << 16;
+  private static final int SECTOR_BYTES = 512;
+  private static final Duration SYNC_DELAY = Duration.ofSeconds(1);
+
+  /** After so long without new rows, a copy is likely to lack only the next ones. */
+  private static final Duration QUIET = Duration.ofSeconds(10);
+
   private static final Pattern TEXT =
       Pattern.compile(
           "format version: ([12])\nreplica: (.*)\ncreated: (\\d{1,18})\nparts version: (-?\\d{1,18})\nchanged: (\\d{1,18})\n");
 
   private final Replica replica;
   private final Turn writing;
+  private final Duty syncing;
+
+  /** What the file durably has; empty if that is unknown. */
   private volatile Optional<Mark> stored;
+
+  // Guarded by the turn.
+  private long quietFromNanos;
+  private boolean syncDue;
+
+  /** The file's content, if this object has written it. An older file may be linked to a copy. */
+  private byte[] written = new byte[0];
 
   /** What was seen when the last epoch began, or else what is stored. */
   private volatile Start start;
@@ -92,6 +116,9 @@ public final class Watermark {
   public Watermark(Replica replica) {
     this.replica = replica;
     this.writing = new Turn(replica.services().scheduler(), "write " + FILE);
+    this.syncing =
+        new Duty(replica.services().scheduler(), replica.time(), Lane.COORDINATION, this::sync);
+    this.quietFromNanos = replica.time().monotonicNanos();
     this.stored = read();
     this.start = new Start(stored, Optional.empty());
   }
@@ -223,6 +250,7 @@ public final class Watermark {
         new Start(
             Optional.of(new Mark(FORMAT, parts.createdMillis(), version, changedMillis)),
             Optional.of(epoch));
+    epoch.onNewRows(this::noteRows);
   }
 
   /**
@@ -260,21 +288,97 @@ public final class Watermark {
 
   /** Writes the file if it is out of date. A failure is logged: a full disk must stop nothing. */
   public void store() {
-    writing.take(
-        () -> {
-          Optional<Mark> now = seen();
-          try {
-            if (now.isPresent() && !now.equals(stored)) {
-              AtomicFile.write(
-                  replica.local().directory(),
-                  FILE,
-                  now.get().text(replica.own().root()).getBytes(StandardCharsets.UTF_8));
-              stored = now;
-            }
-          } catch (IOException | EngineException e) {
-            replica.log(Level.DEBUG, "can't write %s: %s", FILE, e);
-          }
-          return now;
+    update(
+        mark -> {
+          syncDue = false;
+          syncing.cancelAlarm();
+          replace(mark);
         });
+  }
+
+  private void noteRows() {
+    update(
+        mark -> {
+          long nanos = replica.time().monotonicNanos();
+          boolean quiet = nanos - quietFromNanos >= 0;
+          quietFromNanos = nanos + QUIET.toNanos();
+          boolean durable = replica.local().durable();
+          if ((quiet && durable) || !overwrite(mark, false)) {
+            replace(mark);
+          } else if (durable) {
+            syncDue = true;
+            syncing.wakeIn(SYNC_DELAY);
+          }
+        });
+  }
+
+  private void sync() {
+    update(
+        mark -> {
+          if (syncDue && !overwrite(mark, true)) {
+            replace(mark);
+          }
+          syncDue = false;
+        });
+  }
+
+  private interface Write {
+    void run(Mark mark) throws IOException;
+  }
+
+  private void update(Write write) {
+    try {
+      writing.take(
+          () -> {
+            Optional<Mark> now = seen();
+            try {
+              if (now.isPresent() && !now.equals(stored)) {
+                write.run(now.get());
+              }
+              return now;
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
+    } catch (RuntimeException e) {
+      replica.log(Level.DEBUG, "can't write %s: %s", FILE, e);
+    }
+  }
+
+  private byte[] content(Mark mark) {
+    return mark.text(replica.own().root()).getBytes(StandardCharsets.UTF_8);
+  }
+
+  private void replace(Mark mark) throws IOException {
+    byte[] content = content(mark);
+    written = new byte[0];
+    stored = Optional.empty();
+    AtomicFile.write(replica.local().directory(), FILE, content);
+    written = content;
+    stored = Optional.of(mark);
+  }
+
+  /** Changes the file in place. False if that fails, or if a power loss could tear it. */
+  private boolean overwrite(Mark mark, boolean sync) {
+    byte[] content = content(mark);
+    int changedFrom = Arrays.mismatch(content, written);
+    int lastSector = (content.length - 1) / SECTOR_BYTES;
+    if (content.length != written.length
+        || (changedFrom >= 0 && changedFrom / SECTOR_BYTES < lastSector)) {
+      return false;
+    }
+    stored = Optional.empty();
+    try (EditableFile file = replica.local().directory().edit(FILE)) {
+      file.overwrite(content);
+      written = content;
+      if (sync) {
+        file.sync();
+        stored = Optional.of(mark);
+      }
+      return true;
+    } catch (IOException | UnsupportedOperationException e) {
+      replica.log(Level.DEBUG, "can't change %s in place: %s", FILE, e);
+      return false;
+    }
   }
 }

@@ -294,6 +294,9 @@ final class CommitAttempt implements AutoCloseable {
       }
     }
     replica.registry().accept(committed, Optional.empty());
+    if (!committed.isEmpty()) {
+      tenure.noteNewRows();
+    }
     for (int i = 0; i < sentParts.size(); i++) {
       if (Znodes.answered(results.get(i)) instanceof Refused refused && refused.index() >= 0) {
         explain(sentParts.get(i), transactions.get(i), refused);

@@ -576,6 +576,7 @@ public final class Partitions {
                 .queue()
                 .has(entry -> entry.action() instanceof Action.DropRange drop && drop.detach());
         replica.registry().accept(placed, dropped.filter(range -> !detaching));
+        tenure.noteNewRows();
       }
       return Optional.of(committed);
     } finally {

@@ -62,6 +62,7 @@ public final class Tenure {
   private final AtomicLong partChanges = new AtomicLong();
   private volatile long partChangeMillis;
   private volatile Runnable commitListener = () -> {};
+  private volatile Runnable rowsListener = () -> {};
 
   @GuardedBy("this")
   private int users = 1;
@@ -153,6 +154,16 @@ public final class Tenure {
   /** Has something run, which must not wait, after each transaction that it commits. */
   public void onCommit(Runnable listener) {
     commitListener = listener;
+  }
+
+  /** Has something run by {@link #noteNewRows}. It may wait, and must not fail. */
+  public void onNewRows(Runnable listener) {
+    rowsListener = listener;
+  }
+
+  /** Says that it has committed rows that no other replica has, before they are acknowledged. */
+  public void noteNewRows() {
+    rowsListener.run();
   }
 
   /** Says that there may be something new to do. */

@@ -270,6 +270,9 @@ final class ReplicaRestarter implements Tenures {
       if (!restoration.pending()) {
         positions.follow(tenure);
       }
+      if (!replica.parts().active().isEmpty()) {
+        watermark.store(); // an unanswered commit may be acknowledged now
+      }
       served.set(true);
       TransactionFollower.start(tenure);
       new QueueRunner(tenure, next.schema(), downloads, checks::damaged, positions.znodes())

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.disk.EditableFile;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
@@ -139,6 +140,22 @@ class OlderKeeperStoriesTest extends TwoReplicas {
         .contains("detached/ignored_");
   }
 
+  /** Without the file, only the unused block number of a part reveals the copy. */
+  @Test
+  void aReplicaWithoutAWatermarkNoticesUnusedNumbers() throws IOException {
+    ZnodeTree copy = copyWithOneRow();
+    b.stop();
+    insert(a, 2);
+    Disk directory = a.table("t").directory();
+    a.stop();
+    directory.delete(Watermark.FILE);
+    world.restoreZnodes(copy);
+    startsReadOnlyWithItsRow();
+    b.start();
+    insert(b, 3);
+    startsReadOnlyWithItsRow();
+  }
+
   private void outdateOnlyA() {
     ZnodeTree copy = copyWithOneRow();
     b.stop();
@@ -204,6 +221,86 @@ class OlderKeeperStoriesTest extends TwoReplicas {
     a.start();
     seconds(60);
     requireReadOnlyWith(List.of(1, 2), a);
+  }
+
+  /** The replica a loses power, and b gives the next block numbers of the copy to other rows. */
+  private void crashAndReuseNumbers(ZnodeTree copy) {
+    a.crash();
+    world.restoreZnodes(copy);
+    b.start();
+    Stream.of(3, 4, 5).forEach(x -> insert(b, x));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "INSERT INTO t VALUES (0, 2, 2)",
+        "BEGIN TRANSACTION; INSERT INTO u VALUES (0, 9, 9); INSERT INTO t VALUES (0, 2, 2); COMMIT",
+        "ALTER TABLE t ATTACH PARTITION 0 FROM u",
+        "ALTER TABLE u MOVE PARTITION 0 TO TABLE t"
+      })
+  void theFirstRowsAfterAQuietTimeAreRecordedDurably(String script) {
+    world.everywhere(table("u"));
+    a.sql("INSERT INTO u VALUES (0, 2, 2)");
+    ZnodeTree copy = copyWithOneRow();
+    seconds(100);
+    b.stop();
+    try (SimClient client = a.connect()) {
+      Stream.of(script.split("; ")).forEach(client::sql);
+    }
+    crashAndReuseNumbers(copy);
+    a.start();
+    seconds(60);
+    assertThat(replica(a).readOnly()).isTrue();
+    assertThat(detached(a)).isEmpty();
+  }
+
+  @Test
+  void aCommitWhoseReplyWasLostIsRecorded() {
+    ZnodeTree copy = copyWithOneRow();
+    b.stop();
+    a.ensemble().failNext(Fault.LOSE_REPLY, COMMIT);
+    insert(a, 2);
+    crashAndReuseNumbers(copy);
+    startsReadOnlyWithItsRow();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void laterRowsAreRecordedAtOnceAndSyncedSoon(boolean onlyKilled) throws IOException {
+    create("max_replicated_merges_in_queue = 0");
+    insert(a, 1);
+    b.sql("SYSTEM SYNC REPLICA t");
+    b.stop();
+    ZnodeTree copy = world.keeper().copy();
+    Disk directory = a.table("t").directory();
+    directory.link(Watermark.FILE, "link");
+    insert(a, 2);
+    assertThat(directory.linkCount(Watermark.FILE)).as("it is changed in place").hasValue(2);
+    if (onlyKilled) {
+      try (EditableFile file = directory.edit(Watermark.FILE)) {
+        file.sync(); // the operating system outlives the process
+      }
+    } else {
+      seconds(2);
+    }
+    crashAndReuseNumbers(copy);
+    startsReadOnlyWithItsRow();
+  }
+
+  @Test
+  void aWatermarkThatCannotBeWrittenFailsNoInsert() throws IOException {
+    create();
+    insert(a, 1);
+    Disk directory = a.table("t").directory();
+    directory.delete(Watermark.FILE);
+    directory.createDirectories(Watermark.FILE);
+    assertThat(insert(a, 2).rows()).isEqualTo(1);
+    assertThat(insert(a, 3).rows()).isEqualTo(1);
+    directory.delete(Watermark.FILE);
+    insert(a, 4);
+    assertThat(Watermark.replicaOf(directory)).contains("/t/replicas/a");
+    endsWith(1, 2, 3, 4);
   }
 
   @ParameterizedTest

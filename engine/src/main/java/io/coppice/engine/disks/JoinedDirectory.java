@@ -2,6 +2,7 @@ package io.coppice.engine.disks;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
+import io.coppice.base.disk.EditableFile;
 import io.coppice.base.disk.NameRules;
 import io.coppice.base.disk.OpenDirectory;
 import io.coppice.base.disk.Prefetch;
@@ -332,6 +333,11 @@ final class JoinedDirectory implements Disk {
     } else {
       ObjectDisk.copy(source, from, target, to);
     }
+  }
+
+  @Override
+  public EditableFile edit(String path) throws IOException {
+    return of(path).edit(path);
   }
 
   @Override
