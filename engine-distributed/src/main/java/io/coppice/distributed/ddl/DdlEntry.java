@@ -1,5 +1,6 @@
 package io.coppice.distributed.ddl;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -263,6 +264,7 @@ public record DdlEntry(
     try {
       return Parser.settings(text);
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       Matcher parts = SETTING.matcher(text);
       if (!parts.matches()) {
         throw e;

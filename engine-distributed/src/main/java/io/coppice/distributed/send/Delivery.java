@@ -158,8 +158,11 @@ public final class Delivery {
 
   /** False if the replica does not answer. */
   private boolean tellsOfStoredRows(Replica replica, Batch batch) {
-    return tableOf(batch.files().get(0))
-        .flatMap(table -> ask(replica, connection -> connection.tellsOfStoredRows(table)))
+    // No failure may replace the shard's refusal, because the rows would be sent again.
+    return ask(
+            replica,
+            connection ->
+                tableOf(batch.files().get(0)).filter(connection::tellsOfStoredRows).isPresent())
         .orElse(false);
   }
 

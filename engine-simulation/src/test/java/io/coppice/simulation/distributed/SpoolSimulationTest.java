@@ -3,6 +3,7 @@ package io.coppice.simulation.distributed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.seed.Seeds;
 import io.coppice.distributed.link.BlockIds;
@@ -130,6 +131,28 @@ class SpoolSimulationTest {
   void aShardOfBa281d02GetsOnlyTheFilesAgainOfWhichItHasStoredNothing() {
     LongStream.range(FIRST, FIRST + Math.min(SEEDS, 10))
         .forEach(seed -> besideBa281d02(seed, false));
+  }
+
+  @Test
+  void aLackOfMemoryAfterARefusalDoublesNoRows() {
+    List<String> refused = new ArrayList<>();
+    Heap.refuseWhen(
+        () ->
+            refused.isEmpty()
+                && StackWalker.getInstance()
+                    .walk(
+                        frames ->
+                            frames
+                                .limit(60)
+                                .map(StackWalker.StackFrame::getMethodName)
+                                .filter("tellsOfStoredRows"::equals)
+                                .anyMatch(refused::add)));
+    try {
+      besideBa281d02(Seeds.FIXED, false);
+    } finally {
+      Heap.refuseWhen(null);
+    }
+    assertThat(refused).hasSize(1);
   }
 
   @Test
