@@ -7,6 +7,7 @@ import io.coppice.engine.table.AddedChecks;
 import io.coppice.engine.table.FormerNames;
 import io.coppice.engine.table.TranslationBasis;
 import io.coppice.engine.table.UnstoredColumns;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -319,7 +320,9 @@ final class AlterBinder {
       requireUnconverted(written.name());
       requireNoView(written.name());
     }
+    Column bound = columns.column(written, Optional.of(type));
     if (written.defaults().isPresent()
+        && !keepsDefault(bound, type)
         && (written.kind() != DefaultKind.ALIAS || table.column(written.name()).stored())) {
       requireStored(written.name());
     }
@@ -330,7 +333,7 @@ final class AlterBinder {
           .map(AlterBinder::dropped)
           .forEach(commands::add);
     }
-    commands.add(modify.with(columns.column(written, Optional.of(type))));
+    commands.add(modify.with(bound));
     length(written)
         .ifPresent(
             check ->
@@ -338,6 +341,17 @@ final class AlterBinder {
                     new Alter.AddConstraint(
                         lengthens(written.name(), check) ? check : ofAllRows(check), false)));
     return commands;
+  }
+
+  /** Whether a column gets the type and the default that it has, as when a script runs again. */
+  private boolean keepsDefault(Column bound, DataType type) {
+    ColumnDefinition old = table.column(bound.name());
+    return alter.commands().size() == 1
+        && old.type().equals(type)
+        && old.defaultKind() == bound.kind()
+        && old.expression()
+            .map(Expression::text)
+            .equals(bound.defaults().flatMap(Column.Default::expression).map(Expression::text));
   }
 
   /** A stored translation converts to types that suit the old one, and would cut new values. */
@@ -496,6 +510,13 @@ final class AlterBinder {
     if (lacking) {
       throw UnstoredColumns.takesNewDefault(table.name(), column);
     }
-    requireAllRowsHere("a change of a default");
+    if (binding
+        .context()
+        .find(alter.table())
+        .flatMap(TableVersion::present)
+        .filter(present -> UnstoredColumns.isAlwaysStored(present.definition(), column))
+        .isEmpty()) {
+      requireAllRowsHere("a change of a default");
+    }
   }
 }

@@ -233,6 +233,29 @@ class StandardAltersTest {
   }
 
   @Test
+  void aDefaultThatNoRowCanTakeNeedsNoCheck() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(
+          grid.a,
+          ON,
+          DATABASE,
+          "CREATE TABLE d.t (k BIGINT NOT NULL, p INT NOT NULL, z INT DEFAULT 5) ENGINE = ReplicatedMergeTree PARTITION BY p % 2 ORDER BY k");
+      grid.sql(
+          grid.c,
+          "INSERT INTO d.t (k, p) VALUES (1, 1)",
+          "ALTER TABLE d.t ADD COLUMN s Int32, MODIFY ORDER BY (k, s)");
+      grid.sql(
+          grid.a,
+          ON,
+          "ALTER TABLE d.t ALTER COLUMN z SET DEFAULT 5",
+          "ALTER TABLE d.t ALTER COLUMN p SET DEFAULT 2",
+          "ALTER TABLE d.t ALTER COLUMN k SET DEFAULT rand()");
+      assertFails(grid, "ALTER TABLE d.t ALTER COLUMN s SET DEFAULT 6", "only other servers");
+      assertThat(grid.sql(grid.c, "SELECT * FROM d.t")).containsExactly("1\t1\t5\t0");
+    }
+  }
+
+  @Test
   void aTableMayHaveMoreShardsThanItsDatabase() {
     try (DdlWorld grid = new DdlWorld(1)) {
       grid.sql(

@@ -801,7 +801,9 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                 .column(column.name())
                 .filter(ColumnDefinition::stored)
                 .isPresent();
-    if (!original && otherReplicas() > 0) {
+    if (!original
+        && !UnstoredColumns.isAlwaysStored(table.definition(), column.name())
+        && otherReplicas() > 0) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED,
           "a running insert of another replica may lack column %s, whose default would be missing or not constant; pause the inserts and set %s = 1",

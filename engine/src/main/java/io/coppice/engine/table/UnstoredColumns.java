@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A part that lacks a column computes it from the present default at each read. This refuses an
@@ -195,6 +196,15 @@ public final class UnstoredColumns {
         .filter(part -> !rows.schema().seen(part, List.of()).holds(column))
         .map(Part::name)
         .collect(Collectors.toSet());
+  }
+
+  /** Whether a column is in the primary or partition key. No ALTER adds or clears such a one. */
+  public static boolean isAlwaysStored(TableDefinition table, String column) {
+    return table.column(column).filter(ColumnDefinition::stored).isPresent()
+        && Stream.concat(
+                table.sortingKey().stream().limit(table.primaryKeySize()),
+                table.partitionKey().stream())
+            .anyMatch(key -> ExpressionRewriter.freeNames(key).contains(Identifier.of(column)));
   }
 
   /** Whether a part of a table does not store a column. */
