@@ -57,6 +57,11 @@ public interface DatabaseHost {
     return Set.of();
   }
 
+  /** A plain table with rows that {@link #recover} would replace by an empty one. */
+  default Optional<TableName> emptiedBy(Map<String, StoredDefinition> wanted, Set<UUID> stale) {
+    return Optional.empty();
+  }
+
   /**
    * Makes the local tables equal to some definitions, and sets those with rows aside that do not
    * fit. It can be repeated after a crash.

@@ -1,5 +1,6 @@
 package io.coppice.distributed.ddl;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Duty;
@@ -52,6 +53,10 @@ final class DatabaseWorker {
   private int failures;
   private long refusedEntry;
   private long refusals;
+
+  /** Whether an operator has restored the replica, so that its next entry may empty a table. */
+  private boolean restored;
+
   private String awaitedTry = "";
   private long awaitedSinceNanos;
 
@@ -354,7 +359,7 @@ final class DatabaseWorker {
     if (lost || differs) {
       reached = 0;
     }
-    readCommitted(session);
+    long committed = readCommitted(session);
     if (lost) {
       // No further than its shard: the replicas that are behind still run its ALTERs.
       mustAnnounce |= pointer == 0;
@@ -364,6 +369,7 @@ final class DatabaseWorker {
       recover(session, Math.max(pointer, position.get().to()), HostStatus.OK);
     } else if (differs) {
       recover(session, pointer, HostStatus.OK);
+      restored = position.isEmpty() && read.get(3).isPresent() && pointer < committed;
     }
     if (mustAnnounce) {
       parts.log().announce();
@@ -375,7 +381,7 @@ final class DatabaseWorker {
   }
 
   /** The initiators of later entries see that this replica is active, and wait for it. */
-  private void readCommitted(Coordinator session) {
+  private long readCommitted(Coordinator session) {
     SessionLease lease = new SessionLease(session, context.time());
     List<Optional<Znode>> read =
         session.read(
@@ -389,6 +395,7 @@ final class DatabaseWorker {
     }
     activation = Optional.of(new Activation(lease, committed));
     progress.raise();
+    return committed;
   }
 
   private static long entryOf(String receipt) {
@@ -398,6 +405,7 @@ final class DatabaseWorker {
 
   private void advanced(long entry) {
     pointer = entry;
+    restored = false;
     registration.advanced();
     seen = Math.max(seen, entry);
     parts.receipts().delete(receipt -> entryOf(receipt) <= seen);
@@ -448,6 +456,27 @@ final class DatabaseWorker {
     registration.advance(session, snapshot.entry());
     advanced(snapshot.entry());
     new DatabasePosition(pointer, pointer, false).write(parts.directory());
+  }
+
+  /**
+   * The error that stops the log, if a recovery to an entry would take the rows from a table's
+   * name. Only an operator may decide that.
+   */
+  private Optional<EngineException> lossOfRows(Coordinator session, long entry, String why) {
+    DatabaseLog.Snapshot snapshot = parts.log().snapshot(session, entry);
+    return parts
+        .host()
+        .emptiedBy(
+            snapshot.tables(), new RowChanges(nodes).between(session, pointer, snapshot.entry()))
+        .map(
+            table ->
+                EngineException.of(
+                    ErrorCode.DATABASE_REPLICATION_FAILED,
+                    "table %s keeps its rows, and the log waits. SYSTEM RESTORE DATABASE REPLICA %s on this server moves the table to %s_broken_tables and goes on with an empty one, into which you can copy them. %s",
+                    table.text(),
+                    Identifiers.backQuoteIfNeeded(parts.database()),
+                    parts.database(),
+                    why));
   }
 
   /**
@@ -505,7 +534,12 @@ final class DatabaseWorker {
       }
       if (!children.contains(DatabaseLog.TRY) && !children.contains(DatabaseLog.OPEN)) {
         if (parts.receipts().any(receipt -> entryOf(receipt) == number)) {
-          recover(session, pointer, HostStatus.OK); // it ran here, and was given up elsewhere
+          Optional<EngineException> loss =
+              lossOfRows(session, pointer, "Entry " + name + " ran here, and was then given up");
+          if (loss.isPresent()) {
+            throw loss.get();
+          }
+          recover(session, pointer, HostStatus.OK);
         }
         return true;
       }
@@ -605,6 +639,7 @@ final class DatabaseWorker {
         session.multi(List.of(Op.delete(active)));
       }
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       if (task.isPresent() || e.code().kind() == ErrorCode.Kind.COORDINATION) {
         throw e;
       }
@@ -624,8 +659,11 @@ final class DatabaseWorker {
         // Attempts keep all inserts out, while a spool that is set aside goes on sending.
         long attempts =
             error.code() == ErrorCode.TABLE_WAS_NOT_DROPPED ? 1 : parts.settings().retries();
-        if (!missing && (parts.settings().retries() == 0 || refusals < attempts)) {
-          throw new Refusal(error);
+        if (!restored) {
+          if (!missing && (parts.settings().retries() == 0 || refusals < attempts)) {
+            throw new Refusal(error);
+          }
+          requireRowsKept(session, name, error);
         }
         recover(session, number, missing ? HostStatus.OK : outcome.status());
         return;
@@ -646,6 +684,21 @@ final class DatabaseWorker {
       registration.advance(session, number);
     }
     advanced(number);
+  }
+
+  /** Stays at a refused entry, and tells its client, unless a recovery leaves all rows in place. */
+  private void requireRowsKept(Coordinator session, String name, EngineException refusal) {
+    Optional<EngineException> loss =
+        lossOfRows(
+            session,
+            DatabaseLog.number(name),
+            "The log also goes on when this server no longer refuses " + refusal.getMessage());
+    if (loss.isPresent()) {
+      HostStatus status =
+          HostStatus.of(new EngineException(refusal.code(), loss.get().getMessage()));
+      DdlContext.refusal(session, registration.status(name, status));
+      throw loss.get();
+    }
   }
 
   /** Cancels the running entry, waits for it, and marks the replica as offline. */

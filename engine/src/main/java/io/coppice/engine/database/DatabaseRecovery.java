@@ -36,6 +36,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Makes the tables of a Replicated database equal to its definitions in ZooKeeper. Tables are
@@ -82,23 +83,7 @@ public record DatabaseRecovery(Engine engine, TableRegistry registry, String dat
       Set<UUID> stale,
       long entry,
       double brokenRatio) {
-    Map<UUID, Wanted> wanted = new LinkedHashMap<>();
-    definitions.forEach(
-        (table, definition) -> {
-          TableEntry parsed = LocalDatabase.entry(TableName.of(database, table), definition);
-          FormerNames names =
-              definition.formerNames().isEmpty()
-                  ? FormerNames.NONE
-                  : FormerNames.parse(
-                      definition.formerNames(), "the znode of " + parsed.name().text());
-          CreateTable bound = registry.objects().bound(parsed.create(), parsed.name());
-          wanted.put(
-              parsed.uuid(),
-              new Wanted(
-                  new TableEntry(parsed.name(), parsed.uuid(), bound, false),
-                  names,
-                  outdated.test(definition)));
-        });
+    Map<UUID, Wanted> wanted = wanted(definitions, outdated);
     Set<String> names = definitions.keySet();
     for (TableEntry table : tables(database)) {
       if (table.detached()
@@ -141,6 +126,37 @@ public record DatabaseRecovery(Engine engine, TableRegistry registry, String dat
         adoptSettings(table, wanted.get(table.uuid()).entry().create());
       }
     }
+  }
+
+  private Map<UUID, Wanted> wanted(
+      Map<String, StoredDefinition> definitions, Predicate<StoredDefinition> outdated) {
+    Map<UUID, Wanted> wanted = new LinkedHashMap<>();
+    definitions.forEach(
+        (table, definition) -> {
+          TableEntry parsed = LocalDatabase.entry(TableName.of(database, table), definition);
+          FormerNames names =
+              definition.formerNames().isEmpty()
+                  ? FormerNames.NONE
+                  : FormerNames.parse(
+                      definition.formerNames(), "the znode of " + parsed.name().text());
+          CreateTable bound = registry.objects().bound(parsed.create(), parsed.name());
+          wanted.put(
+              parsed.uuid(),
+              new Wanted(
+                  new TableEntry(parsed.name(), parsed.uuid(), bound, false),
+                  names,
+                  outdated.test(definition)));
+        });
+    return wanted;
+  }
+
+  /** The tables that {@link #run} would create anew. */
+  Stream<TableName> replaced(Map<String, StoredDefinition> definitions, Set<UUID> stale) {
+    Map<UUID, Wanted> wanted = wanted(definitions, any -> false);
+    return tables(database).stream()
+        .filter(table -> wanted.containsKey(table.uuid()))
+        .filter(table -> stale.contains(table.uuid()) || !fits(table, wanted.get(table.uuid())))
+        .map(TableEntry::name);
   }
 
   /** Whether a table can become the wanted one and keep its rows. */

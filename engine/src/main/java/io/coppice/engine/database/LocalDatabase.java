@@ -196,6 +196,15 @@ public record LocalDatabase(
   }
 
   @Override
+  public Optional<TableName> emptiedBy(Map<String, StoredDefinition> wanted, Set<UUID> stale) {
+    return new DatabaseRecovery(engine, registry, database.name())
+        .replaced(wanted, stale)
+        .filter(name -> plainTable(name.table()).isPresent())
+        .filter(name -> registry.storage(name).rowCount() > 0)
+        .findFirst();
+  }
+
+  @Override
   public void recover(
       Map<String, StoredDefinition> wanted,
       Predicate<StoredDefinition> outdated,

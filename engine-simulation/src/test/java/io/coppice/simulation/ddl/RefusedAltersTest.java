@@ -1,0 +1,128 @@
+package io.coppice.simulation.ddl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.bytes.Heap;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.sim.SimEnsemble;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** One server of a Replicated database refuses an ALTER because of its own rows. */
+class RefusedAltersTest {
+  private static final String LARGE = "9007199254740993";
+  private static final String CONVERT = "ALTER TABLE t MODIFY COLUMN v Float64";
+  private static final String RESTORE = "SYSTEM RESTORE DATABASE REPLICA r";
+
+  private final DatabaseWorld db = new DatabaseWorld(1, "");
+
+  @BeforeEach
+  void fill() {
+    db.sql(
+        db.c,
+        "CREATE TABLE t (k Int32, v Int64) ORDER BY k",
+        "INSERT INTO t VALUES (1, " + LARGE + ")");
+  }
+
+  @AfterEach
+  void close() {
+    db.close();
+  }
+
+  private void assertKeepsItsRow(String... statements) {
+    assertThatThrownBy(() -> db.sql(db.a, statements)).hasMessageContainingAll("2|c", RESTORE);
+    db.cluster.restart(db.c);
+    db.world.run(Duration.ofMinutes(3));
+    assertThat(db.sql(db.c, "SELECT v FROM t")).containsExactly(LARGE);
+    assertThatThrownBy(() -> db.sql(db.c, "INSERT INTO t VALUES (2, 2)"))
+        .hasMessageContaining(RESTORE);
+  }
+
+  @Test
+  void aRestoreLetsTheLogGoOnAndTheRowsCanBeCopiedBack() {
+    assertKeepsItsRow(CONVERT);
+    db.sql(db.a, "SET distributed_ddl_task_timeout = 0", "ALTER TABLE t ADD COLUMN w Int8");
+    db.sql(db.c, RESTORE, "INSERT INTO t (k) SELECT k FROM merge('r_broken_tables', '^t_')");
+    db.assertSame("after the restore");
+    assertThat(db.sql(db.c, "SELECT k, w FROM t")).containsExactly("1\t0");
+  }
+
+  @Test
+  void aLackOfMemoryDoesNotSkipAnEntry() {
+    db.takeAway(db.c);
+    db.sql(db.a, "TRUNCATE TABLE t");
+    AtomicBoolean refused = new AtomicBoolean();
+    Heap.refuseWhen(
+        () ->
+            !refused.get()
+                && StackWalker.getInstance()
+                    .walk(
+                        frames ->
+                            frames.anyMatch(
+                                frame -> frame.getClassName().endsWith(".DatabaseTask")))
+                && !refused.getAndSet(true));
+    try {
+      db.cluster.restart(db.c);
+      db.world.run(Duration.ofMinutes(1));
+    } finally {
+      Heap.refuseWhen(null);
+    }
+    assertThat(refused).isTrue();
+    assertThat(db.sql(db.c, "SELECT k FROM t")).isEmpty();
+  }
+
+  @Test
+  void theLogGoesOnWhenTheFailedMutationIsKilled() {
+    db.refused(db.a, ErrorCode.UNFINISHED, "ALTER TABLE t UPDATE v = intDiv(v, k - 1) WHERE 1");
+    assertKeepsItsRow("ALTER TABLE t DROP COLUMN v");
+    db.sql(db.c, "KILL MUTATION WHERE table = 't'");
+    db.assertSame("without the mutation");
+    assertThat(db.sql(db.c, "SELECT * FROM t")).containsExactly("1");
+  }
+
+  @Test
+  void aReplicatedTableKeepsItsRowsUntilTheAlterIsRepeated() {
+    String convert = CONVERT.replace(" t ", " u ");
+    db.sql(
+        db.c,
+        "CREATE TABLE u AS t ENGINE = ReplicatedMergeTree ORDER BY k",
+        "INSERT INTO u SELECT * FROM t");
+    assertThatThrownBy(() -> db.sql(db.a, convert)).hasMessageContainingAll("2|c", LARGE);
+    assertThat(db.sql(db.c, "SELECT v FROM u")).containsExactly(LARGE);
+    db.sql(db.a, "ALTER TABLE u UPDATE v = 1 WHERE 1 SETTINGS mutations_sync = 2", convert);
+    db.assertSame("after the second ALTER");
+  }
+
+  @Test
+  void aRestoreSetsOneTableAside() {
+    db.sql(db.c, "CREATE TABLE u AS t", "INSERT INTO u SELECT * FROM t");
+    assertKeepsItsRow("SET standard_sql = 1", "ALTER TABLE t ALTER COLUMN v SET DATA TYPE DOUBLE");
+    db.sql(db.c, RESTORE);
+    db.assertSame("after the restore");
+    assertThatThrownBy(() -> db.sql(db.a, CONVERT.replace(" t ", " u ")))
+        .hasMessageContaining(RESTORE);
+    assertThat(db.setAside(db.c)).containsExactly("r_broken_tables.t 1");
+  }
+
+  @Test
+  void anInitiatorKeepsItsRowsWhenAnotherServerGivesItsAlterUp() {
+    db.sql(db.a, "INSERT INTO t VALUES (7, 7)");
+    db.takeAway(db.b);
+    db.cluster.crashAt(db.a, SimEnsemble.touching("/metadata/t"));
+    assertThatThrownBy(() -> db.sql(db.a, CONVERT)).isInstanceOf(EngineException.class);
+    db.world.run(Duration.ofMinutes(3));
+    db.cluster.restart(db.a);
+    db.world.run(Duration.ofMinutes(1));
+    assertThat(db.sql(db.a, "SELECT k FROM t")).containsExactly("7");
+    assertThatThrownBy(() -> db.sql(db.a, "INSERT INTO t VALUES (8, 8)"))
+        .hasMessageContaining(RESTORE);
+    db.sql(db.a, RESTORE);
+    db.assertSame("after the restore");
+    assertThat(db.setAside(db.a)).containsExactly("r_broken_tables.t 1");
+  }
+}
