@@ -406,6 +406,14 @@ public final class ReplicatedDatabases {
     }
   }
 
+  private boolean isWithinEntry(DatabaseReplica.Identity identity, Coordinator session) {
+    try {
+      return DatabaseReplica.isWithinEntry(identity, resources.disk(), session);
+    } catch (IOException e) {
+      throw IoFailures.ofWrite("open " + identity.directory(), e);
+    }
+  }
+
   private void awaitTables(String name) {
     try {
       replica(name).sync(FIRST_SYNC_LIMIT, false);
@@ -536,12 +544,14 @@ public final class ReplicatedDatabases {
                 () -> {
                   Coordinator session = identity.ensemble().session();
                   session.sync();
-                  resetPosition(identity);
                   boolean listed =
                       identity.nodes().members(session).stream()
                           .anyMatch(member -> member.name().equals(identity.fullName()));
                   if (!listed || !isOwn(session, identity)) {
+                    resetPosition(identity);
                     join(identity, local(database, now).definitions());
+                  } else if (!isWithinEntry(identity, session)) {
+                    resetPosition(identity);
                   }
                 }));
     awaitTables(name);

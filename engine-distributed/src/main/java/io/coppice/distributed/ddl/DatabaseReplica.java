@@ -1,5 +1,6 @@
 package io.coppice.distributed.ddl;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.duty.Cancellation;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -97,8 +99,12 @@ public final class DatabaseReplica {
             identity.shard(),
             node.self(),
             disk.within(identity.directory()),
-            new Receipts(disk, identity.directory() + "/receipts"));
+            receipts(identity, disk));
     this.worker = new DatabaseWorker(parts);
+  }
+
+  private static Receipts receipts(Identity identity, Disk disk) throws IOException {
+    return new Receipts(disk, identity.directory() + "/receipts");
   }
 
   private static DdlContext context(
@@ -143,6 +149,42 @@ public final class DatabaseReplica {
       }
       own.syncDirectory("");
     }
+  }
+
+  /**
+   * Whether a stopped replica's next entry has taken effect here, and is not given up. After {@link
+   * #resetPosition} it would run twice, or its table would be set aside.
+   */
+  public static boolean isWithinEntry(Identity identity, Disk disk, Coordinator session)
+      throws IOException {
+    Receipts receipts = receipts(identity, disk);
+    if (!receipts.any(receipt -> true)) {
+      return false;
+    }
+    DatabaseNodes nodes = identity.nodes();
+    long pointer =
+        DatabaseNodes.number(
+            session.get(nodes.replica(identity.fullName()) + "/" + DatabaseNodes.POINTER));
+    Optional<DatabasePosition> position;
+    try {
+      position = DatabasePosition.read(disk.within(identity.directory()));
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return false; // the reset replaces a damaged file
+    }
+    if (position
+        .filter(last -> !last.recovering() && last.from() == pointer && pointer < last.to())
+        .isEmpty()) {
+      return false;
+    }
+    String name = DdlContext.PREFIX + String.format(Locale.ROOT, "%010d", position.get().to());
+    String path = nodes.of("log/" + name);
+    List<Optional<Znode>> read = session.read(List.of(Read.data(path), Read.children(path)));
+    Optional<String> prefix = read.get(0).map(node -> DdlSteps.receiptPrefix(name, node));
+    return prefix.isPresent()
+        && Stream.of(DatabaseLog.TRY, DatabaseLog.OPEN, DatabaseLog.COMMITTED)
+            .anyMatch(DdlContext.children(read.get(1))::contains)
+        && receipts.any(receipt -> receipt.startsWith(prefix.get()));
   }
 
   public void start() {

@@ -89,6 +89,10 @@ final class DatabaseTask {
     steps.cancel();
   }
 
+  boolean isAlter() {
+    return statement instanceof Alter;
+  }
+
   /** Whether the statement may wait for a mutation, and is resumed after a {@link #cancel}. */
   boolean mayAwaitMutation() {
     return (statement instanceof Alter || statement instanceof DeleteRows)

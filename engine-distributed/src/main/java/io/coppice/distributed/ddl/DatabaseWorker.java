@@ -648,7 +648,10 @@ final class DatabaseWorker {
     }
     if (outcome.failedWithoutEffect()) {
       EngineException error = outcome.error().orElseThrow().within("entry " + name);
-      if (task.isPresent() && !DatabaseTask.isRefusal(error)) {
+      boolean alters = defines && task.filter(DatabaseTask::isAlter).isPresent();
+      // Some conversions report a value that they cannot read as damaged data.
+      boolean unreadable = alters && error.code().kind() == ErrorCode.Kind.CORRUPTION;
+      if (task.isPresent() && !DatabaseTask.isRefusal(error) && !unreadable) {
         throw error;
       }
       if (defines) {
@@ -660,10 +663,11 @@ final class DatabaseWorker {
         long attempts =
             error.code() == ErrorCode.TABLE_WAS_NOT_DROPPED ? 1 : parts.settings().retries();
         if (!restored) {
+          EngineException shown = alters ? withoutValues(name, error) : error;
           if (!missing && (parts.settings().retries() == 0 || refusals < attempts)) {
-            throw new Refusal(error);
+            throw new Refusal(shown);
           }
-          requireRowsKept(session, name, error);
+          requireRowsKept(session, name, error, shown);
         }
         recover(session, number, missing ? HostStatus.OK : outcome.status());
         return;
@@ -686,18 +690,38 @@ final class DatabaseWorker {
     advanced(number);
   }
 
-  /** Stays at a refused entry, and tells its client, unless a recovery leaves all rows in place. */
-  private void requireRowsKept(Coordinator session, String name, EngineException refusal) {
+  /** Logs a refusal that may quote a row, and returns the error that every user may see. */
+  private EngineException withoutValues(String name, EngineException refusal) {
+    DdlContext.LOG.log(
+        refusals == 1 ? System.Logger.Level.WARNING : System.Logger.Level.DEBUG,
+        "database {0} refuses {1}",
+        parts.database(),
+        refusal.getMessage());
+    return EngineException.of(
+        refusal.code(),
+        "entry %s: its ALTER fails with %s, and the server has logged why",
+        name,
+        refusal.code());
+  }
+
+  /**
+   * Stays at a refused entry, and tells its client, unless a recovery leaves all rows in place.
+   *
+   * @param shown the refusal for other clients
+   */
+  private void requireRowsKept(
+      Coordinator session, String name, EngineException refusal, EngineException shown) {
     Optional<EngineException> loss =
         lossOfRows(
             session,
             DatabaseLog.number(name),
-            "The log also goes on when this server no longer refuses " + refusal.getMessage());
+            "The log also goes on when this server no longer refuses ");
     if (loss.isPresent()) {
+      String advice = loss.get().getMessage();
       HostStatus status =
-          HostStatus.of(new EngineException(refusal.code(), loss.get().getMessage()));
+          HostStatus.of(new EngineException(refusal.code(), advice + refusal.getMessage()));
       DdlContext.refusal(session, registration.status(name, status));
-      throw loss.get();
+      throw new EngineException(loss.get().code(), advice + shown.getMessage());
     }
   }
 

@@ -68,9 +68,13 @@ final class DdlSteps {
     this.receipts = receipts;
     this.name = name;
     this.entryId = AuxiliaryMarks.id(node);
-    this.receiptPrefix = name + "." + node.createdMillis() + "." + node.createdZxid() + ".";
+    this.receiptPrefix = receiptPrefix(name, node);
     this.ofDatabase = ofDatabase;
     this.signal = context.scheduler().signal();
+  }
+
+  static String receiptPrefix(String name, Znode node) {
+    return name + "." + node.createdMillis() + "." + node.createdZxid() + ".";
   }
 
   boolean owns(String receipt) {

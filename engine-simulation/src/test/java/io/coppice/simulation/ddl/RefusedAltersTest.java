@@ -6,12 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** One server of a Replicated database refuses an ALTER because of its own rows. */
 class RefusedAltersTest {
@@ -50,6 +54,55 @@ class RefusedAltersTest {
     db.sql(db.c, RESTORE, "INSERT INTO t (k) SELECT k FROM merge('r_broken_tables', '^t_')");
     db.assertSame("after the restore");
     assertThat(db.sql(db.c, "SELECT k, w FROM t")).containsExactly("1\t0");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Int32", "JSON", "FixedString(2)"})
+  void onlyTheClientOfTheAlterSeesTheTextThatCannotBeConverted(String type) {
+    db.sql(
+        db.c,
+        "CREATE TABLE u (k Int32, s String) ORDER BY k",
+        "INSERT INTO u VALUES (1, 'secret')");
+    assertThatThrownBy(() -> db.sql(db.a, "ALTER TABLE u MODIFY COLUMN s " + type))
+        .hasMessageContainingAll(RESTORE, "secret");
+    assertThatThrownBy(() -> db.sql(db.c, "INSERT INTO t VALUES (2, 2)"))
+        .hasMessageContaining(RESTORE)
+        .hasMessageNotContaining("secret");
+    db.sql(db.c, RESTORE);
+    db.assertSame("after the restore");
+    assertThat(db.setAside(db.c)).containsExactly("r_broken_tables.u 1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UPDATE v = v % 10 - 1 WHERE 1", "ADD COLUMN w Int8 DEFAULT 2"})
+  void aRestoreResumesAnAlterThatHasTakenEffect(String command) {
+    AtomicBoolean ran = new AtomicBoolean();
+    db.c
+        .ensemble()
+        .failNext(
+            Fault.LOSE_REPLY,
+            ops ->
+                ops.stream()
+                        .anyMatch(
+                            op -> op.kind() == Op.Kind.DELETE && op.path().contains("/active/"))
+                    && !ran.getAndSet(true));
+    db.cluster.submit(db.a, "ALTER TABLE r.t " + command);
+    assertThat(db.world.runUntil(Duration.ofSeconds(5), ran::get)).isTrue();
+    db.sql(db.c, RESTORE);
+    db.assertSame("after the restore");
+    assertThat(db.sql(db.c, "SELECT * FROM t")).singleElement().asString().endsWith("\t2");
+  }
+
+  @Test
+  void aRestoreDoesNotRepeatARunningMutation() {
+    db.sql(
+        db.a,
+        "SET distributed_ddl_task_timeout = 0, allow_nondeterministic_mutations = 1",
+        "ALTER TABLE t UPDATE v = v + 1 + sleepEachRow(3) WHERE 1");
+    db.world.run(Duration.ofSeconds(1));
+    db.sql(db.c, RESTORE);
+    db.assertSame("after the restore");
+    assertThat(db.sql(db.c, "SELECT v - " + LARGE + " FROM t")).containsExactly("1");
   }
 
   @Test
