@@ -344,7 +344,7 @@ final class DatabaseWorker {
           Identifiers.backQuoteIfNeeded(parts.database()));
     }
     seen = pointer;
-    parts.receipts().delete(receipt -> entryOf(receipt) <= pointer);
+    parts.receipts().delete(receipt -> entryOf(receipt) < pointer);
     List<DatabaseNodes.Member> members = parts.members().refresh(session);
     boolean differs =
         position.isEmpty()
@@ -408,7 +408,8 @@ final class DatabaseWorker {
     restored = false;
     registration.advanced();
     seen = Math.max(seen, entry);
-    parts.receipts().delete(receipt -> entryOf(receipt) <= seen);
+    // The position does not reveal a copy of ZooKeeper in which only the last entry is still due.
+    parts.receipts().delete(receipt -> entryOf(receipt) <= seen && entryOf(receipt) != entry);
   }
 
   /**
@@ -426,17 +427,16 @@ final class DatabaseWorker {
         Long.toString(snapshot.entry()),
         Long.toString(pointer));
     RowChanges changes = new RowChanges(nodes);
-    long run = lastRun(changes.lastRun(session, parts.directory()));
+    long noted = changes.lastRun(session, parts.directory());
+    long run = lastRun(noted);
     new DatabasePosition(Math.min(pointer, run), snapshot.entry(), true).write(parts.directory());
     parts.receipts().delete(receipt -> true); // the recovery takes their effects back
     Set<StoredDefinition> newest = new HashSet<>(snapshot.newest());
+    Set<UUID> stale = new HashSet<>(changes.between(session, run, snapshot.entry()));
+    stale.addAll(changes.between(session, snapshot.entry(), noted)); // these entries will run again
     parts
         .host()
-        .recover(
-            snapshot.tables(),
-            table -> !newest.contains(table),
-            changes.between(session, run, snapshot.entry()),
-            snapshot.entry());
+        .recover(snapshot.tables(), table -> !newest.contains(table), stale, snapshot.entry());
     changes.noteRun(session, parts.directory(), snapshot.entry());
     long from =
         pointer > 0

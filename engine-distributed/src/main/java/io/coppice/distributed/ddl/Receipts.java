@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 /**
  * Files that say which steps of which entries have taken effect on this host. The catalog writes a
  * step's receipt in the same atomic change as its effect. A receipt is deleted once the entry's
- * status is in ZooKeeper.
+ * status is in ZooKeeper. A Replicated database keeps that of its last entry.
  *
  * <p>A receipt is {@code ddl_receipts/ENTRY.MILLIS.ZXID.STEP}, named after the entry's znode and
  * its creation. Its text is {@link #TEXT}. Thread-safe.

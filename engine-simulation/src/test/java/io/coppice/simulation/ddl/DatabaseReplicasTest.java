@@ -216,6 +216,39 @@ class DatabaseReplicasTest {
     assertThat(db.setAside(db.b)).containsExactly("r_broken_tables.t 1");
   }
 
+  /** Returns a copy of ZooKeeper in which c has yet to run the TRUNCATE. */
+  private ZnodeTree truncateAndInsert() {
+    create("t", "MergeTree ORDER BY k", db.c);
+    db.takeAway(db.c);
+    db.sql(db.a, "TRUNCATE TABLE t");
+    ZnodeTree copy = db.world.keeper().copy();
+    db.converge();
+    db.sql(db.c, "INSERT INTO t VALUES (2), (3)");
+    return copy;
+  }
+
+  @Test
+  void anOlderKeeperDoesNotRepeatTheLastEntry() {
+    ZnodeTree copy = truncateAndInsert();
+    db.cluster.restart(db.c);
+    db.converge();
+    db.world.restoreZnodes(copy);
+    db.world.run(Duration.ofSeconds(30));
+    db.assertSame("with the copy");
+    assertThat(db.sql(db.c, "SELECT k FROM t ORDER BY k")).containsExactly("2", "3");
+  }
+
+  @Test
+  void aTableIsSetAsideBeforeAnOlderKeeperRepeatsItsTruncate() {
+    ZnodeTree copy = truncateAndInsert();
+    db.fillLog(db.a);
+    db.world.restoreZnodes(copy);
+    db.world.run(Duration.ofSeconds(30));
+    db.machines.forEach(machine -> db.cluster.sql(machine, "SYSTEM RESTORE DATABASE REPLICA r"));
+    db.assertSame("after the restore");
+    assertThat(db.setAside(db.c)).containsExactly("r_broken_tables.t 2");
+  }
+
   @Test
   void aReplicaThatCannotCreateATableIsStuckUntilTheCauseGoes() {
     db.sql(
