@@ -145,7 +145,11 @@ public final class DatabaseReplica {
     if (disk.exists(identity.directory())) {
       Disk own = disk.within(identity.directory());
       for (Disk.Entry entry : own.list("", name -> !name.equals(RowChanges.FILE))) {
-        own.deleteRecursively(entry.name());
+        if (entry.name().equals("receipts")) {
+          receipts(identity, disk).clear();
+        } else {
+          own.deleteRecursively(entry.name());
+        }
       }
       own.syncDirectory("");
     }

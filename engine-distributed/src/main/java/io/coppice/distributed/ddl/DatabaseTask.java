@@ -137,6 +137,9 @@ final class DatabaseTask {
     if (outcome.tookEffect() && changedPlainTable(true).isPresent()) {
       new RowChanges(parts.nodes()).noteRun(session, parts.directory(), DatabaseLog.number(name));
     }
+    if (error.isEmpty() && steps.ranInShard()) {
+      parts.receipts().keep(DdlSteps.receiptPrefix(name, node), status);
+    }
     return outcome;
   }
 

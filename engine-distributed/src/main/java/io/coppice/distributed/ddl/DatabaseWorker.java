@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -335,13 +336,7 @@ final class DatabaseWorker {
     pointer = registration.readPointer(session);
     Optional<DatabasePosition> position = DatabasePosition.read(parts.directory());
     if (position.filter(last -> pointer < last.from()).isPresent()) {
-      reached = 0;
-      throw EngineException.of(
-          ErrorCode.DATABASE_REPLICATION_FAILED,
-          "ZooKeeper is older than this replica, which had run entry %d and finds %d there; SYSTEM RESTORE DATABASE REPLICA %s takes the older definitions and sets newer tables aside",
-          position.get().from(),
-          pointer,
-          Identifiers.backQuoteIfNeeded(parts.database()));
+      throw olderThan(position.get().from());
     }
     seen = pointer;
     parts.receipts().delete(receipt -> entryOf(receipt) < pointer);
@@ -355,7 +350,13 @@ final class DatabaseWorker {
                     .flatMap(Optional::stream)
                     .map(Znode::text)
                     .noneMatch(registration.namesDigest()::equals));
+    long last = position.filter(one -> !one.recovering()).map(DatabasePosition::to).orElse(0L);
+    boolean unknown =
+        pointer < last && ranUnknownEntry(session, last); // before the log's start is read
     boolean lost = pointer == 0 || pointer < parts.log().trimmed(session, members);
+    if (unknown && !lost) {
+      throw olderThan(last);
+    }
     if (lost || differs) {
       reached = 0;
     }
@@ -378,6 +379,26 @@ final class DatabaseWorker {
     }
     begun = Optional.of(session);
     publishPointer();
+  }
+
+  /** Whether an entry has taken effect here, and the log has none or another with its number. */
+  private boolean ranUnknownEntry(Coordinator session, long number) throws IOException {
+    String name = DdlContext.PREFIX + String.format(Locale.ROOT, "%010d", number);
+    Optional<String> prefix =
+        session.get(context.entry(name)).map(node -> DdlSteps.receiptPrefix(name, node));
+    return parts
+        .receipts()
+        .any(receipt -> entryOf(receipt) == number && prefix.filter(receipt::startsWith).isEmpty());
+  }
+
+  private EngineException olderThan(long entry) {
+    reached = 0;
+    return EngineException.of(
+        ErrorCode.DATABASE_REPLICATION_FAILED,
+        "ZooKeeper is older than this replica, which had run entry %d and finds %d there; SYSTEM RESTORE DATABASE REPLICA %s takes the older definitions and sets newer tables aside",
+        entry,
+        pointer,
+        Identifiers.backQuoteIfNeeded(parts.database()));
   }
 
   /** The initiators of later entries see that this replica is active, and wait for it. */
@@ -634,7 +655,12 @@ final class DatabaseWorker {
       String active = context.entry(name) + "/active/" + context.self().id();
       DdlContext.refusal(session, List.of(Op.create(Op.Kind.CREATE_EPHEMERAL, active, "")));
       try {
-        outcome = begin(name, task.get()).run(session);
+        begin(name, task.get());
+        // A copy of ZooKeeper lacks the marks, and a recovery leaves replicated rows as they are.
+        outcome =
+            !defines && parts.receipts().status(DdlSteps.receiptPrefix(name, node)).isPresent()
+                ? new DatabaseTask.Outcome(HostStatus.OK, Optional.empty(), true)
+                : task.get().run(session);
       } finally {
         session.multi(List.of(Op.delete(active)));
       }

@@ -100,6 +100,11 @@ final class DdlSteps {
         || shardLock.filter(lock -> lock.hasMarks(session)).isPresent();
   }
 
+  /** Whether the statement has had steps that run once in the shard. */
+  boolean ranInShard() {
+    return shardLock.isPresent();
+  }
+
   /** Whether the statement is known to be committed in this shard. Any thread may ask. */
   boolean committedInShard() {
     return shardLock.filter(ShardLock::hasSeenMarks).isPresent();

@@ -7,6 +7,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.language.expression.Literal;
@@ -34,6 +35,8 @@ final class DdlTask {
   private final DdlHost host;
   private final Receipts receipts;
   private final String name;
+  private final String identity;
+  private final Coordinator foundIn;
   private final String activePath;
   private final DdlSteps steps;
   private final Signal signal;
@@ -41,12 +44,21 @@ final class DdlTask {
   private final Optional<DdlSteps.Work> parsed;
 
   /** Known once the steps have run, or the entry could not be parsed. */
-  private Optional<HostStatus> status = Optional.empty();
+  private Optional<HostStatus> status;
 
   /** The session of the attempt that runs the steps now. They can outlast it. */
   private volatile Optional<Coordinator> executing = Optional.empty();
 
-  DdlTask(DdlContext context, DdlHost host, Receipts receipts, String name, Znode node) {
+  DdlTask(
+      DdlContext context,
+      DdlHost host,
+      Receipts receipts,
+      String name,
+      Znode node,
+      Coordinator foundIn) {
+    this.identity = DdlSteps.receiptPrefix(name, node);
+    this.foundIn = foundIn;
+    this.status = receipts.status(identity);
     this.context = context;
     this.host = host;
     this.receipts = receipts;
@@ -56,7 +68,9 @@ final class DdlTask {
     this.steps = new DdlSteps(context, host, receipts, name, node, false);
     Optional<DdlSteps.Work> read = Optional.empty();
     try {
-      read = Optional.of(parse(DdlEntry.parse(node.data())));
+      if (status.isEmpty()) {
+        read = Optional.of(parse(DdlEntry.parse(node.data())));
+      }
     } catch (EngineException e) {
       status = Optional.of(HostStatus.of(e));
     }
@@ -94,6 +108,20 @@ final class DdlTask {
 
   String name() {
     return name;
+  }
+
+  /** A ZooKeeper that was lost, or restored from a copy, gives a name to a second entry. */
+  boolean hasEntryOf(DdlTask other) {
+    return identity.equals(other.identity);
+  }
+
+  private boolean entryExists(Coordinator session) {
+    session.sync();
+    return session
+        .read(List.of(Read.children(context.entry(name))))
+        .get(0)
+        .filter(node -> identity.equals(DdlSteps.receiptPrefix(name, node)))
+        .isPresent();
   }
 
   private String described() {
@@ -161,6 +189,7 @@ final class DdlTask {
     for (int failures = 1; !stopping.cancelled(); failures++) {
       try {
         attempt(context.ensemble().session());
+        status.ifPresent(known -> receipts.keep(identity, known));
         receipts.delete(this::owns);
         return;
       } catch (EngineException e) {
@@ -177,7 +206,7 @@ final class DdlTask {
   }
 
   private void attempt(Coordinator session) {
-    if (!claim(session)) {
+    if ((foundIn.ended() && !entryExists(session)) || !claim(session)) {
       return;
     }
     boolean reported = false;

@@ -215,7 +215,13 @@ final class DdlWorker {
     seen.addAll(fresh);
     List<DdlTask> unfinished;
     synchronized (this) {
-      found.forEach(one -> pending.putIfAbsent(one.task.name(), one));
+      for (Pending one : found) {
+        Pending known = pending.putIfAbsent(one.task.name(), one);
+        if (known != null && !known.task.hasEntryOf(one.task)) {
+          known.task.cancel();
+          pending.put(one.task.name(), one);
+        }
+      }
       if (scanned.filter(lease -> lease.isOf(session)).isEmpty()) {
         pending.values().forEach(one -> one.missed = true);
         missed = List.copyOf(pending.values());
@@ -250,7 +256,9 @@ final class DdlWorker {
           .next()
           .filter(this::isForThisHost)
           .ifPresent(
-              entry -> found.add(new Pending(new DdlTask(context, host, receipts, name, entry))));
+              entry ->
+                  found.add(
+                      new Pending(new DdlTask(context, host, receipts, name, entry, session))));
     }
     return found;
   }
@@ -264,7 +272,7 @@ final class DdlWorker {
   private void ended(Optional<DdlTask> task) {
     synchronized (this) {
       busy--;
-      task.ifPresent(done -> pending.remove(done.name()));
+      task.ifPresent(done -> pending.values().removeIf(one -> one.task.equals(done)));
     }
     startDue();
   }
