@@ -140,7 +140,22 @@ public final class TransactionFollower implements PendingTransactions.Epoch {
       return others;
     }
     VirtualParts future = tenure.queue().virtualParts();
-    return others.stream().filter(part -> future.holding(part).isEmpty()).toList();
+    List<QueueEntry> merges = tenure.queue().open(entry -> entry.sources().size() > 1);
+    return others.stream()
+        .filter(
+            part ->
+                future.holding(part).isEmpty()
+                    || merges.stream().anyMatch(merge -> passesOver(merge, part)))
+        .toList();
+  }
+
+  /**
+   * Whether a part's number is a gap between the sources of a merge. That merge brings no rows of
+   * it, and may itself wait for the part's transaction.
+   */
+  private static boolean passesOver(QueueEntry merge, PartName part) {
+    return VirtualParts.holds(merge.produces().get(0), part)
+        && merge.sources().stream().allMatch(part::disjoint);
   }
 
   private void catchUp() throws IOException {

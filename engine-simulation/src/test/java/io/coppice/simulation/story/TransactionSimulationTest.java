@@ -7,6 +7,7 @@ import io.coppice.coordination.ForwardingCoordinator;
 import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.fixtures.Sweep;
+import io.coppice.simulation.SimWorld;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -25,6 +26,15 @@ class TransactionSimulationTest {
   void everyReplicaShowsWholeTransactionsAndEachCountsOnce() {
     SeededRuns.pass(
         Sweep.size(1, 15), world -> new TransactionRun(world, session -> session).play());
+  }
+
+  /** A failed commit left a number inside a hidden part, and one inside that part's next merge. */
+  @Test
+  @Tag("slow")
+  void aMergeDoesNotWaitForATransactionThatWasNeverCommitted() {
+    try (SimWorld world = new SimWorld(280_010)) {
+      new TransactionRun(world, session -> session).play();
+    }
   }
 
   @Test
