@@ -34,7 +34,7 @@ set "collector=-XX:+UseParallelGC"
 rem A full collection of a large tree would cost a keeper its leadership.
 if "%~1"=="keeper" set "collector=-XX:+UseG1GC"
 rem It could cost a server its ZooKeeper session. G1 is the default of the JVM, so COPPICE_OPTS can choose another.
-if "%~1"=="server" set "collector=-XX:GCTimeRatio=4 -XX:MinHeapFreeRatio=0"
+if "%~1"=="server" set "collector=-XX:GCTimeRatio=4 -XX:-G1UseAdaptiveIHOP -XX:MinHeapFreeRatio=0"
 rem Else the default is Serial with one processor or little memory.
 if "%~1"=="server" if %major% LEQ 25 set "collector=%collector% -XX:+AlwaysActAsServerClassMachine"
 set "flags=%collector% -XX:-UsePerfData -Dfile.encoding=UTF-8 -Duser.language=en -Duser.country=US"

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 public final class ServerProcess implements AutoCloseable {
   private static final String READY = "ready for statements at ";
   private static final String FLAGS =
-      " -XX:GCTimeRatio=4 -XX:MinHeapFreeRatio=20 -XX:-UsePerfData"
+      " -XX:GCTimeRatio=4 -XX:-G1UseAdaptiveIHOP -XX:MinHeapFreeRatio=20 -XX:-UsePerfData"
           + " -XX:Tier3InvocationThreshold=400 -XX:Tier3MinInvocationThreshold=2"
           + " -XX:Tier3CompileThreshold=4000 -XX:Tier3BackEdgeThreshold=8000"
           + " -XX:Tier4InvocationThreshold=80000 -XX:Tier4MinInvocationThreshold=2"
