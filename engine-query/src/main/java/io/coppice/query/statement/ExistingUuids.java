@@ -28,7 +28,7 @@ final class ExistingUuids {
   private static final String ASK =
       "SELECT toString(uuid) FROM clusterAllReplicas(%s, system.%s) WHERE %s"
           + " AND engine != '' SETTINGS skip_unavailable_shards = 1, connections_with_failover_max_tries = 1,"
-          + " handshake_timeout_ms = 4000, log_queries = 0, max_execution_time = 15";
+          + " handshake_timeout_ms = 4000, log_queries = 0, max_execution_time = 60";
 
   private final Context context;
 
