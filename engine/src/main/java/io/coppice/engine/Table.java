@@ -312,6 +312,7 @@ public final class Table {
   public Predicate<PartName> confirmedParts() {
     if (replica().isPresent()) {
       storage.context().ddl().gate().await(List.of(name()));
+      storage.state().publisher().awaitAnnounced();
     }
     return replica().map(ReplicatedTable::confirmed).orElse(part -> true);
   }
@@ -340,6 +341,7 @@ public final class Table {
 
   /** Rows in all parts that readers see. */
   public long rowCount() {
+    storage.state().publisher().awaitAnnounced();
     return storage.reader().shownRowCount();
   }
 

@@ -67,6 +67,7 @@ public final class Transactions {
   /** Begins one under the settings of a session. */
   public Transaction begin(Optional<String> user, Map<String, Literal> settings) {
     context.resources().asyncInserts().flushAcknowledged(); // a DELETE would miss their rows
+    context.resources().versions().announced().awaitAll();
     Transaction transaction =
         new Transaction(this, lastId.incrementAndGet(), user, Map.copyOf(settings));
     open.add(transaction);

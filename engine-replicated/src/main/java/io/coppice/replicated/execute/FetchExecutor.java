@@ -300,6 +300,7 @@ final class FetchExecutor {
       replica.transactions().get().requireRecorded();
     }
     List<PartRegistry.Placed> placed = new ArrayList<>();
+    Runnable published = () -> {};
     try {
       List<Op> ops = new ArrayList<>();
       for (Downloads.Received part : parts) {
@@ -310,9 +311,13 @@ final class FetchExecutor {
           ops.addAll(PartRegistry.creation(replica, part.part(), part.header()));
         }
       }
+      if (mayCountInQuorum(entry)) {
+        published = replica.local().announceParts(replica.services().scheduler().signal());
+      }
       boolean registered = placed.isEmpty() || registration.test(ops);
       if (registered) {
         replica.registry().accept(placed, entry.drops());
+        published.run();
         for (PartRegistry.Placed one : placed) {
           replica
               .parts()
@@ -339,13 +344,19 @@ final class FetchExecutor {
       replica.local().fetchFailed();
       throw e;
     } finally {
+      published.run();
       replica.registry().abandon(tenure, placed);
     }
   }
 
+  /** An entry that this replica has made for itself does not tell the quorum. */
+  private static boolean mayCountInQuorum(QueueEntry entry) {
+    return entry.gets() && (entry.entry().quorum() > 0 || entry.entry().sourceReplica().isEmpty());
+  }
+
   /** False if the part does not count, as its quorum has failed. */
   private boolean register(QueueEntry entry, List<Op> creation) {
-    if (!entry.gets() || entry.entry().quorum() == 0 && !entry.entry().sourceReplica().isEmpty()) {
+    if (!mayCountInQuorum(entry)) {
       tenure.commit(creation);
       return true;
     }

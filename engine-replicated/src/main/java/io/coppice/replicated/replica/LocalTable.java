@@ -1,6 +1,7 @@
 package io.coppice.replicated.replica;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.duty.Signal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Alter.Command;
@@ -86,6 +87,11 @@ public interface LocalTable {
   /** The owner of the directory's objects, if the table's replicas share their parts. */
   default Optional<SharedUploads> uploads() {
     return Optional.empty();
+  }
+
+  /** Makes new reads wait for parts that are about to become active, until the result is run. */
+  default Runnable announceParts(Signal signal) {
+    return () -> {};
   }
 
   /** The parts. */

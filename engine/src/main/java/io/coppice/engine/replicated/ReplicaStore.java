@@ -2,6 +2,7 @@ package io.coppice.engine.replicated;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.duty.Signal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -212,6 +213,16 @@ final class ReplicaStore implements LocalTable {
   @Override
   public void fetchedWhole(PartName part) {
     storage.offerFiles(part, durable());
+  }
+
+  @Override
+  public Runnable announceParts(Signal signal) {
+    return table
+            .resources()
+            .versions()
+            .announced()
+            .add(table.uuid(), signal, table.resources().config().time())
+        ::end;
   }
 
   @Override

@@ -82,6 +82,9 @@ public final class EngineSnapshot implements AutoCloseable {
    * @param consistent whether it may be read with {@code select_sequential_consistency}
    */
   public void expect(TableVersion table, boolean consistent) {
+    if (quorums.awaitAnnounced(table.entry().uuid())) {
+      tooOld = true;
+    }
     if (consistent && replicated(table).filter(quorums::check).isPresent()) {
       tooOld = true;
     }

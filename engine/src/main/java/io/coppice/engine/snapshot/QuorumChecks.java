@@ -3,19 +3,42 @@ package io.coppice.engine.snapshot;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
+import io.coppice.engine.version.AnnouncedChanges;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.parts.name.PartName;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 
 /**
- * Checks for {@code select_sequential_consistency} that replicas have all inserts which have had
- * their quorum. The check holds for a snapshot that is taken after it. Thread-safe.
+ * Lets a statement see the inserts that have had their quorum. It waits for the parts by which a
+ * replica is counted, and checks for {@code select_sequential_consistency} that no others are
+ * missing. Both hold for a snapshot that is taken afterwards. Thread-safe.
  */
 final class QuorumChecks {
   private final Map<Table, Optional<EngineException>> failures = new ConcurrentHashMap<>();
+
+  private final List<AnnouncedChanges.Change> announced;
+
+  /** Takes the changes that were open before the statement's first snapshot. */
+  QuorumChecks(List<AnnouncedChanges.Change> announced) {
+    this.announced = new CopyOnWriteArrayList<>(announced);
+  }
+
+  /** Waits for those of a table. Returns false if none was left. */
+  boolean awaitAnnounced(UUID table) {
+    if (announced.isEmpty()) {
+      return false;
+    }
+    List<AnnouncedChanges.Change> own =
+        announced.stream().filter(change -> change.table().equals(table)).toList();
+    own.forEach(AnnouncedChanges.Change::await);
+    return announced.removeAll(own);
+  }
 
   /** Checks a replica, and keeps the error for its read. Returns false if it was checked before. */
   boolean check(Table table) {

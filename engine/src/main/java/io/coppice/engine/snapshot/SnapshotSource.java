@@ -78,7 +78,7 @@ public final class SnapshotSource {
    *     again for a later moment if rows of one of them are deleted before it is held
    */
   public EngineSnapshot open(boolean withHidden, Consumer<EngineSnapshot> expecting) {
-    QuorumChecks quorums = new QuorumChecks();
+    QuorumChecks quorums = new QuorumChecks(store.announced().open());
     Map<ReplicatedTable, MoveWatch.Mark> moveMarks = new ConcurrentHashMap<>();
     while (true) {
       VersionStore.Version version = store.current();
@@ -109,7 +109,12 @@ public final class SnapshotSource {
       VersionStore.Version pinned, Function<TableVersion, Optional<HeldTable>> uncommitted) {
     EngineSnapshot snapshot =
         new EngineSnapshot(
-            this, pinned, catalogIn(pinned), false, new QuorumChecks(), new ConcurrentHashMap<>());
+            this,
+            pinned,
+            catalogIn(pinned),
+            false,
+            new QuorumChecks(List.of()),
+            new ConcurrentHashMap<>());
     snapshot.seeing(uncommitted);
     return snapshot;
   }

@@ -28,6 +28,7 @@ public record OpenTableSource(TableState table) implements ScanSource {
 
   @Override
   public ScanPlan plan(Planner planner) throws IOException {
+    table.publisher().awaitAnnounced();
     HeldTable held = table.publisher().hold(false);
     boolean planned = false;
     try {

@@ -98,6 +98,9 @@ public final class SnapshotReader {
 
   /** The active parts, which must still match the definition that a scan was made with. */
   private Scan.Source.Held take(long dataVersion, Predicate<PartName> wanted, boolean withHidden) {
+    if (!withHidden) {
+      table.publisher().awaitAnnounced();
+    }
     try (HeldTable held = table.publisher().hold(withHidden)) {
       if (dataVersion != held.schema().dataVersion()) {
         throw EngineException.of(

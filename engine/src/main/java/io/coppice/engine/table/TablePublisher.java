@@ -249,6 +249,11 @@ public final class TablePublisher {
     return table.partSet().hold(contents.active);
   }
 
+  /** Waits for the parts that a client may know of already. */
+  public void awaitAnnounced() {
+    store.announced().await(table.uuid());
+  }
+
   /** Holds the contents of this moment. */
   HeldTable hold(boolean withHidden) {
     Optional<HeldTable> held = Optional.empty();

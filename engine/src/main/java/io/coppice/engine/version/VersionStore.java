@@ -20,6 +20,7 @@ public final class VersionStore {
   private static final int BUCKETS = 128;
 
   private final AtomicInteger slots = new AtomicInteger();
+  private final AnnouncedChanges announced = new AnnouncedChanges();
   private volatile Version current = new Version(Collections.nCopies(BUCKETS, Map.of()));
 
   // Guarded by the monitor.
@@ -95,6 +96,10 @@ public final class VersionStore {
   /** A new slot, which is not listed. */
   public <T> Slot<T> slot(Class<T> type, T first) {
     return new Slot<>(type, first);
+  }
+
+  public AnnouncedChanges announced() {
+    return announced;
   }
 
   public Version current() {
