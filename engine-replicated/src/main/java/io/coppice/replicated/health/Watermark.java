@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -110,7 +111,21 @@ public final class Watermark {
     }
   }
 
-  private record Start(Optional<Mark> mark, Optional<Tenure> epoch) {}
+  /**
+   * A mark, and the epoch that goes on from it.
+   *
+   * @param readCount the epoch's changes as ZooKeeper last counted them, with those not answered
+   *     yet
+   */
+  private record Start(Optional<Mark> mark, Optional<Tenure> epoch, AtomicLong readCount) {
+    Start(Optional<Mark> mark, Optional<Tenure> epoch) {
+      this(mark, epoch, new AtomicLong());
+    }
+
+    long changeCount() {
+      return Math.max(epoch.orElseThrow().partChangeCount(), readCount.get());
+    }
+  }
 
   /** Reads what an earlier process has seen. */
   public Watermark(Replica replica) {
@@ -163,9 +178,7 @@ public final class Watermark {
     Start now = start;
     return now.epoch()
         .flatMap(
-            epoch ->
-                now.mark()
-                    .map(mark -> mark.plus(epoch.partChangeCount(), epoch.partChangeMillis())))
+            epoch -> now.mark().map(mark -> mark.plus(now.changeCount(), epoch.partChangeMillis())))
         .or(now::mark);
   }
 
@@ -296,16 +309,33 @@ public final class Watermark {
         });
   }
 
+  /** An earlier commit may still wait for its answer, so the epoch's own count can lag. 1 RTT. */
+  private void readCount() {
+    Start now = start;
+    try {
+      now.epoch()
+          .flatMap(epoch -> epoch.session().get(replica.own().parts()))
+          .map(parts -> parts.version() - (int) now.mark().orElseThrow().partsVersion())
+          .ifPresent(count -> now.readCount().accumulateAndGet(count, Math::max));
+    } catch (RuntimeException e) {
+      replica.log(Level.DEBUG, "can't read the version for %s: %s", FILE, e);
+    }
+  }
+
   private void noteRows() {
+    boolean exact = replica.settings().syncsEachInsert();
+    if (exact) {
+      readCount();
+    }
     update(
         mark -> {
           long nanos = replica.time().monotonicNanos();
           boolean quiet = nanos - quietFromNanos >= 0;
           quietFromNanos = nanos + QUIET.toNanos();
           boolean durable = replica.local().durable();
-          if ((quiet && durable) || !overwrite(mark, false)) {
+          if ((quiet && durable) || !overwrite(mark, exact)) {
             replace(mark);
-          } else if (durable) {
+          } else if (durable && !exact) {
             syncDue = true;
             syncing.wakeIn(SYNC_DELAY);
           }

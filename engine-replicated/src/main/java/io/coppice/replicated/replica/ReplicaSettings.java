@@ -2,6 +2,7 @@ package io.coppice.replicated.replica;
 
 import io.coppice.base.setting.Setting;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.PartKeys;
 import io.coppice.language.setting.ReplicaKeys;
 import io.coppice.language.setting.TableKeys;
 import io.coppice.parts.table.SettingValue;
@@ -114,6 +115,11 @@ public final class ReplicaSettings {
   /** The value of a flag. */
   public boolean flag(Setting setting) {
     return value(setting.name()).map(SettingValue::flag).orElse(setting.defaultValue() == 1);
+  }
+
+  /** Whether the table itself says {@code fsync_after_insert}, whatever the engine's durability. */
+  public boolean syncsEachInsert() {
+    return PartKeys.FSYNC_AFTER_INSERT.in(given);
   }
 
   /** The newest form of entries that is written. */

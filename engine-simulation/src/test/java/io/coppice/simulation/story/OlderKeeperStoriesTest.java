@@ -15,6 +15,7 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.coordination.sim.Fault;
+import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.fixtures.Sweep;
 import io.coppice.replicated.health.Watermark;
@@ -286,6 +287,33 @@ class OlderKeeperStoriesTest extends TwoReplicas {
     }
     crashAndReuseNumbers(copy);
     startsReadOnlyWithItsRow();
+  }
+
+  @Test
+  void aTableThatSyncsEachInsertNoticesACopyFromBetweenTwoCommits() {
+    create("max_replicated_merges_in_queue = 0", "fsync_after_insert = 1");
+    a.sql("SYSTEM STOP FETCHES t");
+    insert(a, 1);
+    insert(b, 9);
+    b.sql("SYSTEM SYNC REPLICA t");
+    List<ZnodeTree> copies = new ArrayList<>();
+    a.ensemble()
+        .afterNext(
+            SimEnsemble.touching("/replicas/a/parts/"),
+            () -> {
+              copies.add(world.keeper().copy());
+              seconds(4); // the fetch waits for its answer
+            });
+    a.sql("SYSTEM START FETCHES t");
+    seconds(1);
+    b.stop();
+    insert(a, 2);
+    crashAndReuseNumbers(copies.get(0));
+    a.start();
+    seconds(60);
+    assertThat(replica(a).readOnly()).isTrue();
+    assertThat(detached(a)).isEmpty();
+    assertThat(rows(a)).contains(1, 2);
   }
 
   @Test
