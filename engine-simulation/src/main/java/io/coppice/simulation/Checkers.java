@@ -6,6 +6,7 @@ import io.coppice.coordination.SequentialName;
 import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.engine.Table;
 import io.coppice.engine.TableCheck;
+import io.coppice.engine.table.StableColumns;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartState;
@@ -168,6 +169,7 @@ final class Checkers {
                 "coppice_disks.txt",
                 "removal_mark.txt",
                 SchemaHistory.FILE,
+                StableColumns.FILE,
                 SetAsideParts.FILE,
                 LookupDigests.FILE,
                 Watermark.FILE,

@@ -56,6 +56,26 @@ class RefusedAltersTest {
     assertThat(db.sql(db.c, "SELECT k, w FROM t")).containsExactly("1\t0");
   }
 
+  @Test
+  void theMovedTableTakesTheAlterAndNoViewGetsItsRowsTwice() {
+    db.sql(
+        db.c,
+        "CREATE MATERIALIZED VIEW m ORDER BY k AS SELECT k FROM t",
+        "INSERT INTO t VALUES (2, 2)");
+    assertThatThrownBy(() -> db.sql(db.a, CONVERT)).hasMessageContainingAll(RESTORE, LARGE);
+    String moved =
+        "r_broken_tables." + db.sql(db.c, RESTORE, "SHOW TABLES FROM r_broken_tables").get(0);
+    db.sql(
+        db.c,
+        "ALTER TABLE " + moved + " UPDATE v = 1 WHERE k = 1 SETTINGS mutations_sync = 1",
+        CONVERT.replace(" t ", " " + moved + " "),
+        "ALTER TABLE t ATTACH PARTITION ALL FROM " + moved,
+        "INSERT INTO t VALUES (3, 0.5)");
+    db.assertSame("after the restore");
+    assertThat(db.sql(db.c, "SELECT v FROM t ORDER BY k")).containsExactly("1.0", "2.0", "0.5");
+    assertThat(db.sql(db.c, "SELECT k FROM m ORDER BY k")).containsExactly("2", "3");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"Int32", "JSON", "FixedString(2)"})
   void onlyTheClientOfTheAlterSeesTheTextThatCannotBeConverted(String type) {

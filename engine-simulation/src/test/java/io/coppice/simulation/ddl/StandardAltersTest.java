@@ -3,6 +3,7 @@ package io.coppice.simulation.ddl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.query.ClusterDdl;
 import io.coppice.query.Session;
@@ -203,6 +204,101 @@ class StandardAltersTest {
       assertThatThrownBy(() -> grid.sql(grid.b, ON, attach))
           .hasMessageContaining("may have changed");
       assertThat(grid.sql(grid.b, ON, attach + FORCED, "SELECT z FROM t")).containsExactly("6");
+    }
+  }
+
+  @Test
+  void columnsThatNoAlterHasChangedNeedNoForce() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      String alter = "ALTER TABLE t ON CLUSTER grid ";
+      grid.sql(
+          grid.a,
+          ON,
+          "CREATE TABLE t ON CLUSTER grid (k INT, u BIGINT NOT NULL DEFAULT 2, x BIGINT) ENGINE = "
+              + DdlWorld.REPLICATED
+              + " ORDER BY k",
+          "INSERT INTO t (k) VALUES (1)",
+          alter + "ADD COLUMN y INT DEFAULT 5, ADD COLUMN n INT",
+          alter + "RENAME COLUMN u TO v, RENAME COLUMN y TO z, DROP COLUMN x",
+          alter + "ADD COLUMN x BIGINT DEFAULT 3");
+      grid.restart(grid.b);
+      grid.sql(
+          grid.b,
+          ON,
+          alter + "ALTER COLUMN v DROP DEFAULT",
+          alter + "ALTER COLUMN v SET DEFAULT rand()",
+          "ALTER TABLE t DETACH PARTITION tuple()",
+          "ALTER TABLE t ATTACH PARTITION tuple()",
+          "OPTIMIZE TABLE t FINAL");
+      assertThat(grid.sql(grid.a, "SYSTEM SYNC REPLICA t", "SELECT v, z, x FROM t WHERE n IS NULL"))
+          .containsExactly("2\t5\t3");
+      assertFails(grid, "ALTER TABLE t ALTER COLUMN x SET DEFAULT rand()", "another replica");
+    }
+  }
+
+  @Test
+  void noDefaultChangesBetweenTheCheckAndTheCommitOfAnAttach() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(
+          grid.a,
+          ON,
+          "CREATE TABLE t ON CLUSTER grid (k INT) ENGINE = " + DdlWorld.REPLICATED + " ORDER BY k",
+          "INSERT INTO t VALUES (1)");
+      grid.sql(grid.b, "SYSTEM SYNC REPLICA t");
+      grid.sql(
+          grid.a,
+          ON,
+          "ALTER TABLE t ADD COLUMN z INT DEFAULT 5",
+          "ALTER TABLE t DETACH PARTITION tuple()",
+          "ALTER TABLE t DROP DETACHED PARTITION tuple() SETTINGS allow_drop_detached = 1");
+      grid.b
+          .ensemble()
+          .beforeNext(
+              SimEnsemble.touching("/parts/"),
+              () ->
+                  grid.sql(
+                      grid.a,
+                      "SET standard_sql = 1",
+                      "ALTER TABLE t ALTER COLUMN z SET DEFAULT 6"));
+      assertThatThrownBy(() -> grid.sql(grid.b, ON, "ALTER TABLE t ATTACH PARTITION tuple()"))
+          .hasMessageContaining("it was altered while");
+      assertThat(grid.sql(grid.b, "SELECT z FROM t")).isEmpty();
+    }
+  }
+
+  @Test
+  void aReplicaProvesNothingAboutAltersThatItHasNotSeen() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      String create = "CREATE TABLE t (k INT%s) ENGINE = " + DdlWorld.REPLICATED + " ORDER BY k";
+      grid.sql(grid.b, ON, create.formatted(""), "ALTER TABLE t ADD COLUMN v BIGINT");
+      grid.sql(grid.a, ON, create.formatted(", v BIGINT"), "INSERT INTO t VALUES (1, 1)");
+      assertFails(grid, "ALTER TABLE t ALTER COLUMN v SET DEFAULT rand()", "another replica");
+      grid.sql(grid.a, ON, "ALTER TABLE t DETACH PARTITION tuple()");
+      grid.a.stop();
+      grid.sql(
+          grid.b,
+          "ALTER TABLE t ADD COLUMN z Int32 DEFAULT 5",
+          "ALTER TABLE t MODIFY COLUMN z DEFAULT 6");
+      grid.restart(grid.a);
+      grid.sql(grid.a, "SYSTEM SYNC REPLICA t");
+      assertFails(grid, "ALTER TABLE t ATTACH PARTITION tuple()", "may have changed");
+    }
+  }
+
+  @Test
+  void aPartOfAnotherShardMayLackAColumnOfATableThatWasNeverAltered() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(grid.a, DATABASE);
+      grid.sql(
+          grid.c,
+          "CREATE TABLE old ORDER BY k AS SELECT 1 AS k",
+          "ALTER TABLE old ADD COLUMN z Int32 DEFAULT 5",
+          "CREATE TABLE d.t AS old",
+          "ALTER TABLE d.t ATTACH PARTITION tuple() FROM old");
+      String change = "ALTER TABLE d.t ALTER COLUMN z SET DEFAULT 6";
+      assertFails(grid, change, "only other servers");
+      grid.sql(grid.a, ON, change + FORCED);
+      assertThat(grid.sql(grid.c, "SELECT z FROM d.t")).containsExactly("6");
     }
   }
 

@@ -22,6 +22,7 @@ import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.DetachedHistory;
 import io.coppice.engine.table.MutationLookups;
 import io.coppice.engine.table.SharedTables;
+import io.coppice.engine.table.StableColumns;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
@@ -178,6 +179,11 @@ final class ReplicaStore implements LocalTable {
                 + IoFailures.describe(e),
             e);
       }
+    }
+    try {
+      files.putAll(StableColumns.after(table, after, history));
+    } catch (IOException e) {
+      throw IoFailures.ofWrite("alter table " + table.name().text(), e);
     }
     SharedTables.check(after, engine);
     settings = parsed(after);
@@ -527,10 +533,16 @@ final class ReplicaStore implements LocalTable {
 
   /** The commit of parts that were written under a definition. */
   InsertCommit commitOf(TableState.Present begun, ReplicatedInsert asked) {
+    return commitOf(begun, asked, () -> {});
+  }
+
+  /** The same, with a further check that no checked ALTER can overtake. */
+  InsertCommit commitOf(TableState.Present begun, ReplicatedInsert asked, Runnable check) {
     return new InsertCommit(storage.protocol().tenures(), asked)
         .checking(
             part -> {
               table.requireHistorySince(begun);
+              check.run();
               required.checkInserted(table, begun, history());
               if (history().version() != begun.history().orElseThrow().version()
                   || !table.definition().columns().equals(begun.definition().columns())) {

@@ -23,6 +23,7 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSetSettings;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.log.MutationEntry;
@@ -39,6 +40,7 @@ import io.coppice.replicated.shared.ListedPart;
 import io.coppice.replicated.table.MutationStatus;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.znode.PartHeader;
+import io.coppice.replicated.znode.TableSchema;
 import java.io.Closeable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
@@ -246,15 +248,22 @@ public final class ReplicatedPartitions {
       }
     }
     TableState.Present begun = table.present();
+    TableSchema schema = replica.schema();
     // All copies first, so that an error of the disk mostly comes before any commit.
     List<String> copies = new ArrayList<>();
     try {
       List<NewPart> parts = new ArrayList<>();
+      Runnable check = () -> {};
       for (String detached : directories) {
-        parts.add(copyOfDetached(detached, sharedEntry(detached), copies, settings));
+        List<ListedPart> entry = sharedEntry(detached);
+        PartAdaptation adaptation = new PartAdaptation(table, settings);
+        parts.add(copyOfDetached(detached, entry, copies, adaptation));
+        if (adaptation.readsDefaults()) {
+          check = () -> requireSchema(schema);
+        }
       }
       for (int i = 0; i < parts.size(); i++) {
-        store.commitOf(begun, ReplicatedInsert.DEFAULT).run(List.of(parts.get(i)));
+        store.commitOf(begun, ReplicatedInsert.DEFAULT, check).run(List.of(parts.get(i)));
         dropAttached(directories.get(i));
       }
     } finally {
@@ -262,8 +271,21 @@ public final class ReplicatedPartitions {
     }
   }
 
+  /** Asks ZooKeeper, because this replica may not have followed another's ALTER yet. */
+  private void requireSchema(TableSchema schema) {
+    if (protocol
+        .tenures()
+        .during(tenure -> Membership.find(tenure.session(), replica.paths()))
+        .filter(now -> schema.same(now.schema()))
+        .isEmpty()) {
+      throw replica.error(
+          ErrorCode.UNFINISHED,
+          "it was altered while a part that lacks a column was attached; repeat the statement for the parts that are still detached");
+    }
+  }
+
   private NewPart copyOfDetached(
-      String detached, List<ListedPart> entry, List<String> copies, Map<String, Literal> settings)
+      String detached, List<ListedPart> entry, List<String> copies, PartAdaptation adaptation)
       throws IOException {
     PartName old = PartitionCommands.detachedPart(table, detached);
     // 18.16 leaves the mutation in the name, which is right if there was no other since.
@@ -279,7 +301,6 @@ public final class ReplicatedPartitions {
             kept ? old.mutation() : 0);
     String directory = replica.registry().temporary("tmp_attach", old);
     copies.add(directory);
-    PartAdaptation adaptation = new PartAdaptation(table, settings);
     boolean adapted =
         entry.isEmpty()
             ? adaptation.detached(detached, old, directory)

@@ -34,6 +34,7 @@ import io.coppice.engine.table.MutationPartitions;
 import io.coppice.engine.table.PartFileRules;
 import io.coppice.engine.table.ReplicaHooks;
 import io.coppice.engine.table.RestoredParts;
+import io.coppice.engine.table.StableColumns;
 import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.TranslationBasis;
@@ -781,7 +782,9 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
           fetchForCheck(limit, ChangeKeys.COPPICE_ALLOW_VALUE_LOSS + " = 1");
           preflight.checkAlter(alteration, settings);
           unstored.check();
-          unstored.required().forEach(this::requireKnownToInserts);
+          for (ColumnDefinition column : unstored.required()) {
+            requireKnownToInserts(column, alteration);
+          }
         };
     check.run(); // leaves little to do while inserts wait
     return Optional.of(
@@ -792,15 +795,13 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   }
 
   /** Only this replica refuses an insert that began before its table had such a column. */
-  private void requireKnownToInserts(ColumnDefinition column) {
+  private void requireKnownToInserts(ColumnDefinition column, Alteration alteration)
+      throws IOException {
     boolean original =
-        store.history().version() == 0
-            && !protocol.alters().classic()
-            && table
-                .definition()
-                .column(column.name())
-                .filter(ColumnDefinition::stored)
-                .isPresent();
+        !protocol.alters().classic()
+            && AddedChecks.known(
+                    List.copyOf(StableColumns.of(table).original()), alteration.mutation())
+                .contains(column.name());
     if (!original
         && !UnstoredColumns.isAlwaysStored(table.definition(), column.name())
         && otherReplicas() > 0) {

@@ -53,6 +53,7 @@ public final class PartAdaptation {
 
   private final boolean allowsLoss;
   private final boolean standard;
+  private boolean readsDefaults;
 
   public PartAdaptation(TableState table) throws IOException {
     this(table, Map.of());
@@ -207,6 +208,11 @@ public final class PartAdaptation {
         .toList();
   }
 
+  /** Whether a part has passed a check that holds only while the defaults stay as they are. */
+  public boolean readsDefaults() {
+    return readsDefaults;
+  }
+
   private void requireValuesKept(LoadedPart part, List<Command> commands) throws IOException {
     PartChange change = PartChange.none(part.columns());
     for (Command command : commands) {
@@ -219,8 +225,11 @@ public final class PartAdaptation {
           throw UnstoredColumns.lacksValue(table.name(), column)
               .within("without " + ChangeKeys.COPPICE_ALLOW_VALUE_LOSS + " = 1");
         }
+        readsDefaults |= !seen.holds(column.name());
         // An ALTER sees only the detached parts of its own replica.
-        if (!seen.holds(column.name()) && table.present().history().isPresent()) {
+        if (!seen.holds(column.name())
+            && table.present().history().isPresent()
+            && !StableColumns.of(table).hasKeptValue(column)) {
           throw EngineException.of(
               ErrorCode.NOT_IMPLEMENTED,
               "the part does not store column %s, whose default another replica may have changed; set %s = 1 to give it the present one",
