@@ -23,6 +23,7 @@ import io.coppice.replicated.replica.Quorums;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.SharedHolds;
 import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.replica.TransactionFollower;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.shared.ListedPart;
 import io.coppice.replicated.znode.PartHeader;
@@ -311,12 +312,22 @@ final class FetchExecutor {
           ops.addAll(PartRegistry.creation(replica, part.part(), part.header()));
         }
       }
-      if (mayCountInQuorum(entry)) {
-        published = replica.local().announceParts(replica.services().scheduler().signal());
+      boolean counted =
+          mayCountInQuorum(entry) || placed.stream().anyMatch(one -> coversQuorum(one.name()));
+      if (counted) {
+        published =
+            replica
+                .local()
+                .announceParts(
+                    TransactionFollower.shownTogether(replica),
+                    replica.services().scheduler().signal());
       }
       boolean registered = placed.isEmpty() || registration.test(ops);
       if (registered) {
         replica.registry().accept(placed, entry.drops());
+        if (counted) {
+          TransactionFollower.showAtOnce(replica);
+        }
         published.run();
         for (PartRegistry.Placed one : placed) {
           replica
@@ -352,6 +363,13 @@ final class FetchExecutor {
   /** An entry that this replica has made for itself does not tell the quorum. */
   private static boolean mayCountInQuorum(QueueEntry entry) {
     return entry.gets() && (entry.entry().quorum() > 0 || entry.entry().sourceReplica().isEmpty());
+  }
+
+  /** The parts of producers and transactions may be merged while they wait for their quorum. */
+  private boolean coversQuorum(PartName part) {
+    return VirtualParts.blocks(part) > 1
+        && tenure.queue().openIn(part.partition()).stream()
+            .anyMatch(other -> mayCountInQuorum(other) && part.covers(other.produces().get(0)));
   }
 
   /** False if the part does not count, as its quorum has failed. */

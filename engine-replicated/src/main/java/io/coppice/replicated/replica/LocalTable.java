@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
@@ -89,8 +90,12 @@ public interface LocalTable {
     return Optional.empty();
   }
 
-  /** Makes new reads wait for parts that are about to become active, until the result is run. */
-  default Runnable announceParts(Signal signal) {
+  /**
+   * Makes new reads wait for parts that are about to become active, until the result is run.
+   *
+   * @param partners the tables whose hidden rows may be shown with these parts
+   */
+  default Runnable announceParts(Set<UUID> partners, Signal signal) {
     return () -> {};
   }
 

@@ -10,12 +10,15 @@ import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.transaction.PendingTransactions;
 import io.coppice.replicated.transaction.PendingTransactions.Member;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * Tells {@link PendingTransactions} what one epoch of a replica finds out: which parts have
@@ -57,6 +60,32 @@ public final class TransactionFollower implements PendingTransactions.Epoch {
               member.follow(Optional.of(follower));
               tenure.onChange(follower::wake);
             });
+  }
+
+  /** The tables in which {@link #showAtOnce} may show rows. */
+  public static Set<UUID> shownTogether(Replica replica) {
+    return withShortBacklog(replica).stream()
+        .flatMap(member -> member.waitingTogether().stream())
+        .map(Member::uuid)
+        .collect(Collectors.toSet());
+  }
+
+  /** Shows the transactions that a fetch has completed. A long backlog is left to the duty. */
+  public static void showAtOnce(Replica replica) {
+    Optional<Member> member = withShortBacklog(replica);
+    try {
+      if (member.isPresent()) {
+        member.get().settle(List.of());
+      }
+    } catch (IOException e) {
+      replica.log(Level.DEBUG, "a transaction is shown later: %s", e);
+    }
+  }
+
+  private static Optional<Member> withShortBacklog(Replica replica) {
+    return replica
+        .transactions()
+        .filter(member -> member.isWaiting() && member.pendingCount() < SHORT_BACKLOG);
   }
 
   private void wake() {
@@ -145,17 +174,19 @@ public final class TransactionFollower implements PendingTransactions.Epoch {
         .filter(
             part ->
                 future.holding(part).isEmpty()
-                    || merges.stream().anyMatch(merge -> passesOver(merge, part)))
+                    // Until a drop has run, a fetch may still bring the part.
+                    || (!tenure.queue().drops(part)
+                        && merges.stream().anyMatch(merge -> passesOver(merge, part))))
         .toList();
   }
 
   /**
-   * Whether a part's number is a gap between the sources of a merge. That merge brings no rows of
-   * it, and may itself wait for the part's transaction.
+   * Whether only the result of a merge covers a part. That merge brings no rows of it, and may
+   * itself wait for the part's transaction. A source of too low a level may span its number.
    */
   private static boolean passesOver(QueueEntry merge, PartName part) {
     return VirtualParts.holds(merge.produces().get(0), part)
-        && merge.sources().stream().allMatch(part::disjoint);
+        && merge.sources().stream().noneMatch(source -> source.covers(part));
   }
 
   private void catchUp() throws IOException {

@@ -503,6 +503,10 @@ public final class PendingTransactions {
       return key;
     }
 
+    public UUID uuid() {
+      return UUID.fromString(uuid);
+    }
+
     public Readers readers() {
       return readers;
     }

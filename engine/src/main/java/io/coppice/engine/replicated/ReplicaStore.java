@@ -73,6 +73,7 @@ import io.coppice.replicated.transaction.PendingTransactions;
 import java.io.IOException;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +82,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
@@ -222,12 +224,14 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
-  public Runnable announceParts(Signal signal) {
+  public Runnable announceParts(Set<UUID> partners, Signal signal) {
+    Set<UUID> tables = new HashSet<>(partners);
+    tables.add(table.uuid());
     return table
             .resources()
             .versions()
             .announced()
-            .add(table.uuid(), signal, table.resources().config().time())
+            .add(tables, signal, table.resources().config().time())
         ::end;
   }
 

@@ -218,6 +218,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   /** Without ZooKeeper the znodes would stay, and other replicas would wait for this one. */
   @Override
   public void checkDrop() {
+    table.publisher().awaitAnnounced(); // IF EMPTY counts the rows under the catalog's lock
     replication.place(table.entry()).ensemble().session().sync();
   }
 

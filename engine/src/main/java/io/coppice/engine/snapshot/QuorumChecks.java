@@ -35,7 +35,7 @@ final class QuorumChecks {
       return false;
     }
     List<AnnouncedChanges.Change> own =
-        announced.stream().filter(change -> change.table().equals(table)).toList();
+        announced.stream().filter(change -> change.concerns(table)).toList();
     own.forEach(AnnouncedChanges.Change::await);
     return announced.removeAll(own);
   }

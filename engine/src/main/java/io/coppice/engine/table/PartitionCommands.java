@@ -426,6 +426,7 @@ public final class PartitionCommands {
       dropDetached(table, drop.partition(), settings);
     } else if (command instanceof Alter.FreezePartition freeze) {
       table.completeSnapshot().close(); // refused during a restore
+      table.publisher().awaitAnnounced();
       table.exclusively(() -> freeze(table, freeze, settings));
     } else if (command instanceof Alter.UnfreezePartition unfreeze) {
       Predicate<PartName> meant =

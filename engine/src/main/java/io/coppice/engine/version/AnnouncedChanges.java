@@ -4,6 +4,7 @@ import io.coppice.base.duty.Signal;
 import io.coppice.base.time.TimeSource;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -20,20 +21,20 @@ public final class AnnouncedChanges {
 
   /** A change that is neither published nor given up yet. */
   public final class Change {
-    private final UUID table;
+    private final Set<UUID> tables;
     private final Signal ended;
     private final TimeSource time;
     private final long announcedNanos;
 
-    private Change(UUID table, Signal ended, TimeSource time) {
-      this.table = table;
+    private Change(Set<UUID> tables, Signal ended, TimeSource time) {
+      this.tables = Set.copyOf(tables);
       this.ended = ended;
       this.time = time;
       this.announcedNanos = time.monotonicNanos();
     }
 
-    public UUID table() {
-      return table;
+    public boolean concerns(UUID table) {
+      return tables.contains(table);
     }
 
     public void await() {
@@ -50,8 +51,8 @@ public final class AnnouncedChanges {
   }
 
   /** Announces a change, which the caller ends. */
-  public Change add(UUID table, Signal ended, TimeSource time) {
-    Change change = new Change(table, ended, time);
+  public Change add(Set<UUID> tables, Signal ended, TimeSource time) {
+    Change change = new Change(tables, ended, time);
     open.add(change);
     return change;
   }
@@ -68,7 +69,7 @@ public final class AnnouncedChanges {
   /** The same for one table. */
   public void await(UUID table) {
     for (Change change : open) {
-      if (change.table.equals(table)) {
+      if (change.concerns(table)) {
         change.await();
       }
     }
