@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -36,6 +37,7 @@ import java.util.stream.Stream;
  *   coppice_v1         all replicas were Coppice's when it was written
  *   coppice_v1_open    it is undecided: without a try, any replica runs it first
  *   coppice_v1_failed  the error with which it was given up
+ *   coppice_v1_in_doubt  see {@link QueueProgress#IN_DOUBT}
  *   coppice_v1_backup  its CREATE comes from a backup
  *   coppice_v1_before  lines NAME, CREATE, FORMER NAMES, escaped and divided by tabs: the
  *                      definitions that it replaced, empty for a new name
@@ -160,6 +162,10 @@ final class DatabaseLog {
 
   private String lock() {
     return nodes.of("counter_lock");
+  }
+
+  static String name(long number) {
+    return DdlContext.PREFIX + String.format(Locale.ROOT, "%010d", number);
   }
 
   private static String name(String counter) {

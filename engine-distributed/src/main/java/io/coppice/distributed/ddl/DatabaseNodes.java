@@ -28,6 +28,7 @@ import java.util.stream.Stream;
  * ROOT                      DatabaseReplicated
  *   log/, counter/          see {@link DatabaseLog}
  *   max_log_ptr             the number of the last committed statement
+ *     coppice_v1_SHARD|REPLICA  see {@link QueueProgress}; it stays when its replica is dropped
  *   logs_to_keep
  *   metadata/TABLE          its metadata file after that statement
  *   coppice_v1_views/TABLE  what a materialized view remembers of renames
@@ -100,6 +101,11 @@ public record DatabaseNodes(String root) {
   /** The znode of a replica. */
   public String replica(String name) {
     return of(REPLICAS) + "/" + name;
+  }
+
+  /** The znode of a replica's {@link QueueProgress}. Only a copy of ZooKeeper may lack it. */
+  String progress(String replica) {
+    return of(MAX_POINTER) + "/" + OWN + "_" + replica;
   }
 
   String replicas() {

@@ -4,11 +4,16 @@ import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The step that a replica of a database began last. It is written before the step, so {@code
@@ -43,6 +48,22 @@ record DatabasePosition(long from, long to, boolean recovering) {
             Long.parseLong(text.group(1)),
             Long.parseLong(text.group(2)),
             text.group(3).equals("recovery")));
+  }
+
+  /** Whether this is the entry after a pointer, has left a receipt, and is not given up. */
+  boolean isWithinEntry(Coordinator session, DatabaseNodes nodes, Receipts receipts, long pointer)
+      throws IOException {
+    if (recovering || from != pointer || pointer >= to) {
+      return false;
+    }
+    String name = DatabaseLog.name(to);
+    String path = nodes.of("log/" + name);
+    List<Optional<Znode>> read = session.read(List.of(Read.data(path), Read.children(path)));
+    Optional<String> prefix = read.get(0).map(node -> DdlSteps.receiptPrefix(name, node));
+    return prefix.isPresent()
+        && Stream.of(DatabaseLog.TRY, DatabaseLog.OPEN, DatabaseLog.COMMITTED)
+            .anyMatch(DdlContext.children(read.get(1))::contains)
+        && receipts.any(receipt -> receipt.startsWith(prefix.get()));
   }
 
   void write(Disk directory) throws IOException {

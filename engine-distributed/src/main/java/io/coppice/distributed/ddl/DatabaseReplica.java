@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -99,7 +98,9 @@ public final class DatabaseReplica {
             identity.shard(),
             node.self(),
             disk.within(identity.directory()),
-            receipts(identity, disk));
+            receipts(identity, disk),
+            new QueueProgress(
+                disk.within(identity.directory()), nodes.progress(identity.fullName())));
     this.worker = new DatabaseWorker(parts);
   }
 
@@ -144,12 +145,9 @@ public final class DatabaseReplica {
   public static void resetPosition(Identity identity, Disk disk) throws IOException {
     if (disk.exists(identity.directory())) {
       Disk own = disk.within(identity.directory());
-      for (Disk.Entry entry : own.list("", name -> !name.equals(RowChanges.FILE))) {
-        if (entry.name().equals("receipts")) {
-          receipts(identity, disk).clear();
-        } else {
-          own.deleteRecursively(entry.name());
-        }
+      Set<String> kept = Set.of(RowChanges.FILE, QueueProgress.FILE);
+      for (Disk.Entry entry : own.list("", name -> !kept.contains(name))) {
+        own.deleteRecursively(entry.name());
       }
       own.syncDirectory("");
     }
@@ -176,19 +174,7 @@ public final class DatabaseReplica {
       Heap.rethrowIfFull(e);
       return false; // the reset replaces a damaged file
     }
-    if (position
-        .filter(last -> !last.recovering() && last.from() == pointer && pointer < last.to())
-        .isEmpty()) {
-      return false;
-    }
-    String name = DdlContext.PREFIX + String.format(Locale.ROOT, "%010d", position.get().to());
-    String path = nodes.of("log/" + name);
-    List<Optional<Znode>> read = session.read(List.of(Read.data(path), Read.children(path)));
-    Optional<String> prefix = read.get(0).map(node -> DdlSteps.receiptPrefix(name, node));
-    return prefix.isPresent()
-        && Stream.of(DatabaseLog.TRY, DatabaseLog.OPEN, DatabaseLog.COMMITTED)
-            .anyMatch(DdlContext.children(read.get(1))::contains)
-        && receipts.any(receipt -> receipt.startsWith(prefix.get()));
+    return position.isPresent() && position.get().isWithinEntry(session, nodes, receipts, pointer);
   }
 
   public void start() {

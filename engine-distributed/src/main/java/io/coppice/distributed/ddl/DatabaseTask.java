@@ -137,9 +137,6 @@ final class DatabaseTask {
     if (outcome.tookEffect() && changedPlainTable(true).isPresent()) {
       new RowChanges(parts.nodes()).noteRun(session, parts.directory(), DatabaseLog.number(name));
     }
-    if (error.isEmpty() && steps.ranInShard()) {
-      parts.receipts().keep(DdlSteps.receiptPrefix(name, node), status);
-    }
     return outcome;
   }
 

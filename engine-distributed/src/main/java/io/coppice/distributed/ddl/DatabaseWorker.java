@@ -21,11 +21,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 
 /**
@@ -92,7 +92,8 @@ final class DatabaseWorker {
       String shard,
       HostId server,
       Disk directory,
-      Receipts receipts) {}
+      Receipts receipts,
+      QueueProgress progress) {}
 
   /**
    * Why the last pass has failed.
@@ -264,7 +265,9 @@ final class DatabaseWorker {
 
   private void work(Coordinator session) throws IOException {
     if (failure.isPresent()
-        || begun.filter(known -> known.sessionId() == session.sessionId()).isEmpty()) {
+        || begun
+            .filter(known -> !known.ended() && known.sessionId() == session.sessionId())
+            .isEmpty()) {
       begin(session);
     }
     Optional<Znode> log =
@@ -335,12 +338,20 @@ final class DatabaseWorker {
     }
     pointer = registration.readPointer(session);
     Optional<DatabasePosition> position = DatabasePosition.read(parts.directory());
+    List<DatabaseNodes.Member> members = parts.members().refresh(session);
+    // No further than its shard: the replicas that are behind still run its ALTERs.
+    long ofShard = Math.max(1, DatabaseNodes.shardPointer(members, parts.shard()));
+    Optional<RestoredLog> copy =
+        parts.progress().lost(session).map(lost -> new RestoredLog(parts, session, lost));
+    copy.ifPresent(log -> log.markAfter(pointer > 0 ? pointer : ofShard));
     if (position.filter(last -> pointer < last.from()).isPresent()) {
       throw olderThan(position.get().from());
     }
+    if (copy.isPresent() && position.isPresent() && !canResume(session, position.get())) {
+      throw olderThan(position.get().to());
+    }
     seen = pointer;
     parts.receipts().delete(receipt -> entryOf(receipt) < pointer);
-    List<DatabaseNodes.Member> members = parts.members().refresh(session);
     boolean differs =
         position.isEmpty()
             || pointer > position.get().to()
@@ -350,28 +361,24 @@ final class DatabaseWorker {
                     .flatMap(Optional::stream)
                     .map(Znode::text)
                     .noneMatch(registration.namesDigest()::equals));
-    long last = position.filter(one -> !one.recovering()).map(DatabasePosition::to).orElse(0L);
-    boolean unknown =
-        pointer < last && ranUnknownEntry(session, last); // before the log's start is read
     boolean lost = pointer == 0 || pointer < parts.log().trimmed(session, members);
-    if (unknown && !lost) {
-      throw olderThan(last);
-    }
     if (lost || differs) {
       reached = 0;
     }
     long committed = readCommitted(session);
-    if (lost) {
-      // No further than its shard: the replicas that are behind still run its ALTERs.
+    boolean recovering = position.filter(DatabasePosition::recovering).isPresent();
+    if (lost || recovering || differs) {
       mustAnnounce |= pointer == 0;
-      recover(
-          session, Math.max(1, DatabaseNodes.shardPointer(members, parts.shard())), HostStatus.OK);
-    } else if (position.filter(DatabasePosition::recovering).isPresent()) {
-      recover(session, Math.max(pointer, position.get().to()), HostStatus.OK);
-    } else if (differs) {
-      recover(session, pointer, HostStatus.OK);
-      restored = position.isEmpty() && read.get(3).isPresent() && pointer < committed;
+      long entry = lost ? ofShard : recovering ? Math.max(pointer, position.get().to()) : pointer;
+      if (copy.isPresent()) {
+        recoverPast(session, entry, copy.get().closeAfter(pointer));
+      } else {
+        parts.progress().accept(session);
+        recover(session, entry, HostStatus.OK);
+      }
+      restored = !lost && position.isEmpty() && read.get(3).isPresent() && pointer < committed;
     }
+    parts.progress().accept(session);
     if (mustAnnounce) {
       parts.log().announce();
       parts.members().refresh(session);
@@ -381,14 +388,11 @@ final class DatabaseWorker {
     publishPointer();
   }
 
-  /** Whether an entry has taken effect here, and the log has none or another with its number. */
-  private boolean ranUnknownEntry(Coordinator session, long number) throws IOException {
-    String name = DdlContext.PREFIX + String.format(Locale.ROOT, "%010d", number);
-    Optional<String> prefix =
-        session.get(context.entry(name)).map(node -> DdlSteps.receiptPrefix(name, node));
-    return parts
-        .receipts()
-        .any(receipt -> entryOf(receipt) == number && prefix.filter(receipt::startsWith).isEmpty());
+  /** Whether the last step can go on in a copy of ZooKeeper, as it would after a crash. */
+  private boolean canResume(Coordinator session, DatabasePosition last) throws IOException {
+    return last.to() <= pointer
+        || (last.recovering() && last.to() <= nodes.maxPointer(session))
+        || last.isWithinEntry(session, nodes, parts.receipts(), pointer);
   }
 
   private EngineException olderThan(long entry) {
@@ -429,7 +433,7 @@ final class DatabaseWorker {
     restored = false;
     registration.advanced();
     seen = Math.max(seen, entry);
-    // The position does not reveal a copy of ZooKeeper in which only the last entry is still due.
+    // A copy of ZooKeeper in which only the last entry is still due then needs no operator.
     parts.receipts().delete(receipt -> entryOf(receipt) <= seen && entryOf(receipt) != entry);
   }
 
@@ -440,6 +444,36 @@ final class DatabaseWorker {
    */
   private void recover(Coordinator session, long entry, HostStatus status) throws IOException {
     reached = 0;
+    Optional<Znode> node = session.get(context.entry(DatabaseLog.name(entry)));
+    parts.progress().advance(session, node.map(Znode::createdMillis).orElse(0L));
+    long noted = new RowChanges(nodes).lastRun(session, parts.directory());
+    recover(
+        session, entry, lastRun(noted), noted, number -> number == entry ? status : HostStatus.OK);
+  }
+
+  /**
+   * A recovery in a copy of ZooKeeper, which passes the entries that must not run again.
+   *
+   * @param begun the last of them; higher numbers now belong to other entries
+   */
+  private void recoverPast(Coordinator session, long entry, long begun) throws IOException {
+    reached = 0;
+    long noted = Math.min(begun, new RowChanges(nodes).lastRun(session, parts.directory()));
+    recover(
+        session,
+        Math.max(entry, begun),
+        Math.max(noted, lastRun(noted)),
+        noted,
+        number -> number <= begun ? HostStatus.of(QueueProgress.inDoubt()) : HostStatus.OK);
+  }
+
+  /**
+   * @param run the plain tables have all changes up to this entry
+   * @param noted they may have those up to this one
+   */
+  private void recover(
+      Coordinator session, long entry, long run, long noted, LongFunction<HostStatus> status)
+      throws IOException {
     DatabaseLog.Snapshot snapshot = parts.log().snapshot(session, entry);
     DdlContext.LOG.log(
         pointer == 0 ? System.Logger.Level.INFO : System.Logger.Level.WARNING,
@@ -448,8 +482,6 @@ final class DatabaseWorker {
         Long.toString(snapshot.entry()),
         Long.toString(pointer));
     RowChanges changes = new RowChanges(nodes);
-    long noted = changes.lastRun(session, parts.directory());
-    long run = lastRun(noted);
     new DatabasePosition(Math.min(pointer, run), snapshot.entry(), true).write(parts.directory());
     parts.receipts().delete(receipt -> true); // the recovery takes their effects back
     Set<StoredDefinition> newest = new HashSet<>(snapshot.newest());
@@ -466,10 +498,7 @@ final class DatabaseWorker {
     List<List<Op>> statuses =
         parts.log().after(session, from).stream()
             .filter(name -> DatabaseLog.number(name) <= snapshot.entry())
-            .map(
-                name ->
-                    registration.status(
-                        name, DatabaseLog.number(name) == entry ? status : HostStatus.OK))
+            .map(name -> registration.status(name, status.apply(DatabaseLog.number(name))))
             .toList();
     if (!statuses.isEmpty()) {
       session.pipeline(statuses).forEach(DdlContext::answered);
@@ -608,13 +637,15 @@ final class DatabaseWorker {
   }
 
   /** Notes that an entry is about to change tables. */
-  private DatabaseTask begin(String name, DatabaseTask task) throws IOException {
+  private DatabaseTask begin(Coordinator session, String name, Znode node, DatabaseTask task)
+      throws IOException {
     running = Optional.of(task);
     if (task.mayAwaitMutation()) {
       checkingSession.wakeIn(SESSION_CHECK);
     }
     stopping.check();
     new DatabasePosition(pointer, DatabaseLog.number(name), false).write(parts.directory());
+    parts.progress().advance(session, node.createdMillis());
     return task;
   }
 
@@ -627,10 +658,12 @@ final class DatabaseWorker {
       DatabaseTask.giveUp(session, context.entry(name), children, e);
       return false;
     }
-    if (!begin(name, task).decide(session, status -> registration.report(name, status))) {
+    if (!begin(session, name, node, task)
+        .decide(session, status -> registration.report(name, status))) {
       return false;
     }
     advanced(DatabaseLog.number(name));
+    parts.progress().advance(session, node.createdMillis());
     parts.log().trim(session);
     return true;
   }
@@ -655,12 +688,7 @@ final class DatabaseWorker {
       String active = context.entry(name) + "/active/" + context.self().id();
       DdlContext.refusal(session, List.of(Op.create(Op.Kind.CREATE_EPHEMERAL, active, "")));
       try {
-        begin(name, task.get());
-        // A copy of ZooKeeper lacks the marks, and a recovery leaves replicated rows as they are.
-        outcome =
-            !defines && parts.receipts().status(DdlSteps.receiptPrefix(name, node)).isPresent()
-                ? new DatabaseTask.Outcome(HostStatus.OK, Optional.empty(), true)
-                : task.get().run(session);
+        outcome = begin(session, name, node, task.get()).run(session);
       } finally {
         session.multi(List.of(Op.delete(active)));
       }
@@ -714,6 +742,7 @@ final class DatabaseWorker {
       registration.advance(session, number);
     }
     advanced(number);
+    parts.progress().advance(session, node.createdMillis());
   }
 
   /** Logs a refusal that may quote a row, and returns the error that every user may see. */

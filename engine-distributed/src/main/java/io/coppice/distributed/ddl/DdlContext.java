@@ -57,6 +57,11 @@ record DdlContext(
     return config.replicasPath() + "/" + host.id();
   }
 
+  /** An entry without a readable host list is answered by every host, with its error. */
+  boolean isForThisHost(Znode entry) {
+    return DdlEntry.hosts(entry.data()).map(hosts -> hosts.contains(self())).orElse(true);
+  }
+
   /** The names of entries among the queue's children, oldest first. */
   static List<String> entries(List<String> children) {
     return children.stream().filter(name -> name.matches(PREFIX + "[0-9]+")).sorted(ORDER).toList();

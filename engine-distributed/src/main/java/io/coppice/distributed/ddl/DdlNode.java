@@ -67,8 +67,16 @@ public final class DdlNode {
       throws IOException {
     this.context = new DdlContext(config, ensemble, scheduler, time, serverId(disk, uuids));
     this.cleaner = new DdlCleaner(context);
+    QueueProgress progress =
+        new QueueProgress(disk, context.host(context.self()) + "/coppice_v1_progress");
     this.worker =
-        new DdlWorker(context, host, new Receipts(disk), new OfflineInserts(disk), cleaner);
+        new DdlWorker(
+            context,
+            host,
+            new Receipts(disk),
+            new RestoredQueue(context, progress),
+            new OfflineInserts(disk),
+            cleaner);
     this.uuids = uuids;
     this.submitting = new Turn(scheduler, "submit an ON CLUSTER statement");
   }

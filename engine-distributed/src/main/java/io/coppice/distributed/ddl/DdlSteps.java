@@ -100,11 +100,6 @@ final class DdlSteps {
         || shardLock.filter(lock -> lock.hasMarks(session)).isPresent();
   }
 
-  /** Whether the statement has had steps that run once in the shard. */
-  boolean ranInShard() {
-    return shardLock.isPresent();
-  }
-
   /** Whether the statement is known to be committed in this shard. Any thread may ask. */
   boolean committedInShard() {
     return shardLock.filter(ShardLock::hasSeenMarks).isPresent();
@@ -235,6 +230,7 @@ final class DdlSteps {
     if (shardStatus.isEmpty()) {
       Optional<HostStatus> decided = lock.acquire(session, () -> obstacle(table, needsLeader));
       if (decided.isPresent()) {
+        interrupted |= lock.isInDoubt();
         return decided.get();
       }
       try {

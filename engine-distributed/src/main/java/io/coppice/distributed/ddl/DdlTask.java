@@ -34,6 +34,8 @@ final class DdlTask {
   private final DdlContext context;
   private final DdlHost host;
   private final Receipts receipts;
+  private final RestoredQueue restored;
+  private final long createdMillis;
   private final String name;
   private final String identity;
   private final Coordinator foundIn;
@@ -44,7 +46,7 @@ final class DdlTask {
   private final Optional<DdlSteps.Work> parsed;
 
   /** Known once the steps have run, or the entry could not be parsed. */
-  private Optional<HostStatus> status;
+  private Optional<HostStatus> status = Optional.empty();
 
   /** The session of the attempt that runs the steps now. They can outlast it. */
   private volatile Optional<Coordinator> executing = Optional.empty();
@@ -53,12 +55,14 @@ final class DdlTask {
       DdlContext context,
       DdlHost host,
       Receipts receipts,
+      RestoredQueue restored,
       String name,
       Znode node,
       Coordinator foundIn) {
     this.identity = DdlSteps.receiptPrefix(name, node);
     this.foundIn = foundIn;
-    this.status = receipts.status(identity);
+    this.restored = restored;
+    this.createdMillis = node.createdMillis();
     this.context = context;
     this.host = host;
     this.receipts = receipts;
@@ -68,9 +72,7 @@ final class DdlTask {
     this.steps = new DdlSteps(context, host, receipts, name, node, false);
     Optional<DdlSteps.Work> read = Optional.empty();
     try {
-      if (status.isEmpty()) {
-        read = Optional.of(parse(DdlEntry.parse(node.data())));
-      }
+      read = Optional.of(parse(DdlEntry.parse(node.data())));
     } catch (EngineException e) {
       status = Optional.of(HostStatus.of(e));
     }
@@ -189,8 +191,9 @@ final class DdlTask {
     for (int failures = 1; !stopping.cancelled(); failures++) {
       try {
         attempt(context.ensemble().session());
-        status.ifPresent(known -> receipts.keep(identity, known));
-        receipts.delete(this::owns);
+        if (restored.progress().isStored()) {
+          receipts.delete(this::owns);
+        }
         return;
       } catch (EngineException e) {
         if (!stopping.cancelled()) {
@@ -206,17 +209,20 @@ final class DdlTask {
   }
 
   private void attempt(Coordinator session) {
+    restored.check(session);
     if ((foundIn.ended() && !entryExists(session)) || !claim(session)) {
       return;
     }
     boolean reported = false;
     try {
       if (status.isEmpty()) {
+        restored.progress().advance(session, createdMillis);
         executing = Optional.of(session);
         status = Optional.of(steps.execute(session, parsed.orElseThrow()));
       }
       report(session, status.get());
       reported = true;
+      restored.progress().advance(session, createdMillis);
     } finally {
       executing = Optional.empty();
       if (!reported && !session.ended()) {

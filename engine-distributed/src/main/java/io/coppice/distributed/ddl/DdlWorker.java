@@ -39,6 +39,7 @@ final class DdlWorker {
   private final DdlContext context;
   private final DdlHost host;
   private final Receipts receipts;
+  private final RestoredQueue restored;
   private final OfflineInserts offline;
   private final DdlCleaner cleaner;
   private final EntrySummaries summaries;
@@ -96,12 +97,14 @@ final class DdlWorker {
       DdlContext context,
       DdlHost host,
       Receipts receipts,
+      RestoredQueue restored,
       OfflineInserts offline,
       DdlCleaner cleaner) {
     this.offline = offline;
     this.context = context;
     this.host = host;
     this.receipts = receipts;
+    this.restored = restored;
     this.cleaner = cleaner;
     this.summaries = new EntrySummaries(context, host);
     this.scanning =
@@ -178,9 +181,12 @@ final class DdlWorker {
     long number = scansBegun.incrementAndGet();
     try {
       Coordinator session = context.ensemble().session();
-      if (registered.filter(known -> known.sessionId() == session.sessionId()).isEmpty()) {
+      if (registered
+          .filter(known -> !known.ended() && known.sessionId() == session.sessionId())
+          .isEmpty()) {
         register(session);
       }
+      restored.check(session);
       read(session);
       failures = 0;
       scanFailure = Optional.empty();
@@ -229,7 +235,7 @@ final class DdlWorker {
       }
       unfinished = first ? pending.values().stream().map(one -> one.task).toList() : List.of();
     }
-    if (first) {
+    if (first && restored.progress().isStored()) {
       receipts.delete(receipt -> unfinished.stream().noneMatch(task -> task.owns(receipt)));
     }
     cleaner.queueHas(names.size());
@@ -254,18 +260,14 @@ final class DdlWorker {
     for (String name : open) {
       entries
           .next()
-          .filter(this::isForThisHost)
+          .filter(context::isForThisHost)
           .ifPresent(
               entry ->
                   found.add(
-                      new Pending(new DdlTask(context, host, receipts, name, entry, session))));
+                      new Pending(
+                          new DdlTask(context, host, receipts, restored, name, entry, session))));
     }
     return found;
-  }
-
-  /** An entry without a readable host list is answered by every host, with its error. */
-  private boolean isForThisHost(Znode entry) {
-    return DdlEntry.hosts(entry.data()).map(hosts -> hosts.contains(context.self())).orElse(true);
   }
 
   /** Notes the end of a scan or task. */
@@ -309,7 +311,7 @@ final class DdlWorker {
         } catch (EngineException e) {
           DdlContext.LOG.log(
               System.Logger.Level.WARNING,
-              "can't forget the inserts without ZooKeeper: {0}",
+              "can''t forget the inserts without ZooKeeper: {0}",
               e.getMessage());
         }
       }

@@ -99,7 +99,7 @@ record RowChanges(DatabaseNodes nodes) {
     try {
       AtomicFile.write(directory, FILE, text);
     } catch (IOException | EngineException e) {
-      DdlContext.LOG.log(System.Logger.Level.WARNING, "can't write {0}: {1}", FILE, e);
+      DdlContext.LOG.log(System.Logger.Level.WARNING, "can''t write {0}: {1}", FILE, e);
     }
   }
 

@@ -32,6 +32,7 @@ final class ShardLock {
   private static final String EXCEEDED = "max_tries_exceeded";
 
   private final DdlContext context;
+  private final String doubt;
   private final String shards;
   private final String path;
   private final Signal signal;
@@ -40,6 +41,7 @@ final class ShardLock {
   /** A host that takes the lock again after a lost session continues its try. */
   private boolean counted;
 
+  private boolean inDoubt;
   private volatile boolean seenMarks;
 
   ShardLock(
@@ -50,6 +52,7 @@ final class ShardLock {
       Signal signal,
       Cancellation stopping) {
     this.context = context;
+    this.doubt = context.entry(entry) + "/" + QueueProgress.IN_DOUBT;
     this.shards = context.entry(entry) + "/shards";
     this.path = shards + "/" + shard;
     this.counted = !limitsTries;
@@ -98,6 +101,11 @@ final class ShardLock {
   /** As {@link #hasMarks}, by the last read of {@link #acquire}. Any thread may ask. */
   boolean hasSeenMarks() {
     return seenMarks;
+  }
+
+  /** Whether {@link #acquire} has failed because a copy of ZooKeeper may lack the marks. */
+  boolean isInDoubt() {
+    return inDoubt;
   }
 
   /** Whether the children of a shard's znode include a mark. */
@@ -149,6 +157,10 @@ final class ShardLock {
         giveUpNanos = context.time().monotonicNanos() + 2 * PATIENCE.toNanos();
       } else {
         Optional<EngineException> why = obstacle.get();
+        inDoubt = session.get(doubt).isPresent();
+        if (inDoubt) {
+          return Optional.of(HostStatus.of(QueueProgress.inDoubt()));
+        }
         if (why.isEmpty() && tryLock(session)) {
           return Optional.empty();
         }

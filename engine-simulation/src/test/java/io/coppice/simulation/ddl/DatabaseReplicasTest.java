@@ -239,14 +239,15 @@ class DatabaseReplicasTest {
   }
 
   @Test
-  void aTableIsSetAsideBeforeAnOlderKeeperRepeatsItsTruncate() {
+  void anOlderKeeperDoesNotRepeatAnEarlierEntry() {
     ZnodeTree copy = truncateAndInsert();
     db.fillLog(db.a);
     db.world.restoreZnodes(copy);
     db.world.run(Duration.ofSeconds(30));
     db.machines.forEach(machine -> db.cluster.sql(machine, "SYSTEM RESTORE DATABASE REPLICA r"));
     db.assertSame("after the restore");
-    assertThat(db.setAside(db.c)).containsExactly("r_broken_tables.t 2");
+    assertThat(db.sql(db.c, "SELECT k FROM t ORDER BY k")).containsExactly("2", "3");
+    assertThat(db.setAside(db.c)).isEmpty();
   }
 
   @Test
