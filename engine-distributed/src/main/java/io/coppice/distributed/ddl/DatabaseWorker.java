@@ -444,11 +444,13 @@ final class DatabaseWorker {
    */
   private void recover(Coordinator session, long entry, HostStatus status) throws IOException {
     reached = 0;
-    Optional<Znode> node = session.get(context.entry(DatabaseLog.name(entry)));
-    parts.progress().advance(session, node.map(Znode::createdMillis).orElse(0L));
+    long millis =
+        session.get(context.entry(DatabaseLog.name(entry))).map(Znode::createdMillis).orElse(0L);
+    parts.progress().advance(session, millis);
     long noted = new RowChanges(nodes).lastRun(session, parts.directory());
     recover(
         session, entry, lastRun(noted), noted, number -> number == entry ? status : HostStatus.OK);
+    parts.progress().advance(session, millis);
   }
 
   /**

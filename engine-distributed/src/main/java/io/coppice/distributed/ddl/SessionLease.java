@@ -31,7 +31,7 @@ final class SessionLease {
   }
 
   boolean isOf(Coordinator other) {
-    return session.sessionId() == other.sessionId();
+    return !ended() && session.sessionId() == other.sessionId();
   }
 
   /** Whether the session is sure to be alive. It makes no request. */

@@ -3,11 +3,13 @@ package io.coppice.simulation.ddl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.simulation.SimReplica;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -299,6 +301,36 @@ class OlderQueueTest {
       db.sql(db.b, "SYSTEM RESTORE REPLICA t");
       db.assertSame("after the restore");
       assertThat(db.sql(db.b, "SELECT v FROM t")).containsExactly("7");
+    }
+  }
+
+  @Test
+  void aReplicaThatTheCopyLacksDoesNotRepeatItsEntries() {
+    try (DatabaseWorld db = new DatabaseWorld(SEED, "")) {
+      db.sql(db.c, "CREATE TABLE t (v Int8) ORDER BY v");
+      db.takeAway(db.c);
+      db.sql(db.a, "TRUNCATE TABLE t");
+      db.world.run(WHILE);
+      ZnodeTree copy = db.world.keeper().copy();
+      SimReplica d = db.add("d", 2);
+      db.cluster.sql(d, DatabaseWorld.CREATE, "INSERT INTO r.t VALUES (7)");
+      restore(db.cluster, copy);
+      db.sql(d, RESTORE);
+      db.assertSame("after the restore");
+      assertThat(db.sql(d, "SELECT v FROM t")).containsExactly("7");
+    }
+  }
+
+  @Test
+  void aHostWithADamagedRecordRunsItsQueue() throws IOException {
+    try (DdlWorld cluster = new DdlWorld(SEED)) {
+      missed(cluster, "MergeTree", TRUNCATE, cluster.a);
+      cluster.a.start();
+      assertThat(cluster.a.disk().exists("ddl_progress.txt")).isTrue();
+      AtomicFile.write(cluster.a.disk(), "ddl_progress.txt", new byte[500]);
+      cluster.startWorker(cluster.a, "a");
+      cluster.drain();
+      assertThat(cluster.a.sql("SELECT v FROM t")).isEmpty();
     }
   }
 
