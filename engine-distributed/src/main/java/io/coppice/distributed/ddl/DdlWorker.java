@@ -124,7 +124,9 @@ final class DdlWorker {
    */
   void start() {
     try {
-      register(context.ensemble().session());
+      Coordinator session = context.ensemble().session();
+      register(session);
+      restored.check(session);
     } catch (EngineException e) {
       requireAccepted();
       DdlContext.LOG.log(System.Logger.Level.DEBUG, "registering is retried", e);
