@@ -1,6 +1,8 @@
 package io.coppice.distributed.ddl;
 
+import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.TableName;
+import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -26,6 +28,11 @@ public interface DatabaseHost {
 
   /** Lets a replicated table take the definition that its znodes have now. */
   void follow(String table);
+
+  /**
+   * Tells a table that an ALTER has run, or that the log goes on without it. It can be repeated.
+   */
+  default void noteAlter(Alter alter, boolean skipped) throws IOException {}
 
   /** The names of the tables that are not detached. */
   Set<String> names();

@@ -133,6 +133,7 @@ final class DatabaseTask {
     Outcome outcome = new Outcome(status, error, error.isEmpty() || steps.tookEffect(session));
     if (outcome.tookEffect() && statement instanceof Alter alter) {
       follow(alter.table().table());
+      parts.host().noteAlter(alter, false);
     }
     if (outcome.tookEffect() && changedPlainTable(true).isPresent()) {
       new RowChanges(parts.nodes()).noteRun(session, parts.directory(), DatabaseLog.number(name));
@@ -151,6 +152,17 @@ final class DatabaseTask {
                 DdlStatements.losesValues(statement)
                     || (redefined && DdlStatements.redefinesValues(statement)))
         .flatMap(parts.host()::plainTable);
+  }
+
+  /** Gives a refused statement up in this shard; false if another replica has run it meanwhile. */
+  boolean skip(Coordinator session, HostStatus refusal) throws IOException {
+    if (!steps.refuseInShard(session, refusal)) {
+      return false;
+    }
+    if (statement instanceof Alter alter) {
+      parts.host().noteAlter(alter, true);
+    }
+    return true;
   }
 
   /** Another replica of the shard may have run the ALTER. */

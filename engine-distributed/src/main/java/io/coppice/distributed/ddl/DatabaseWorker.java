@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -57,6 +58,9 @@ final class DatabaseWorker {
 
   /** Whether an operator has restored the replica, so that its next entry may empty a table. */
   private boolean restored;
+
+  /** An entry that has changed the tables and was given up. They take no rows before a recovery. */
+  private long givenUp;
 
   private String awaitedTry = "";
   private long awaitedSinceNanos;
@@ -290,7 +294,7 @@ final class DatabaseWorker {
   }
 
   private void publishPointer() {
-    reached = pointer;
+    reached = seen < givenUp ? 0 : pointer;
     if (activation.filter(one -> pointer >= one.committed()).isPresent()) {
       sourcesOfMissingViews = Set.of();
     }
@@ -362,7 +366,9 @@ final class DatabaseWorker {
                     .map(Znode::text)
                     .noneMatch(registration.namesDigest()::equals));
     boolean lost = pointer == 0 || pointer < parts.log().trimmed(session, members);
-    if (lost || differs) {
+    long lastRun = position.map(DatabasePosition::to).orElse(0L);
+    givenUp = pointer < lastRun && ranGivenUpEntry(session, lastRun) ? lastRun : 0;
+    if (lost || differs || givenUp > 0) {
       reached = 0;
     }
     long committed = readCommitted(session);
@@ -393,6 +399,19 @@ final class DatabaseWorker {
     return last.to() <= pointer
         || (last.recovering() && last.to() <= nodes.maxPointer(session))
         || last.isWithinEntry(session, nodes, parts.receipts(), pointer);
+  }
+
+  private boolean ranGivenUpEntry(Coordinator session, long number) throws IOException {
+    String name = DdlContext.PREFIX + String.format(Locale.ROOT, "%010d", number);
+    return parts.receipts().any(receipt -> entryOf(receipt) == number)
+        && session
+            .read(List.of(Read.children(context.entry(name))))
+            .get(0)
+            .filter(
+                node ->
+                    Stream.of(DatabaseLog.TRY, DatabaseLog.OPEN, DatabaseLog.COMMITTED)
+                        .noneMatch(node.children()::contains))
+            .isPresent();
   }
 
   private EngineException olderThan(long entry) {
@@ -486,6 +505,7 @@ final class DatabaseWorker {
     RowChanges changes = new RowChanges(nodes);
     new DatabasePosition(Math.min(pointer, run), snapshot.entry(), true).write(parts.directory());
     parts.receipts().delete(receipt -> true); // the recovery takes their effects back
+    givenUp = 0;
     Set<StoredDefinition> newest = new HashSet<>(snapshot.newest());
     Set<UUID> stale = new HashSet<>(changes.between(session, run, snapshot.entry()));
     stale.addAll(changes.between(session, snapshot.entry(), noted)); // these entries will run again
@@ -524,7 +544,7 @@ final class DatabaseWorker {
             table ->
                 EngineException.of(
                     ErrorCode.DATABASE_REPLICATION_FAILED,
-                    "table %s keeps its rows, and the log waits. SYSTEM RESTORE DATABASE REPLICA %s on this server moves the table to %s_broken_tables and goes on with an empty one, into which you can copy them. %s",
+                    "table %s keeps its rows, and the log waits. SYSTEM RESTORE DATABASE REPLICA %s on this server moves the table to %s_broken_tables and goes on with an empty one. Correct the rows and the definition in the moved table, then bring the rows back with ATTACH PARTITION ALL FROM, or with INSERT SELECT if the key is unique. %s",
                     table.text(),
                     Identifiers.backQuoteIfNeeded(parts.database()),
                     parts.database(),
@@ -586,6 +606,7 @@ final class DatabaseWorker {
       }
       if (!children.contains(DatabaseLog.TRY) && !children.contains(DatabaseLog.OPEN)) {
         if (parts.receipts().any(receipt -> entryOf(receipt) == number)) {
+          reached = 0;
           Optional<EngineException> loss =
               lossOfRows(session, pointer, "Entry " + name + " ran here, and was then given up");
           if (loss.isPresent()) {
@@ -725,9 +746,11 @@ final class DatabaseWorker {
           }
           requireRowsKept(session, name, error, shown);
         }
+        skip(session, name, task, outcome);
         recover(session, number, missing ? HostStatus.OK : outcome.status());
         return;
       }
+      skip(session, name, task, outcome);
     }
     outcome
         .error()
@@ -745,6 +768,15 @@ final class DatabaseWorker {
     }
     advanced(number);
     parts.progress().advance(session, node.createdMillis());
+  }
+
+  private static void skip(
+      Coordinator session, String name, Optional<DatabaseTask> task, DatabaseTask.Outcome outcome)
+      throws IOException {
+    if (task.isPresent() && !task.get().skip(session, outcome.status())) {
+      throw new Refusal(
+          EngineException.of(ErrorCode.UNFINISHED, "another replica has just run entry %s", name));
+    }
   }
 
   /** Logs a refusal that may quote a row, and returns the error that every user may see. */
@@ -772,7 +804,7 @@ final class DatabaseWorker {
         lossOfRows(
             session,
             DatabaseLog.number(name),
-            "The log also goes on when this server no longer refuses ");
+            "Before the restore, only KILL MUTATION can remove a cause; other advice applies to the moved table. This server refuses ");
     if (loss.isPresent()) {
       String advice = loss.get().getMessage();
       HostStatus status =

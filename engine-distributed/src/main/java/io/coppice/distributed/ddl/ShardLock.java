@@ -19,6 +19,7 @@ import java.util.function.Supplier;
  * Elects the one replica of a shard that runs an entry. Below {@code shards/HOST:PORT,HOST:PORT}
  * are the ephemeral {@code lock}, {@code tries_to_execute}, and at the end {@code executed} or
  * {@code max_tries_exceeded}. Coppice adds its {@link CommitMarks} as {@code coppice_v1_STEP}.
+ * {@code refused_coppice_v1} has the error with which a database's log went on without the entry.
  *
  * <p>Confined to the thread of its task.
  */
@@ -30,6 +31,7 @@ final class ShardLock {
   private static final Duration RECHECK = Duration.ofSeconds(1);
   private static final String EXECUTED = "executed";
   private static final String EXCEEDED = "max_tries_exceeded";
+  private static final String REFUSED = "refused_coppice_v1"; // must not look like a mark
 
   private final DdlContext context;
   private final String doubt;
@@ -143,6 +145,15 @@ final class ShardLock {
       if (nodes.contains(EXECUTED)) {
         return Optional.of(HostStatus.OK);
       }
+      if (nodes.contains(REFUSED)) {
+        return Optional.of(
+            HostStatus.parse(
+                session
+                    .get(path + "/" + REFUSED)
+                    .orElseThrow(
+                        () -> new EngineException(ErrorCode.ABORTED, "the entry was removed"))
+                    .data()));
+      }
       if (nodes.contains(EXCEEDED)) {
         return Optional.of(
             HostStatus.of(
@@ -195,7 +206,7 @@ final class ShardLock {
     String counter = path + "/tries_to_execute";
     List<Optional<Znode>> read = session.read(List.of(Read.children(path), Read.data(counter)));
     List<String> nodes = DdlContext.children(read.get(0));
-    if (nodes.contains(EXECUTED) || nodes.contains(EXCEEDED)) {
+    if (nodes.contains(EXECUTED) || nodes.contains(EXCEEDED) || nodes.contains(REFUSED)) {
       release(session); // the last holder ended between this host's read and its lock
       return false;
     }
@@ -229,6 +240,25 @@ final class ShardLock {
                 List.of(Op.create(path + "/" + EXECUTED, context.self().id())),
                 List.of(Op.delete(path + "/lock"))))
         .forEach(DdlContext::answered);
+  }
+
+  /**
+   * Keeps a late replica from running the entry after those that follow it.
+   *
+   * @return false if the entry has taken effect in the shard meanwhile
+   */
+  boolean markRefused(Coordinator session, HostStatus refusal) {
+    Optional<HostStatus> decided = acquire(session, Optional::empty);
+    if (decided.isPresent()) {
+      return decided.get().code() != 0;
+    }
+    try {
+      return !hasMarks(session)
+          && DdlContext.refusal(session, List.of(Op.create(path + "/" + REFUSED, refusal.bytes())))
+              .isEmpty();
+    } finally {
+      release(session);
+    }
   }
 
   /** Frees the lock; an ended session has lost it already. */

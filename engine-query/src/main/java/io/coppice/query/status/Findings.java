@@ -16,6 +16,7 @@ import io.coppice.engine.batch.InsertRefusals;
 import io.coppice.engine.catalog.Unserved;
 import io.coppice.engine.ddl.CatchUpGate;
 import io.coppice.engine.ddl.LeavingReplicas;
+import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.storage.DiskInfo;
 import io.coppice.engine.storage.LostObject;
 import io.coppice.language.setting.SettingKey;
@@ -240,6 +241,16 @@ final class Findings {
   /** The findings that a table of any engine can have. */
   void ofStorage(Storage table, Optional<ViewRefresh> refresh) {
     String name = table.name().text();
+    if (table instanceof ReplicatedStorage replica) {
+      for (String column : replica.skippedAlters().columns()) {
+        add(
+            FindingKind.MISSED_STATEMENTS,
+            Fact.error(
+                "Table %s has refused an ALTER of column %s that other shards have run."
+                    .formatted(name, column),
+                "The server has logged why. Remove the cause and repeat the ALTER, with IF EXISTS where needed."));
+      }
+    }
     refresh
         .flatMap(view -> view.status().failure())
         .ifPresent(

@@ -10,6 +10,7 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,6 +23,8 @@ class RefusedAltersTest {
   private static final String LARGE = "9007199254740993";
   private static final String CONVERT = "ALTER TABLE t MODIFY COLUMN v Float64";
   private static final String RESTORE = "SYSTEM RESTORE DATABASE REPLICA r";
+  private static final String PROBLEMS =
+      "SELECT fields['problem'] FROM system.coppice_status WHERE fields['kind'] = 'missed_statements'";
 
   private final DatabaseWorld db = new DatabaseWorld(1, "");
 
@@ -62,7 +65,8 @@ class RefusedAltersTest {
         db.c,
         "CREATE MATERIALIZED VIEW m ORDER BY k AS SELECT k FROM t",
         "INSERT INTO t VALUES (2, 2)");
-    assertThatThrownBy(() -> db.sql(db.a, CONVERT)).hasMessageContainingAll(RESTORE, LARGE);
+    assertThatThrownBy(() -> db.sql(db.a, CONVERT))
+        .hasMessageContainingAll(RESTORE, LARGE, "in the moved table", "ATTACH PARTITION ALL FROM");
     String moved =
         "r_broken_tables." + db.sql(db.c, RESTORE, "SHOW TABLES FROM r_broken_tables").get(0);
     db.sql(
@@ -171,6 +175,51 @@ class RefusedAltersTest {
     db.assertSame("after the second ALTER");
   }
 
+  /** Regression: a replica ran the ALTER that its shard had skipped, after the later entries. */
+  @Test
+  void aLateReplicaSkipsWhatItsShardHasRefused() {
+    db.sql(
+        db.a,
+        "CREATE TABLE u AS t ENGINE = ReplicatedMergeTree ORDER BY k",
+        "INSERT INTO u VALUES (1, " + LARGE + ")");
+    db.takeAway(db.b);
+    assertThatThrownBy(() -> db.sql(db.c, "ALTER TABLE u MODIFY COLUMN v Int32"))
+        .hasMessageContaining(LARGE);
+    db.sql(db.c, "ALTER TABLE u DROP COLUMN v", "ALTER TABLE u ADD COLUMN v Float64");
+    db.sql(db.a, "INSERT INTO u VALUES (2, 2)");
+    db.converge();
+    assertThat(db.sql(db.a, "INSERT INTO u VALUES (3, 1.5)", "SELECT v FROM u WHERE k = 3"))
+        .containsExactly("1.5");
+    db.assertSame("after the return");
+    assertThat(db.sql(db.b, PROBLEMS)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"Int64", "Float64 SETTINGS coppice_allow_value_loss = 1"})
+  void aTableThatLacksATypeIsReportedAndCutsNoNewValue(String repair) {
+    db.sql(
+        db.a,
+        "CREATE TABLE u AS t ENGINE = ReplicatedMergeTree ORDER BY k",
+        "INSERT INTO u VALUES (1, " + LARGE + ")");
+    db.cluster.submit(db.c, "ALTER TABLE r.u MODIFY COLUMN v Int32");
+    db.world.run(Duration.ofMinutes(5));
+    db.sql(db.a, "INSERT INTO u VALUES (2, 2)");
+    assertThat(db.sql(db.a, PROBLEMS)).singleElement().asString().contains("r.u", "column v");
+    db.cluster.submit(db.c, "ALTER TABLE r.u MODIFY COLUMN v Float64");
+    db.world.run(Duration.ofMinutes(5));
+    db.sql(db.a, "ALTER TABLE u RENAME COLUMN v TO w");
+    db.cluster.restart(db.b);
+    for (var replica : List.of(db.a, db.b)) {
+      assertThatThrownBy(() -> db.sql(replica, "INSERT INTO u VALUES (3, 1.5)"))
+          .hasMessageContaining("column w the type Float64");
+    }
+    db.sql(db.c, "ALTER TABLE u MODIFY COLUMN w " + repair);
+    for (var replica : List.of(db.a, db.b)) {
+      assertThat(db.sql(replica, "INSERT INTO u VALUES (4, 4)", PROBLEMS)).isEmpty();
+    }
+    db.assertSame("after the repair");
+  }
+
   @Test
   void aRestoreSetsOneTableAside() {
     db.sql(db.c, "CREATE TABLE u AS t", "INSERT INTO u SELECT * FROM t");
@@ -190,6 +239,8 @@ class RefusedAltersTest {
     assertThatThrownBy(() -> db.sql(db.a, CONVERT)).isInstanceOf(EngineException.class);
     db.world.run(Duration.ofMinutes(3));
     db.cluster.restart(db.a);
+    assertThatThrownBy(() -> db.sql(db.a, "INSERT INTO t VALUES (8, " + LARGE + ")"))
+        .hasMessageContaining(RESTORE);
     db.world.run(Duration.ofMinutes(1));
     assertThat(db.sql(db.a, "SELECT k FROM t")).containsExactly("7");
     assertThatThrownBy(() -> db.sql(db.a, "INSERT INTO t VALUES (8, 8)"))

@@ -126,6 +126,14 @@ public record LocalDatabase(
   }
 
   @Override
+  public void noteAlter(Alter alter, boolean skipped) throws IOException {
+    Optional<ReplicatedStorage> table = replicated(alter.table().table());
+    if (table.isPresent()) {
+      table.get().skippedAlters().note(alter, skipped);
+    }
+  }
+
+  @Override
   public Set<String> names() {
     return tables().map(table -> table.name().table()).collect(Collectors.toSet());
   }

@@ -124,6 +124,12 @@ public final class CatchUpGate {
       await(reached.isEmpty() ? List.of(table) : namesOfRoute(reached), reached);
       if (registry.get().isCurrent(routes)) {
         awaitAlters(reached);
+        for (TableVersion one : reached) {
+          if (one.storage() instanceof ReplicatedStorage replica
+              && replicatedDatabases().contains(one.name().database().orElse(""))) {
+            replica.skippedAlters().requireRoomForValues();
+          }
+        }
         ddl.node().ifPresent(node -> node.admitRows(() -> plain(reached), TIMEOUT));
       }
       if (registry.get().isCurrent(routes)) {

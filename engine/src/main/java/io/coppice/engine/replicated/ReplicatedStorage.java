@@ -114,6 +114,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   private final SharedDrops sharedDrops;
   private final KeptReplicas kept;
   private final ReplicaStore store;
+  private final SkippedAlters skippedAlters;
   private final Replica replica;
   private final ReplicatedTable protocol;
   private final ReplicatedPartitions partitions;
@@ -138,6 +139,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     super(table, context);
     this.sharedDrops = sharedDrops;
     this.kept = kept;
+    this.skippedAlters = new SkippedAlters(table);
     this.replication = replication;
     this.store = new ReplicaStore(this, replication.config().seed());
     this.replica = replication.replica(table.entry(), store);
@@ -374,6 +376,10 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
           return tenure.others().stream()
               .anyMatch(peer -> !tenure.session().children(peer.paths().parts()).isEmpty());
         });
+  }
+
+  public SkippedAlters skippedAlters() {
+    return skippedAlters;
   }
 
   /** How many other replicas ZooKeeper lists, active or not. */
