@@ -366,7 +366,7 @@ final class DatabaseWorker {
                     .map(Znode::text)
                     .noneMatch(registration.namesDigest()::equals));
     boolean lost = pointer == 0 || pointer < parts.log().trimmed(session, members);
-    long lastRun = position.map(DatabasePosition::to).orElse(0L);
+    long lastRun = position.filter(one -> !one.recovering()).map(DatabasePosition::to).orElse(0L);
     givenUp = pointer < lastRun && ranGivenUpEntry(session, lastRun) ? lastRun : 0;
     if (lost || differs || givenUp > 0) {
       reached = 0;
