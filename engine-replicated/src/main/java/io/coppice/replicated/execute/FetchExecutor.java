@@ -12,6 +12,7 @@ import io.coppice.parts.format.MetadataVersionFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.RewrittenPart;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.producer.ProducerZnodes;
 import io.coppice.replicated.queue.Activity;
@@ -63,17 +64,24 @@ final class FetchExecutor {
   /** Carries out GET_PART and ATTACH_PART. */
   void get(QueueEntry entry) throws IOException {
     PartName part = entry.produces().get(0);
-    Optional<String> twin =
-        entry.action() instanceof Action.AttachPart attach ? detached(attach) : Optional.empty();
+    Optional<RewrittenPart> original = Optional.empty();
+    Optional<String> twin = Optional.empty();
+    if (entry.action() instanceof Action.AttachPart attach) {
+      original = RewrittenPart.in(entry.text());
+      twin = detached(attach, original.map(RewrittenPart::checksum).orElse(attach.checksum()));
+    }
+    boolean here = mayHaveDetachedCopy(entry) && replica.parts().covering(part).isPresent();
     boolean attached =
         twin.isPresent()
+            && !here
+            && original.isEmpty()
             && replica.shared().isEmpty()
             && replica
                 .local()
                 .damage("detached/" + twin.get(), part, tenure::requireGoing)
                 .isEmpty()
             && attach(entry, twin.get());
-    if (!attached && !fetch(entry)) {
+    if (!here && !attached && !fetch(entry)) {
       lost.judge(entry, part);
     }
     if (twin.isPresent() && (attached || hasRowsOf(part))) {
@@ -82,6 +90,14 @@ final class FetchExecutor {
     if (entry.action() instanceof Action.AttachPart && replica.shared().isPresent()) {
       replica.holds().mirrorDetached(tenure);
     }
+  }
+
+  /**
+   * The copy of what another replica has attached must go, also if the rows came in a merged part.
+   */
+  boolean mayHaveDetachedCopy(QueueEntry entry) {
+    return entry.action() instanceof Action.AttachPart
+        && !entry.entry().sourceReplica().equals(replica.name());
   }
 
   /** Whether a part has arrived, and not just the empty one that stands for it if it is lost. */
@@ -100,14 +116,14 @@ final class FetchExecutor {
   /**
    * The directory below detached/ that has the same files as a part that was attached elsewhere.
    */
-  private Optional<String> detached(Action.AttachPart attach) throws IOException {
+  private Optional<String> detached(Action.AttachPart attach, String checksum) throws IOException {
     for (PartName part : Replica.partNames(replica.parts().detached())) {
       try {
         if (part.partition().equals(attach.part().partition())
             && !isListed(part)
             && PartHeader.of(replica.local().directory().within("detached/" + part))
                 .totalChecksumHex()
-                .equalsIgnoreCase(attach.checksum())) {
+                .equalsIgnoreCase(checksum)) {
           return Optional.of(part.text());
         }
       } catch (IOException | EngineException e) {

@@ -97,7 +97,8 @@ public final class QueueRunner {
   private void turn(Lane lane, int index) {
     Duty worker = workers.get(lane).get(index);
     long now = replica.time().monotonicNanos();
-    Optional<QueueEntry> next = tenure.queue().next(lane, replica.stopped());
+    Optional<QueueEntry> next =
+        tenure.queue().next(lane, replica.stopped(), fetches::mayHaveDetachedCopy);
     if (next.isEmpty()) {
       tenure.queue().nextTry(lane, now).ifPresent(worker::wakeIn);
       return;

@@ -8,6 +8,8 @@ import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
+import io.coppice.replicated.log.LogEntry;
+import io.coppice.replicated.log.RewrittenPart;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.producer.PositionChange;
 import io.coppice.replicated.producer.ProducerZnodes;
@@ -58,6 +60,7 @@ public final class InsertCommit {
   private final Replica replica;
   private final ReplicatedInsert asked;
   private final QuorumWait quorum;
+  private String entryId = "";
   private final List<Marking> markings = new ArrayList<>();
   private Optional<TypeCheck> typeCheck = Optional.empty();
   private boolean heldBack;
@@ -122,6 +125,14 @@ public final class InsertCommit {
     this.replica = tenures.replica();
     this.asked = asked;
     this.quorum = new QuorumWait(tenures, asked);
+  }
+
+  /** Names the original of its one part in the log, unless the table's entries lack the field. */
+  public InsertCommit rewriting(RewrittenPart original) {
+    if (replica.settings().format() >= LogEntry.WITH_ENTRY_ID) {
+      entryId = original.entryId();
+    }
+    return this;
   }
 
   /** Passes the {@link ConversionGate}, and checks each part before each attempt. */
@@ -342,7 +353,7 @@ public final class InsertCommit {
     try (attempt) {
       attempt.number();
       boolean ready = atomic ? attempt.unnumbered().isEmpty() : !attempt.names().isEmpty();
-      if (ready && attempt.place("")) {
+      if (ready && attempt.place(entryId)) {
         if (atomic) {
           CommitAttempt.sendTogether(List.of(attempt), List.of());
         } else {

@@ -239,6 +239,12 @@ public final class ReplicationQueue {
    * it finds to have nothing left to do are done.
    */
   public Optional<QueueEntry> next(Lane lane, Set<Activity> stopped) {
+    return next(lane, stopped, entry -> false);
+  }
+
+  /** The same, where some entries have work left although their part is there. */
+  public Optional<QueueEntry> next(
+      Lane lane, Set<Activity> stopped, Predicate<QueueEntry> runsAnyway) {
     Optional<QueueEntry> chosen = Optional.empty();
     List<QueueEntry> needless = new ArrayList<>();
     synchronized (this) {
@@ -248,7 +254,8 @@ public final class ReplicationQueue {
         }
         if (entry.ofOnePart()
             && !stopped.contains(Activity.REPLICATION_QUEUES)
-            && parts.covering(entry.produces().get(0)).isPresent()) {
+            && parts.covering(entry.produces().get(0)).isPresent()
+            && !runsAnyway.test(entry)) {
           needless.add(entry);
           continue;
         }

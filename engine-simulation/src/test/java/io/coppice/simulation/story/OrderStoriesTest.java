@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -95,17 +96,41 @@ class OrderStoriesTest extends TwoReplicas {
     assertThat(atLast()).containsExactly("0\t7\t7");
   }
 
-  @Test
-  void whatOneReplicaHasAttachedAnotherDoesNotAttachAgain() {
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "COMMENT COLUMN v 'kept'",
+        "RENAME COLUMN v TO w",
+        "MODIFY COLUMN v Int64",
+        "DROP COLUMN v"
+      })
+  void whatOneReplicaHasAttachedAnotherDoesNotAttachAgain(String meanwhile) {
     create();
     insert(a, 1);
     world.settle();
     a.sql("ALTER TABLE t DETACH PARTITION 0 SETTINGS alter_sync = 2");
+    a.sql("ALTER TABLE t " + meanwhile + " SETTINGS alter_sync = 2");
     b.sql("SYSTEM STOP REPLICATION QUEUES t");
     a.sql("ALTER TABLE t ATTACH PARTITION 0");
     refused(ErrorCode.TIMEOUT_EXCEEDED, () -> b.sql("ALTER TABLE t ATTACH PARTITION 0"));
     b.sql("SYSTEM START REPLICATION QUEUES t");
     b.sql("ALTER TABLE t ATTACH PARTITION 0");
     endsWith(1);
+  }
+
+  @Test
+  void norIfTheAttachedPartsComeMerged() {
+    create("max_replicated_merges_in_queue = 0");
+    IntStream.rangeClosed(1, 8).forEach(x -> insert(a, x));
+    world.settle();
+    a.sql("ALTER TABLE t DETACH PARTITION 0 SETTINGS alter_sync = 2");
+    a.sql("ALTER TABLE t ADD COLUMN w Int8 SETTINGS alter_sync = 2");
+    b.stop();
+    a.sql("ALTER TABLE t ATTACH PARTITION 0");
+    a.sql("OPTIMIZE TABLE t FINAL");
+    b.start();
+    b.sql("SYSTEM SYNC REPLICA t");
+    b.sql("ALTER TABLE t ATTACH PARTITION 0");
+    endsWith(1, 2, 3, 4, 5, 6, 7, 8);
   }
 }

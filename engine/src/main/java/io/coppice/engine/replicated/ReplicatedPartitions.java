@@ -17,6 +17,7 @@ import io.coppice.engine.table.TableState;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
+import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.MetadataVersionFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
@@ -24,9 +25,11 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSetSettings;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.replicated.health.Membership;
+import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.log.RewrittenPart;
 import io.coppice.replicated.plan.Awaited;
 import io.coppice.replicated.plan.Partitions;
 import io.coppice.replicated.plan.ShardMove;
@@ -263,12 +266,25 @@ public final class ReplicatedPartitions {
         }
       }
       for (int i = 0; i < parts.size(); i++) {
-        store.commitOf(begun, ReplicatedInsert.DEFAULT, check).run(List.of(parts.get(i)));
+        InsertCommit commit = store.commitOf(begun, ReplicatedInsert.DEFAULT, check);
+        original(directories.get(i), parts.get(i)).ifPresent(commit::rewriting);
+        commit.run(List.of(parts.get(i)));
         dropAttached(directories.get(i));
       }
     } finally {
       deleteUnused(copies);
     }
+  }
+
+  /** Empty if the copy has the same files, or if a shared table lists the detached part. */
+  private Optional<RewrittenPart> original(String detached, NewPart copy) throws IOException {
+    Disk files = table.directory().within("detached/" + detached);
+    if (!copy.sources().isEmpty() || !files.exists(ChecksumsFile.NAME)) {
+      return Optional.empty();
+    }
+    return Optional.of(PartHeader.of(files).totalChecksumHex())
+        .filter(checksum -> !checksum.equals(copy.header().totalChecksumHex()))
+        .map(RewrittenPart::new);
   }
 
   /** Asks ZooKeeper, because this replica may not have followed another's ALTER yet. */
