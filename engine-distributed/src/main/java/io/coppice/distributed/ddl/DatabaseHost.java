@@ -31,8 +31,11 @@ public interface DatabaseHost {
 
   /**
    * Tells a table that an ALTER has run, or that the log goes on without it. It can be repeated.
+   *
+   * @param millis the creation of the entry with that number
    */
-  default void noteAlter(Alter alter, boolean skipped) throws IOException {}
+  default void noteAlter(Alter alter, boolean skipped, long entry, long millis)
+      throws IOException {}
 
   /** The names of the tables that are not detached. */
   Set<String> names();

@@ -89,8 +89,14 @@ final class DatabaseTask {
     steps.cancel();
   }
 
-  boolean isAlter() {
-    return statement instanceof Alter;
+  /**
+   * Whether this is an ALTER of a definition.
+   *
+   * @param defines whether it has changed one on its initiator, which a repeated ALTER has not
+   */
+  boolean altersDefinition(boolean defines) {
+    return statement instanceof Alter alter
+        && (defines || alter.commands().stream().anyMatch(Alter.ModifyColumn.class::isInstance));
   }
 
   /** Whether the statement may wait for a mutation, and is resumed after a {@link #cancel}. */
@@ -133,7 +139,7 @@ final class DatabaseTask {
     Outcome outcome = new Outcome(status, error, error.isEmpty() || steps.tookEffect(session));
     if (outcome.tookEffect() && statement instanceof Alter alter) {
       follow(alter.table().table());
-      parts.host().noteAlter(alter, false);
+      parts.host().noteAlter(alter, false, DatabaseLog.number(name), node.createdMillis());
     }
     if (outcome.tookEffect() && changedPlainTable(true).isPresent()) {
       new RowChanges(parts.nodes()).noteRun(session, parts.directory(), DatabaseLog.number(name));
@@ -160,7 +166,7 @@ final class DatabaseTask {
       return false;
     }
     if (statement instanceof Alter alter) {
-      parts.host().noteAlter(alter, true);
+      parts.host().noteAlter(alter, true, DatabaseLog.number(name), node.createdMillis());
     }
     return true;
   }

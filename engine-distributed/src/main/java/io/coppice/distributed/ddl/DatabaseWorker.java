@@ -21,7 +21,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -402,7 +401,7 @@ final class DatabaseWorker {
   }
 
   private boolean ranGivenUpEntry(Coordinator session, long number) throws IOException {
-    String name = DdlContext.PREFIX + String.format(Locale.ROOT, "%010d", number);
+    String name = DatabaseLog.name(number);
     return parts.receipts().any(receipt -> entryOf(receipt) == number)
         && session
             .read(List.of(Read.children(context.entry(name))))
@@ -725,7 +724,7 @@ final class DatabaseWorker {
     }
     if (outcome.failedWithoutEffect()) {
       EngineException error = outcome.error().orElseThrow().within("entry " + name);
-      boolean alters = defines && task.filter(DatabaseTask::isAlter).isPresent();
+      boolean alters = task.filter(one -> one.altersDefinition(defines)).isPresent();
       // Some conversions report a value that they cannot read as damaged data.
       boolean unreadable = alters && error.code().kind() == ErrorCode.Kind.CORRUPTION;
       if (task.isPresent() && !DatabaseTask.isRefusal(error) && !unreadable) {

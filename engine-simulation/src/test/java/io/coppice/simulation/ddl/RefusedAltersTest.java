@@ -9,6 +9,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.simulation.SimReplica;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -217,6 +218,89 @@ class RefusedAltersTest {
     for (var replica : List.of(db.a, db.b)) {
       assertThat(db.sql(replica, "INSERT INTO u VALUES (4, 4)", PROBLEMS)).isEmpty();
     }
+    db.assertSame("after the repair");
+  }
+
+  /** The shard of a and b refuses an ALTER of the replicated table u. */
+  private static void refuse(DatabaseWorld db, String commands) {
+    db.sql(
+        db.a,
+        "CREATE TABLE u (k Int32, v Int64, w Int64) ENGINE = ReplicatedMergeTree ORDER BY k",
+        "INSERT INTO u VALUES (1, " + LARGE + ", 1)");
+    alter(db, commands);
+  }
+
+  private static void alter(DatabaseWorld db, String commands) {
+    db.cluster.submit(db.c, "ALTER TABLE r.u " + commands);
+    db.world.run(Duration.ofMinutes(2));
+  }
+
+  private void assertCutsNothing(SimReplica replica, String column) {
+    assertThatThrownBy(() -> db.sql(replica, "INSERT INTO u (k, " + column + ") SELECT 3, 1.5"))
+        .hasMessageContaining("column " + column + " the type Float64");
+  }
+
+  @Test
+  void aNewReplicaKnowsWhatItsShardHasRefused() {
+    refuse(db, "MODIFY COLUMN v Float64");
+    SimReplica d = db.add("d", 1);
+    db.cluster.sql(d, DatabaseWorld.CREATE);
+    assertCutsNothing(d, "v");
+    db.sql(db.c, "ALTER TABLE u MODIFY COLUMN v Int64");
+    assertThat(db.sql(d, "INSERT INTO u VALUES (4, 4, 4)", PROBLEMS)).isEmpty();
+    db.sql(db.c, "DROP TABLE u");
+    assertThat(db.world.keeper().paths()).noneMatch(path -> path.contains("skipped"));
+  }
+
+  @Test
+  void aLateReplicaDoesNotNoteARefusalThatIsRepaired() {
+    String commands = "MODIFY COLUMN v Float64, ADD COLUMN IF NOT EXISTS x Int8 NULL";
+    db.takeAway(db.b);
+    refuse(db, commands);
+    db.sql(db.a, "TRUNCATE TABLE u", "ALTER TABLE u " + commands);
+    AtomicBoolean noted = new AtomicBoolean();
+    db.world
+        .keeper()
+        .observe(
+            (session, ops, result) ->
+                noted.compareAndSet(false, SimEnsemble.touching("skipped").test(ops)));
+    db.assertSame("after the return");
+    assertThat(noted).isFalse();
+    assertThat(db.sql(db.b, PROBLEMS)).isEmpty();
+  }
+
+  @Test
+  void aReplicaThatRecoversPastTheRepairTakesRows() {
+    try (DatabaseWorld brief = new DatabaseWorld(1, "logs_to_keep = 2")) {
+      refuse(brief, "MODIFY COLUMN v Float64");
+      brief.takeAway(brief.b);
+      brief.sql(brief.c, "ALTER TABLE u MODIFY COLUMN v Int64");
+      brief.fillLog(brief.a);
+      brief.converge();
+      assertThat(brief.sql(brief.b, "INSERT INTO u VALUES (4, 4, 4)", PROBLEMS)).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "IF NOT EXISTS"})
+  void aColumnWhoseDropWasRefusedCutsNoValueOfItsSuccessor(String condition) {
+    refuse(db, "MODIFY COLUMN v Int32, DROP COLUMN w");
+    alter(db, "ADD COLUMN " + condition + " w Float64");
+    assertCutsNothing(db.a, "w");
+    db.sql(db.c, "ALTER TABLE u MODIFY COLUMN v Int64, MODIFY COLUMN w Float64");
+    assertThat(db.sql(db.a, "INSERT INTO u VALUES (4, 4, 4)", PROBLEMS)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"JSON", "AggregateFunction(uniq, Int8)"})
+  void aRepeatedAlterThatCannotReadAValueDoesNotStopTheLog(String type) {
+    db.sql(
+        db.a,
+        "CREATE TABLE u (k Int32, v String) ENGINE = ReplicatedMergeTree ORDER BY k",
+        "INSERT INTO u VALUES (1, 'secret')");
+    alter(db, "MODIFY COLUMN v " + type);
+    alter(db, "MODIFY COLUMN v " + type);
+    db.sql(db.a, "TRUNCATE TABLE u", "ALTER TABLE u MODIFY COLUMN v " + type);
     db.assertSame("after the repair");
   }
 

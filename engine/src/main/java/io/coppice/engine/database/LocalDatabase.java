@@ -2,6 +2,7 @@ package io.coppice.engine.database;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.error.IoFailures;
 import io.coppice.base.hash.SipHash;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.ddl.DatabaseHost;
@@ -126,10 +127,10 @@ public record LocalDatabase(
   }
 
   @Override
-  public void noteAlter(Alter alter, boolean skipped) throws IOException {
+  public void noteAlter(Alter alter, boolean skipped, long entry, long millis) throws IOException {
     Optional<ReplicatedStorage> table = replicated(alter.table().table());
     if (table.isPresent()) {
-      table.get().skippedAlters().note(alter, skipped);
+      table.get().skippedAlters().note(alter, skipped, entry, millis);
     }
   }
 
@@ -227,6 +228,14 @@ public record LocalDatabase(
                     stale,
                     entry,
                     DatabaseSettings.of(database.settings()).brokenRatio()));
+    for (ReplicatedStorage table :
+        wanted.keySet().stream().flatMap(name -> replicated(name).stream()).toList()) {
+      try {
+        table.skippedAlters().refresh();
+      } catch (IOException e) {
+        throw IoFailures.ofWrite("recover table " + table.name().text(), e);
+      }
+    }
   }
 
   @Override

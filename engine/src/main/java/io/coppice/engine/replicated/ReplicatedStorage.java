@@ -139,10 +139,10 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     super(table, context);
     this.sharedDrops = sharedDrops;
     this.kept = kept;
-    this.skippedAlters = new SkippedAlters(table);
     this.replication = replication;
     this.store = new ReplicaStore(this, replication.config().seed());
     this.replica = replication.replica(table.entry(), store);
+    this.skippedAlters = new SkippedAlters(table, replica);
     this.protocol = new ReplicatedTable(replica);
     this.partitions = new ReplicatedPartitions(table, replication, store, protocol);
     this.positions = new ReplicatedPositions(protocol, protocol.positions().znodes());
