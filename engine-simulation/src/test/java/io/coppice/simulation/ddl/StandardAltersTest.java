@@ -3,8 +3,10 @@ package io.coppice.simulation.ddl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.engine.table.StableColumns;
 import io.coppice.query.ClusterDdl;
 import io.coppice.query.Session;
 import java.io.ByteArrayInputStream;
@@ -16,6 +18,8 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Regression: a change with {@code standard_sql} was checked only against its initiator's table.
@@ -23,9 +27,15 @@ import org.junit.jupiter.api.Test;
 class StandardAltersTest {
   private static final String ON = "SET standard_sql = 1, mutations_sync = 2, alter_sync = 2";
   private static final String FORCED = " SETTINGS coppice_allow_value_loss = 1";
+  private static final String ATTACH = "ALTER TABLE t ATTACH PARTITION tuple()";
   private static final String DATABASE =
       "CREATE DATABASE d ON CLUSTER grid ENGINE = Replicated('/db', '{shard}', '{replica}')";
   private static final List<String> ENGINES = List.of("MergeTree", DdlWorld.REPLICATED);
+
+  private static String create(String columns) {
+    return "CREATE TABLE t ON CLUSTER grid (%s) ENGINE = %s ORDER BY k"
+        .formatted(columns, DdlWorld.REPLICATED);
+  }
 
   private static void assertFails(DdlWorld grid, String statement, String message) {
     assertThatThrownBy(() -> grid.sql(grid.a, ON, statement), "%s", statement)
@@ -282,6 +292,99 @@ class StandardAltersTest {
       grid.restart(grid.a);
       grid.sql(grid.a, "SYSTEM SYNC REPLICA t");
       assertFails(grid, "ALTER TABLE t ATTACH PARTITION tuple()", "may have changed");
+    }
+  }
+
+  @Test
+  void thePastOfATableProvesNothingAboutAFetchedPart() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      String add = "ALTER TABLE t ADD COLUMN z INT DEFAULT ";
+      grid.sql(grid.c, ON, create("k INT"), "INSERT INTO t VALUES (1)", add + 5);
+      grid.sql(grid.a, ON, add + 6, "ALTER TABLE t FETCH PARTITION tuple() FROM '/t/2'");
+      grid.restart(grid.a);
+      assertFails(grid, ATTACH, "may have changed");
+      assertThat(grid.sql(grid.a, ON, ATTACH + FORCED, "SELECT z FROM t")).containsExactly("6");
+    }
+  }
+
+  /** In the formats of 18.16, only a new sorting key raises the version of the schema. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void altersWithoutAVersionProveNothing(boolean earlierRelease) {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(
+          grid.a,
+          create("k Int32")
+              + " SETTINGS replicated_format_version = 4, index_granularity_bytes = 0",
+          "INSERT INTO t VALUES (1)");
+      grid.sql(grid.b, "SYSTEM SYNC REPLICA t");
+      grid.a.stop();
+      grid.sql(
+          grid.b,
+          "ALTER TABLE t ADD COLUMN z Int32 DEFAULT 5",
+          "ALTER TABLE t DETACH PARTITION tuple()",
+          "ALTER TABLE t MODIFY COLUMN z DEFAULT 6");
+      if (!earlierRelease) {
+        grid.sql(grid.b, "ALTER TABLE t ADD COLUMN n Int32, MODIFY ORDER BY (k, n)");
+      }
+      grid.restart(grid.a);
+      grid.sql(grid.a, "SYSTEM SYNC REPLICA t");
+      if (earlierRelease) {
+        grid.a.call(
+            Duration.ofMinutes(5),
+            engine -> {
+              engine.table("t").directory().deleteRecursively(StableColumns.FILE);
+              return engine;
+            });
+      }
+      assertFails(grid, ATTACH, "column z, whose default");
+    }
+  }
+
+  @Test
+  void noDefaultChangesBeforeAClearHasFinished() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(grid.b, ON, create("k INT, v BIGINT DEFAULT 5"), "SYSTEM STOP MERGES t");
+      grid.sql(
+          grid.a,
+          "INSERT INTO t VALUES (1, 7)",
+          "SYSTEM STOP MERGES t",
+          "ALTER TABLE t CLEAR COLUMN v SETTINGS alter_sync = 0");
+      assertFails(grid, "ALTER TABLE t ALTER COLUMN v SET DEFAULT rand()", "CLEAR COLUMN");
+      assertFails(grid, "ALTER TABLE t ALTER COLUMN v SET DEFAULT 6", "CLEAR COLUMN");
+      grid.sql(grid.a, "SYSTEM START MERGES t");
+      grid.world.runUntil(Duration.ofMinutes(1), () -> false);
+      assertThat(grid.sql(grid.a, "SELECT v FROM t")).containsExactly("5");
+    }
+  }
+
+  @Test
+  void aNestedColumnThatWasDroppedDoesNotDateFromCreate() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(
+          grid.a,
+          create("k Int32, n Nested(x UInt32), v Int32"),
+          "ALTER TABLE t DROP COLUMN n, ADD COLUMN n.x Array(UInt32)");
+      assertFails(
+          grid, "ALTER TABLE t ALTER COLUMN \"n.x\" SET DEFAULT [rand()]", "another replica");
+    }
+  }
+
+  @Test
+  void aDamagedRecordOfColumnsStopsNoAlter() {
+    try (DdlWorld grid = new DdlWorld(1)) {
+      grid.sql(grid.a, create("k Int32"), "INSERT INTO t VALUES (1)");
+      grid.a.call(
+          Duration.ofMinutes(5),
+          engine -> {
+            AtomicFile.write(
+                engine.table("t").directory(),
+                StableColumns.FILE,
+                "format version: 1\n0\n%\n\n".getBytes(StandardCharsets.UTF_8));
+            return engine;
+          });
+      assertThat(grid.sql(grid.a, "ALTER TABLE t ADD COLUMN z Int32 DEFAULT 5", "SELECT z FROM t"))
+          .containsExactly("5");
     }
   }
 

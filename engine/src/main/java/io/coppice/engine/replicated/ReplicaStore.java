@@ -192,6 +192,14 @@ final class ReplicaStore implements LocalTable {
     storage.storeDefinition(after, files, history.since(history().version()), then);
   }
 
+  /** Notes that {@code detached/} is about to get parts of another table. */
+  synchronized void expectForeignParts() throws IOException {
+    Map<String, String> files = StableColumns.beforeFetch(table);
+    if (!files.isEmpty()) {
+      storage.storeDefinition(create(), files, List.of(), same -> table.become(same, history()));
+    }
+  }
+
   /** Changes what is this replica's own: settings and the comment. */
   synchronized void adopt(UnaryOperator<CreateTable> change) {
     adopt(change, history());

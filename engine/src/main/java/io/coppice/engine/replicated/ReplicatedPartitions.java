@@ -149,6 +149,7 @@ public final class ReplicatedPartitions {
   /** FETCH PARTITION and FETCH PART. */
   void fetch(Alter.FetchPartition fetch) throws IOException {
     Replication.Place from = replication.place(fetch.from());
+    store.expectForeignParts();
     protocol.fetchToDetached(
         from.ensemble().session(),
         from.paths(),

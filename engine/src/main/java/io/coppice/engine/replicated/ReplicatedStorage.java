@@ -748,7 +748,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                 (id, mutation) ->
                     mutating.refuseAffected(
                         atOnce, id, mutation.parsedCommands().orElse(List.of())));
-            lastCheck = requireConvertible(alteration, shared, settings, awaited.limit());
+            lastCheck =
+                requireConvertible(alteration, shared, unfinished, settings, awaited.limit());
             requireColumnsLeft(alteration);
             PartFileRules.check(
                 table.definition(alteration.create()), table.directory().nameRules());
@@ -768,13 +769,20 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
    * @return the check of the parts that come later, if values can be lost
    */
   private Optional<Tenure.Work> requireConvertible(
-      Alteration alteration, List<Command> commands, Map<String, Literal> settings, Duration limit)
+      Alteration alteration,
+      List<Command> commands,
+      Map<String, MutationEntry> unfinished,
+      Map<String, Literal> settings,
+      Duration limit)
       throws IOException {
     AlterPreflight preflight = new AlterPreflight(table);
     preflight.checkAlter(alteration, settings);
     UnstoredColumns unstored =
         new UnstoredColumns(
             table, alteration.create(), TranslationBasis.isIn(settings) ? commands : List.of());
+    unfinished.forEach(
+        (id, mutation) ->
+            unstored.checkUnfinished(id, mutation.parsedCommands().orElse(List.of())));
     if (unstored.computesFromRows() && !unstored.dependsOnRows()) {
       tryToFetch();
       preflight.checkAlter(alteration, settings);

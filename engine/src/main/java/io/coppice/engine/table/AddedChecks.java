@@ -177,7 +177,7 @@ public final class AddedChecks {
         known.add(rename.to());
       } else if (command instanceof Alter.DropElement drop
           && drop.element() == Alter.Element.COLUMN) {
-        known.remove(drop.name());
+        known.removeIf(name -> (name + ".").startsWith(drop.name() + "."));
       }
     }
     return known;

@@ -33,7 +33,8 @@ import java.util.stream.Stream;
  *
  * @param original stored since the table's creation, so that every insert writes them. A part may
  *     still lack one, after CLEAR COLUMN or if it comes from another table
- * @param unchanged stored with one type and one default since they were added
+ * @param unchanged stored with one type and one default since an ALTER added them. No part of
+ *     another table was fetched since
  */
 public record StableColumns(Set<String> original, Set<String> unchanged) {
   public static final String FILE = "stable_columns.txt";
@@ -56,7 +57,7 @@ public record StableColumns(Set<String> original, Set<String> unchanged) {
           present.definition().storedColumns().stream()
               .map(ColumnDefinition::name)
               .collect(Collectors.toSet());
-      return version == 0 ? new StableColumns(all, all) : NONE;
+      return version == 0 ? new StableColumns(all, Set.of()) : NONE;
     }
     List<String> lines = ByteText.of(table.directory().readAll(FILE, LIMIT_BYTES)).lines().toList();
     return lines.size() == 4 && lines.subList(0, 2).equals(List.of(HEAD, Integer.toString(version)))
@@ -71,20 +72,32 @@ public record StableColumns(Set<String> original, Set<String> unchanged) {
     if (history.version() == version && next.columns().equals(table.create().columns())) {
       return Map.of();
     }
-    // A new replica has its definition before it learns the version.
+    // A new replica has its definition before it learns the version. In the formats of 18.16,
+    // only a new sorting key raises the version, so other ALTERs may have come before it.
     StableColumns stable =
-        history.version() == version + 1 && !next.equals(table.create())
+        history.version() == version + 1
+                && !next.equals(table.create())
+                && next.orderBy().equals(table.create().orderBy())
             ? of(table).altered(table.definition(), table.definition(next), history.since(version))
             : NONE;
+    return stable.file(history.version());
+  }
+
+  /**
+   * The file to write before parts of a table with its own defaults come; none if it stays true.
+   */
+  public static Map<String, String> beforeFetch(TableState table) throws IOException {
+    StableColumns stable = of(table);
+    return stable.unchanged.isEmpty()
+        ? Map.of()
+        : new StableColumns(stable.original, Set.of())
+            .file(table.present().history().orElseThrow().version());
+  }
+
+  private Map<String, String> file(int version) {
     return Map.of(
         FILE,
-        String.join(
-            "\n",
-            HEAD,
-            Integer.toString(history.version()),
-            line(stable.original),
-            line(stable.unchanged),
-            ""));
+        String.join("\n", HEAD, Integer.toString(version), line(original), line(unchanged), ""));
   }
 
   /** Whether the rows that do not store a column have always read the same constant. */
@@ -108,7 +121,8 @@ public record StableColumns(Set<String> original, Set<String> unchanged) {
         stillOriginal.add(column.name());
       }
       if (old == null
-          || (unchanged.contains(old.name())
+          ? before.column(column.name()).isEmpty()
+          : (unchanged.contains(old.name())
               && old.type().equals(column.type())
               && old.expression().equals(column.expression()))) {
         stillUnchanged.add(column.name());
@@ -122,6 +136,9 @@ public record StableColumns(Set<String> original, Set<String> unchanged) {
   }
 
   private static Set<String> names(String line) {
-    return Stream.of(line.split("\t")).map(FileNames::unescape).collect(Collectors.toSet());
+    return Stream.of(line.split("\t"))
+        .filter(name -> !name.isEmpty())
+        .flatMap(name -> FileNames.tryUnescape(name).stream())
+        .collect(Collectors.toSet());
   }
 }

@@ -162,6 +162,23 @@ public final class UnstoredColumns {
     }
   }
 
+  /** Throws if an unfinished mutation may yet take a column with a new default out of parts. */
+  public void checkUnfinished(String id, List<Alter.Command> mutation) {
+    for (Alter.Command command : mutation) {
+      if (!revalued.isEmpty()
+          && command instanceof Alter.ClearElement clear
+          && clear.element() == Alter.Element.COLUMN) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "mutation %s of table %s has not finished %s, whose rows may take the new default; wait for it, or set %s = 1",
+            id,
+            table.name().text(),
+            clear.text(),
+            ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
+      }
+    }
+  }
+
   /** A part with a reason in its name was not detached by a user. */
   private void checkDetached() throws IOException {
     PartAdaptation adaptation = new PartAdaptation(table);
