@@ -87,6 +87,21 @@ class OrderStoriesTest extends TwoReplicas {
     assertThat(a.sql(ROWS)).containsExactly("0\t1\t0\t1\t2", "1\t2\t0\t1\t2");
   }
 
+  /** Regression: the replica cleared the column that had the name by then. */
+  @Test
+  void noRenameOvertakesAClear() {
+    stopped(true);
+    queue("ADD COLUMN w Int32 DEFAULT 9");
+    refused(ErrorCode.BAD_ARGUMENTS, () -> queue("CLEAR COLUMN v, RENAME COLUMN v TO u"));
+    queue("CLEAR COLUMN v");
+    refused(ErrorCode.BAD_ARGUMENTS, () -> queue("RENAME COLUMN v TO u"));
+    refused(ErrorCode.BAD_ARGUMENTS, () -> queue("DROP COLUMN v, RENAME COLUMN w TO v"));
+    queue("RENAME COLUMN w TO z");
+    atLast();
+    queue("RENAME COLUMN v TO u");
+    assertThat(atLast()).containsExactly("0\t1\t0\t9", "1\t2\t0\t9");
+  }
+
   @Test
   void rowsThatComeAfterATruncateFollowNoEarlierAlter() {
     stopped(false);

@@ -15,12 +15,14 @@ import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** What 26.7 allows a mutation of rows to do. Stateless. */
 public final class RowRules {
@@ -240,6 +242,32 @@ public final class RowRules {
                 needed.contains(changed(command))
                     || !Collections.disjoint(needed, dependencies.columnsNamed(changed(command))))
         .findFirst();
+  }
+
+  /**
+   * Refuses a RENAME from or to the name of a column that is yet to be cleared. A replica renames
+   * first, so it would clear another column or none.
+   *
+   * @param unfinished the commands of earlier mutations
+   */
+  public static void refuseRenamingCleared(List<Command> unfinished, List<Command> commands) {
+    List<Command> earlier = new ArrayList<>(unfinished);
+    for (Command command : commands) {
+      for (Command other : earlier) {
+        if (command instanceof Alter.RenameColumn rename
+            && other instanceof Alter.ClearElement clear
+            && clear.element() == Alter.Element.COLUMN
+            && Stream.of(rename.from(), rename.to())
+                .anyMatch(name -> (name + ".").startsWith(clear.name() + "."))) {
+          throw EngineException.of(
+              ErrorCode.BAD_ARGUMENTS,
+              "%s: %s must finish first, in a statement of its own; see system.mutations",
+              rename.text(),
+              clear.text());
+        }
+      }
+      earlier.add(command);
+    }
   }
 
   private static String changed(Command command) {

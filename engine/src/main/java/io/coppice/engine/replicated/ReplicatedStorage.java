@@ -748,6 +748,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                 (id, mutation) ->
                     mutating.refuseAffected(
                         atOnce, id, mutation.parsedCommands().orElse(List.of())));
+            RowRules.refuseRenamingCleared(
+                unfinished.values().stream()
+                    .flatMap(mutation -> mutation.parsedCommands().orElse(List.of()).stream())
+                    .toList(),
+                alteration.mutation());
             lastCheck =
                 requireConvertible(alteration, shared, unfinished, settings, awaited.limit());
             requireColumnsLeft(alteration);
