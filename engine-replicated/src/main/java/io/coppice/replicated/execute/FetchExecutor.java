@@ -18,6 +18,7 @@ import io.coppice.replicated.producer.ProducerZnodes;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.LostPartCount;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Quorums;
@@ -32,6 +33,7 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -49,6 +51,12 @@ final class FetchExecutor {
   private final Downloads downloads;
   private final LostParts lost;
 
+  /**
+   * The attached parts that were here when the tenure began. An earlier run of the entry may have
+   * deleted the copy, or a restore has reused it. An equal detached part then has other rows.
+   */
+  private final Set<PartName> attachedBefore = new HashSet<>();
+
   /** The replicas as they were last read: good for a guess, and forgotten when it was wrong. */
   private volatile List<Peer> others = List.of();
 
@@ -59,6 +67,10 @@ final class FetchExecutor {
     this.schema = schema;
     this.downloads = downloads;
     this.lost = new LostParts(tenure, producers);
+    tenure.queue().open(entry -> entry.action() instanceof Action.AttachPart).stream()
+        .map(entry -> entry.produces().get(0))
+        .filter(part -> replica.parts().covering(part).isPresent())
+        .forEach(attachedBefore::add);
   }
 
   /** Carries out GET_PART and ATTACH_PART. */
@@ -97,7 +109,8 @@ final class FetchExecutor {
    */
   boolean mayHaveDetachedCopy(QueueEntry entry) {
     return entry.action() instanceof Action.AttachPart
-        && !entry.entry().sourceReplica().equals(replica.name());
+        && !entry.entry().sourceReplica().equals(replica.name())
+        && !attachedBefore.contains(entry.produces().get(0));
   }
 
   /** Whether a part has arrived, and not just the empty one that stands for it if it is lost. */
@@ -109,8 +122,14 @@ final class FetchExecutor {
             here ->
                 here.name().equals(part)
                     ? here.loaded().orElseThrow().rowCount() > 0
-                    : replica.shard().lostParts().unacknowledged() == 0)
+                    : hasLostNoPart())
         .isPresent();
+  }
+
+  /** An acknowledged loss counts too: a merged part does not tell which source was empty. */
+  private boolean hasLostNoPart() {
+    return Znodes.number(tenure.session().read(List.of(LostPartCount.total(tenure.paths()))).get(0))
+        == 0;
   }
 
   /**

@@ -382,6 +382,11 @@ public final class ReplicationQueue {
     if (second.ofOnePart() && meet(first.drops().stream().toList(), second.touches())) {
       return true;
     }
+    if (second.action() instanceof Action.AttachPart
+        && first.action() instanceof Action.DropRange drop
+        && drop.detach()) {
+      return older; // it makes the copy that the attach deletes
+    }
     if (first.clears().isPresent() && second.drops().isPresent()) {
       return false; // it may be waiting for what the drop takes away
     }

@@ -3,6 +3,7 @@ package io.coppice.replicated.restore;
 import io.coppice.base.hash.Hash128;
 import io.coppice.coordination.Coordinator;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.log.Action;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
@@ -89,7 +90,7 @@ final class Rejoining {
             Level.WARNING,
             "part %s is moved to detached/%s: the restored table does not have its rows. ATTACH PART adds them, unless they were meant to be dropped",
             old,
-            saved.detach(part, Optional.empty()));
+            saved.detach(part, awaitsEqual(part) ? Optional.of("clone") : Optional.empty()));
       } else if (!reuse(
           part,
           Optional.ofNullable(added.get(RestoreClaim.id(part))).filter(name -> unaltered),
@@ -106,6 +107,17 @@ final class Rejoining {
       }
     }
     return overlapping || fetching;
+  }
+
+  /** Whether an entry would take a detached part for the copy of its own, and delete it. */
+  private boolean awaitsEqual(SavedParts.Saved part) {
+    String checksum = part.header().totalChecksumHex();
+    return tenure.queue().openIn(part.name().partition()).stream()
+        .anyMatch(
+            entry ->
+                entry.action() instanceof Action.AttachPart attach
+                    && attach.checksum().equalsIgnoreCase(checksum)
+                    && replica.parts().covering(attach.part()).isEmpty());
   }
 
   private void readHeaders(Set<String> partitions) {

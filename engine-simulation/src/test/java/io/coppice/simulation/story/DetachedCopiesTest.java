@@ -1,0 +1,149 @@
+package io.coppice.simulation.story;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.coordination.sim.SimEnsemble;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Which of its detached parts b deletes when a attaches one. */
+@Tag("simulation")
+class DetachedCopiesTest extends TwoReplicas {
+  private static final String DETACH = "ALTER TABLE t DETACH PARTITION 0";
+  private static final String ATTACH = "ALTER TABLE t ATTACH PARTITION 0";
+
+  private void createWith(int... xs) {
+    create("max_replicated_merges_in_queue = 0", "replicated_deduplication_window = 0");
+    IntStream.of(xs).forEach(x -> insert(a, x));
+    world.settle();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ADD COLUMN w Int8", "DETACH PART '0_0_0_0'"})
+  void anAttachDoesNotOvertakeItsDetach(String first) {
+    createWith(1, 2, 3);
+    b.stop();
+    a.sql("ALTER TABLE t " + first);
+    a.sql(DETACH);
+    a.sql(ATTACH);
+    b.start();
+    world.settle();
+    b.sql(ATTACH);
+    endsWith(1, 2, 3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"COMMENT COLUMN v 'kept'", "RENAME COLUMN v TO w"})
+  void equalPartsAllGo(String meanwhile) {
+    createWith(1, 1, 1, 1);
+    a.sql(DETACH);
+    a.sql("ALTER TABLE t " + meanwhile);
+    world.settle();
+    b.stop();
+    a.sql(ATTACH);
+    b.start();
+    b.sql(ATTACH);
+    endsWith(1, 1, 1, 1);
+  }
+
+  @Test
+  void anEntryThatRunsAgainTakesNoEqualPart() {
+    createWith(1, 1);
+    a.sql(DETACH);
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES t");
+    a.sql("ALTER TABLE t ATTACH PART '0_0_0_0'");
+    seconds(5);
+    b.ensemble()
+        .beforeNext(SimEnsemble.touching("/replicas/b/queue/"), b.ensemble()::expireSession);
+    b.sql("SYSTEM START FETCHES t");
+    seconds(60);
+    b.sql(ATTACH);
+    endsWith(1, 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theLastCopyOfALostPartStays(boolean acknowledged) {
+    createWith(1);
+    a.sql(DETACH);
+    a.sql("ALTER TABLE t ADD COLUMN w Int8 MATERIALIZED 1");
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES t");
+    insert(a, 2);
+    a.sql(ATTACH);
+    insert(a, 3);
+    a.sql("ALTER TABLE t MODIFY SETTING remove_empty_parts = 0");
+    ruin(a, a.parts("t").get(1));
+    seconds(60);
+    a.sql("OPTIMIZE TABLE t FINAL");
+    if (acknowledged) {
+      a.sql("SYSTEM ACKNOWLEDGE LOST ROWS t");
+    }
+    b.stop();
+    b.start();
+    world.settle();
+    assertThat(rows(b)).containsExactly(2, 3);
+    assertThat(detached(b)).hasSize(1);
+  }
+
+  /** Each replica inserts the row 1, and a lacks b's when the znodes are lost. */
+  private void restoreWithEqualParts(boolean bHasBoth) {
+    createWith();
+    a.sql("SYSTEM STOP FETCHES t");
+    if (!bHasBoth) {
+      b.sql("SYSTEM STOP FETCHES t");
+    }
+    insert(a, 1);
+    insert(b, 1);
+    seconds(5);
+    world.loseZnodes();
+    seconds(60);
+    world.everywhere("SYSTEM START FETCHES t");
+    a.sql("SYSTEM STOP REPLICATION QUEUES t"); // so that b clones the entries
+    a.sql("SYSTEM RESTORE REPLICA t");
+    b.sql("SYSTEM RESTORE REPLICA t");
+    a.sql("SYSTEM START REPLICATION QUEUES t");
+  }
+
+  @Test
+  void aRestoreKeepsAPartThatEqualsAReusedOne() {
+    restoreWithEqualParts(true);
+    b.sql(ATTACH);
+    endsWith(1, 1);
+  }
+
+  @Test
+  void aRestoreKeepsAPartThatEqualsAFetchedOne() {
+    restoreWithEqualParts(false);
+    endsWith(1);
+    assertThat(detached(b)).containsExactly("clone_0_1_1_0");
+  }
+
+  @Test
+  void aLaterDetachKeepsItsCopy() {
+    createWith(1);
+    a.sql(DETACH);
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES t");
+    a.sql(ATTACH);
+    seconds(5);
+    b.ensemble()
+        .beforeNext(
+            SimEnsemble.touching("/replicas/b/queue/"),
+            () -> {
+              b.ensemble().expireSession();
+              b.ensemble().setReachable(false);
+            });
+    b.sql("SYSTEM START FETCHES t");
+    seconds(5);
+    a.sql(DETACH);
+    b.ensemble().setReachable(true);
+    world.settle();
+    b.sql(ATTACH);
+    endsWith(1);
+  }
+}
