@@ -32,9 +32,10 @@ public interface DatabaseHost {
   /**
    * Tells a table that an ALTER has run, or that the log goes on without it. It can be repeated.
    *
+   * @param missed the database's definition after an ALTER that was skipped; empty if it has run
    * @param millis the creation of the entry with that number
    */
-  default void noteAlter(Alter alter, boolean skipped, long entry, long millis)
+  default void noteAlter(Alter alter, Optional<StoredDefinition> missed, long entry, long millis)
       throws IOException {}
 
   /** The names of the tables that are not detached. */

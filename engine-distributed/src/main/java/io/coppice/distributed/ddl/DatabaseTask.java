@@ -139,7 +139,13 @@ final class DatabaseTask {
     Outcome outcome = new Outcome(status, error, error.isEmpty() || steps.tookEffect(session));
     if (outcome.tookEffect() && statement instanceof Alter alter) {
       follow(alter.table().table());
-      parts.host().noteAlter(alter, false, DatabaseLog.number(name), node.createdMillis());
+      if (!steps.isInDoubt()) {
+        parts
+            .host()
+            .noteAlter(alter, Optional.empty(), DatabaseLog.number(name), node.createdMillis());
+      } else if (children.contains(DatabaseLog.COMMITTED)) {
+        noteSkipped(session, alter);
+      }
     }
     if (outcome.tookEffect() && changedPlainTable(true).isPresent()) {
       new RowChanges(parts.nodes()).noteRun(session, parts.directory(), DatabaseLog.number(name));
@@ -166,9 +172,18 @@ final class DatabaseTask {
       return false;
     }
     if (statement instanceof Alter alter) {
-      parts.host().noteAlter(alter, true, DatabaseLog.number(name), node.createdMillis());
+      noteSkipped(session, alter);
     }
     return true;
+  }
+
+  private void noteSkipped(Coordinator session, Alter alter) throws IOException {
+    long number = DatabaseLog.number(name);
+    StoredDefinition missed =
+        parts.log().snapshot(session, number).tables().get(alter.table().table());
+    if (missed != null) {
+      parts.host().noteAlter(alter, Optional.of(missed), number, node.createdMillis());
+    }
   }
 
   /** Another replica of the shard may have run the ALTER. */

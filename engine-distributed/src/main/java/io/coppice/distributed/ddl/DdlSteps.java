@@ -105,6 +105,11 @@ final class DdlSteps {
     return shardLock.filter(ShardLock::hasSeenMarks).isPresent();
   }
 
+  /** See {@link ShardLock#isInDoubt}. */
+  boolean isInDoubt() {
+    return shardLock.filter(ShardLock::isInDoubt).isPresent();
+  }
+
   /** See {@link ShardLock#markRefused}; true for a statement that runs on each host. */
   boolean refuseInShard(Coordinator session, HostStatus refusal) {
     return shardLock.map(lock -> lock.markRefused(session, refusal)).orElse(true);

@@ -11,6 +11,7 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.engine.ViewRefresh;
 import io.coppice.engine.distributed.DistributedStorage;
+import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.language.access.Privilege;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.SystemCommand;
@@ -76,10 +77,7 @@ final class SystemCommands {
       case RESTART_REPLICA -> command("SYSTEM RESTART REPLICA", c -> c.replica().restart());
       case RESTART_REPLICAS ->
           command("SYSTEM RESTART REPLICA", c -> c.replicas().forEach(ReplicatedTable::restart));
-      case RESTORE_REPLICA ->
-          command(
-              "SYSTEM RESTORE REPLICA",
-              c -> c.replica().restore(ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(c.context.settings())));
+      case RESTORE_REPLICA -> command("SYSTEM RESTORE REPLICA", SystemCommands::restoreReplica);
       // With the name that it needs, the parser makes it a SyncReplica.
       case SYNC_REPLICA -> command("SYSTEM SYNC REPLICA", SystemCommands::requireName);
       case ABANDON_RESTORE ->
@@ -227,6 +225,13 @@ final class SystemCommands {
 
   private Stream<ReplicatedTable> replicas() {
     return ReplicaCommands.replicas(tables());
+  }
+
+  private void restoreReplica() {
+    replica().restore(ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(context.settings()));
+    if (engine.storage(requireName()) instanceof ReplicatedStorage table) {
+      table.skippedAlters().refresh();
+    }
   }
 
   private ReplicatedTable replica() {

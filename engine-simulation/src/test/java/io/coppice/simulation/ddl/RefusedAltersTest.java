@@ -9,6 +9,8 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.coordination.tree.ZnodeTree;
+import io.coppice.query.Session;
 import io.coppice.simulation.SimReplica;
 import java.time.Duration;
 import java.util.List;
@@ -17,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One server of a Replicated database refuses an ALTER because of its own rows. */
@@ -302,6 +305,174 @@ class RefusedAltersTest {
     alter(db, "MODIFY COLUMN v " + type);
     db.sql(db.a, "TRUNCATE TABLE u", "ALTER TABLE u MODIFY COLUMN v " + type);
     db.assertSame("after the repair");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "MODIFY COLUMN w Nullable(Int64); MODIFY COLUMN w SET DATA TYPE Int128 | w | null"
+            + " | MODIFY COLUMN w Int128 NULL",
+        "MODIFY COLUMN w Int64 NULL | w | null | MODIFY COLUMN w Int64 NULL",
+        "ADD COLUMN x Int8 | x | 1 | ADD COLUMN x Int8",
+        "ADD COLUMN x Int8; MODIFY COLUMN IF EXISTS x Int16 | x | 1 | DROP COLUMN IF EXISTS x",
+        "ADD COLUMN n Nested(x Int8) | n.x | [1] | ADD COLUMN IF NOT EXISTS n Nested(x Int8)",
+        "RENAME COLUMN w TO x | x | 1 | RENAME COLUMN IF EXISTS w TO x",
+        "DROP COLUMN w; ADD COLUMN x Int8 NULL; RENAME COLUMN x TO w | w | null"
+            + " | DROP COLUMN w, DROP COLUMN IF EXISTS x"
+      })
+  void noCommandOfARefusedAlterLosesANewValue(
+      String commands, String column, String value, String repair) {
+    List<String> all = List.of(commands.split(";"));
+    refuse(db, "MODIFY COLUMN v Int32, " + all.get(0));
+    all.stream().skip(1).forEach(later -> alter(db, later));
+    String insert =
+        "INSERT INTO u FORMAT JSONEachRow {\"k\": 3, \"%s\": %s}".formatted(column, value);
+    db.refused(db.b, ErrorCode.TABLE_IS_READ_ONLY, insert);
+    alter(db, "MODIFY COLUMN v Int64");
+    db.cluster.submit(db.a, "ALTER TABLE r.u " + repair);
+    db.world.run(Duration.ofMinutes(2));
+    db.assertSame("after the repair");
+    db.machines.forEach(machine -> assertThat(db.sql(machine, insert, PROBLEMS)).isEmpty());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ALTER TABLE u ADD COLUMN x Int8", "ALTER TABLE u DELETE WHERE k = 9"})
+  void aShardThatHasRefusedATypeDoesNotHideItFromANewShard(String statement) {
+    refuse(db, "MODIFY COLUMN v Float64");
+    db.sql(db.a, statement);
+    SimReplica d = db.add("d", 3);
+    db.cluster.sql(d, DatabaseWorld.CREATE);
+    assertThat(db.sql(d, "INSERT INTO u (v) SELECT 1.5", "SELECT v FROM u")).containsExactly("1.5");
+  }
+
+  @Test
+  void aColumnThatHasKeptItsDroppedValuesStaysReported() {
+    refuse(db, "MODIFY COLUMN v Int32, DROP COLUMN w");
+    alter(db, "MODIFY COLUMN v Int64, ADD COLUMN IF NOT EXISTS w Int64");
+    assertThat(db.sql(db.a, PROBLEMS)).singleElement().asString().contains("column w");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theNotesOutlastTheirZnode(boolean fromCopy) {
+    refuse(db, "MODIFY COLUMN v Int32");
+    alter(db, "MODIFY COLUMN v Int64");
+    ZnodeTree copy = db.world.keeper().copy();
+    alter(db, "MODIFY COLUMN v Float64");
+    if (fromCopy) {
+      db.world.restoreZnodes(copy);
+    } else {
+      db.world.loseZnodes();
+    }
+    db.world.run(Duration.ofMinutes(2));
+    for (SimReplica machine : List.of(db.c, db.a, db.b)) {
+      if (db.sql(machine, RESTORE, "SELECT 1 FROM system.replicas WHERE is_readonly").size() == 1) {
+        db.sql(machine, "SYSTEM RESTORE REPLICA u");
+      }
+    }
+    SimReplica d = db.add("d", 1);
+    db.cluster.sql(d, DatabaseWorld.CREATE);
+    assertCutsNothing(d, "v");
+    assertCutsNothing(db.a, "v");
+  }
+
+  @Test
+  void anAlterThatIsInDoubtCutsNoValue() {
+    db.sql(db.a, "CREATE TABLE u (k Int32, v Int32) ENGINE = ReplicatedMergeTree ORDER BY k");
+    db.takeAway(db.a);
+    db.takeAway(db.b);
+    SimReplica d = db.add("d", 2);
+    db.cluster.sql(d, DatabaseWorld.CREATE);
+    db.takeAway(d);
+    alter(db, "MODIFY COLUMN v Float64");
+    ZnodeTree copy = db.world.keeper().copy();
+    db.cluster.restart(d);
+    db.world.run(Duration.ofMinutes(2));
+    db.world.restoreZnodes(copy);
+    db.world.run(Duration.ofMinutes(2));
+    db.cluster.restart(db.a);
+    assertCutsNothing(db.a, "v");
+    alter(db, "MODIFY COLUMN v Float64");
+    assertThat(db.sql(db.a, "INSERT INTO u SELECT 3, 1.5", "SELECT v FROM u"))
+        .containsExactly("1.5");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MODIFY COMMENT 'new'", "ADD COLUMN x Int8", ""})
+  void anAuxiliaryZooKeeperThatIsDownStopsNoOtherTable(String command) {
+    SimEnsemble far = db.world.keeper().connect();
+    SimReplica d =
+        db.world.add(
+            "d",
+            config ->
+                config.withReplication(
+                    config
+                        .replication()
+                        .orElseThrow()
+                        .withMacro("shard", "1")
+                        .withAuxiliary("far", far)),
+            session -> session);
+    db.cluster.startWorker(d, "d");
+    db.cluster.sql(d, DatabaseWorld.CREATE);
+    db.sql(
+        db.a,
+        "SET database_replicated_allow_replicated_engine_arguments = 1",
+        "CREATE TABLE u (k Int32) ENGINE = ReplicatedMergeTree('far:/u/{shard}', '{replica}') ORDER BY k");
+    far.setReachable(false);
+    far.expireSession();
+    db.world.run(Duration.ofMinutes(2));
+    if (command.isEmpty()) {
+      refuseElsewhere();
+    } else {
+      alter(db, command);
+    }
+    assertThat(db.sql(d, "INSERT INTO t VALUES (2, 2)", "SELECT k FROM t")).containsExactly("2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "INSERT INTO u SETTINGS async_insert = 1, wait_for_async_insert = 0 VALUES (3, 1.5, 1)",
+        "BEGIN TRANSACTION; INSERT INTO u SELECT 3, 1.5, 1",
+        "CREATE TABLE s (v Float64) ENGINE = Null; CREATE MATERIALIZED VIEW m TO u AS SELECT v FROM s;"
+            + " INSERT INTO s VALUES (1.5)"
+      })
+  void otherWaysToInsertAreRefusedToo(String statements) {
+    refuse(db, "MODIFY COLUMN v Float64");
+    db.refused(db.a, ErrorCode.TABLE_IS_READ_ONLY, statements.split(";"));
+  }
+
+  @Test
+  void aTransactionThatBeganBeforeTheRefusalCutsNoValue() {
+    refuse(db, "MODIFY COLUMN v Int32");
+    Session session = db.a.call(Duration.ofMinutes(1), Session::new);
+    execute(session, "BEGIN TRANSACTION", "INSERT INTO r.u SELECT 2, 2, 2");
+    alter(db, "MODIFY COLUMN v Float64");
+    assertThatThrownBy(() -> execute(session, "INSERT INTO r.u SELECT 3, 1.5, 1", "COMMIT"))
+        .hasMessageContaining("column v the type Float64");
+    execute(session, "ROLLBACK");
+  }
+
+  private void execute(Session session, String... statements) {
+    db.a.call(
+        Duration.ofMinutes(1),
+        engine -> {
+          for (String statement : statements) {
+            session.execute(statement).close();
+          }
+          return engine;
+        });
+  }
+
+  /** Makes the replicas of the first shard recover. */
+  private void refuseElsewhere() {
+    db.sql(
+        db.a,
+        "CREATE TABLE e AS t ENGINE = ReplicatedMergeTree ORDER BY k",
+        "INSERT INTO e VALUES (1, " + LARGE + ")");
+    db.cluster.submit(db.c, "ALTER TABLE r.e MODIFY COLUMN v Int32");
+    db.world.run(Duration.ofMinutes(2));
   }
 
   @Test

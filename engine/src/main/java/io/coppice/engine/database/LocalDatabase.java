@@ -2,7 +2,6 @@ package io.coppice.engine.database;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.base.error.IoFailures;
 import io.coppice.base.hash.SipHash;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.distributed.ddl.DatabaseHost;
@@ -22,6 +21,7 @@ import io.coppice.engine.ddl.WaitingRows;
 import io.coppice.engine.mergetree.MergeTreeFactory;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
+import io.coppice.engine.replicated.SkippedAlters;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.resources.RunningEntry;
 import io.coppice.engine.view.ManagedStorage;
@@ -127,10 +127,14 @@ public record LocalDatabase(
   }
 
   @Override
-  public void noteAlter(Alter alter, boolean skipped, long entry, long millis) throws IOException {
+  public void noteAlter(Alter alter, Optional<StoredDefinition> missed, long entry, long millis)
+      throws IOException {
     Optional<ReplicatedStorage> table = replicated(alter.table().table());
     if (table.isPresent()) {
-      table.get().skippedAlters().note(alter, skipped, entry, millis);
+      table
+          .get()
+          .skippedAlters()
+          .note(alter, missed.map(one -> entry(alter.table(), one).create()), entry, millis);
     }
   }
 
@@ -174,6 +178,7 @@ public record LocalDatabase(
 
   @Override
   public Optional<StoredDefinition> definition(String table) {
+    Optional<SkippedAlters> skipped = replicated(table).map(ReplicatedStorage::skippedAlters);
     return reading(
         catalog ->
             catalog
@@ -182,7 +187,8 @@ public record LocalDatabase(
                 .map(
                     entry ->
                         new StoredDefinition(
-                            Catalog.text(entry),
+                            Catalog.text(
+                                skipped.map(one -> one.withDatabaseTypes(entry)).orElse(entry)),
                             DefinitionRewrites.follows(entry)
                                 ? registry.context().alters().formerNames(entry).stored()
                                 : "")));
@@ -228,14 +234,9 @@ public record LocalDatabase(
                     stale,
                     entry,
                     DatabaseSettings.of(database.settings()).brokenRatio()));
-    for (ReplicatedStorage table :
-        wanted.keySet().stream().flatMap(name -> replicated(name).stream()).toList()) {
-      try {
-        table.skippedAlters().refresh();
-      } catch (IOException e) {
-        throw IoFailures.ofWrite("recover table " + table.name().text(), e);
-      }
-    }
+    wanted
+        .keySet()
+        .forEach(name -> replicated(name).ifPresent(one -> one.skippedAlters().refresh()));
   }
 
   @Override

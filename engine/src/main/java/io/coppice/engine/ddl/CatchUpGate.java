@@ -124,12 +124,7 @@ public final class CatchUpGate {
       await(reached.isEmpty() ? List.of(table) : namesOfRoute(reached), reached);
       if (registry.get().isCurrent(routes)) {
         awaitAlters(reached);
-        for (TableVersion one : reached) {
-          if (one.storage() instanceof ReplicatedStorage replica
-              && replicatedDatabases().contains(one.name().database().orElse(""))) {
-            replica.skippedAlters().requireRoomForValues();
-          }
-        }
+        requireRoomForValues(reached);
         ddl.node().ifPresent(node -> node.admitRows(() -> plain(reached), TIMEOUT));
       }
       if (registry.get().isCurrent(routes)) {
@@ -138,6 +133,22 @@ public final class CatchUpGate {
       routes = registry.get().routes();
     }
     return routes;
+  }
+
+  /** Refuses more rows for a route that was admitted before its shard skipped an ALTER. */
+  public void requireRoomForValues(InsertRoute route) {
+    if (!idle() && !replicatedDatabases().isEmpty()) {
+      requireRoomForValues(route.routes().reached(route.version()));
+    }
+  }
+
+  private void requireRoomForValues(List<TableVersion> reached) {
+    for (TableVersion one : reached) {
+      if (one.storage() instanceof ReplicatedStorage replica
+          && replicatedDatabases().contains(one.name().database().orElse(""))) {
+        replica.skippedAlters().requireRoomForValues();
+      }
+    }
   }
 
   /**

@@ -142,8 +142,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     this.replication = replication;
     this.store = new ReplicaStore(this, replication.config().seed());
     this.replica = replication.replica(table.entry(), store);
-    this.skippedAlters = new SkippedAlters(table, replica);
     this.protocol = new ReplicatedTable(replica);
+    this.skippedAlters = new SkippedAlters(table, protocol);
     this.partitions = new ReplicatedPartitions(table, replication, store, protocol);
     this.positions = new ReplicatedPositions(protocol, protocol.positions().znodes());
     table.hooks(this);

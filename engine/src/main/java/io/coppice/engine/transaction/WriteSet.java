@@ -206,6 +206,7 @@ public final class WriteSet {
 
   /** The route of an insert in the snapshot. Throws unless all its tables can take part. */
   public InsertRoute route(TableName name) {
+    Optional.ofNullable(routes.get(name)).ifPresent(context.ddl().gate()::requireRoomForValues);
     return routes.computeIfAbsent(
         name,
         any -> {
