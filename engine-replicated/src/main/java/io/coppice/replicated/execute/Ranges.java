@@ -123,6 +123,11 @@ final class Ranges {
       }
       List<PartName> widest =
           VirtualParts.of(received.stream().map(Downloads.Received::part).toList()).names();
+      for (PartName part : widest) {
+        if (!entry.produces().contains(part)) {
+          dropInside(part);
+        }
+      }
       fetches.commit(entry, received.stream().filter(one -> widest.contains(one.part())).toList());
       if (entry.drops().isPresent()) {
         replica.registry().purge(tenure, entry.drops().get());
@@ -130,6 +135,20 @@ final class Ranges {
     } finally {
       for (Downloads.Received one : received) {
         replica.registry().deleteTemporary(one.directory());
+      }
+    }
+  }
+
+  /**
+   * Drops the parts across which a part was merged, as they may be in its way. Their own entries
+   * wait for the replacement, and then find nothing.
+   */
+  private void dropInside(PartName merged) throws IOException {
+    for (QueueEntry other : tenure.queue().openIn(merged.partition())) {
+      if (other.action() instanceof Action.DropRange drop
+          && merged.minBlock() < drop.range().minBlock()
+          && drop.range().maxBlock() < merged.maxBlock()) {
+        drop(drop);
       }
     }
   }

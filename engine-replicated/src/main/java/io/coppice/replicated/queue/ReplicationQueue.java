@@ -208,7 +208,8 @@ public final class ReplicationQueue {
                 .noneMatch(
                     other ->
                         other != entry
-                            && meet(other.drops().or(other::clears).stream().toList(), wanted))
+                            && meet(other.drops().or(other::clears).stream().toList(), wanted)
+                            && !mayWaitFor(other, entry))
             && !brought;
     if (free) {
       entry.claimed.add(cover);
@@ -216,6 +217,17 @@ public final class ReplicationQueue {
       entry.cancelled = true; // no failure: it waits in the queue until the other has ended
     }
     return free;
+  }
+
+  /**
+   * Whether a drop may be waiting for a replacement, which then must not wait for it. A part that
+   * reaches beyond the drop was merged after it, and has none of its rows.
+   */
+  private synchronized boolean mayWaitFor(QueueEntry later, QueueEntry entry) {
+    return entry.action() instanceof Action.ReplaceRange
+        && later.action() instanceof Action.DropRange drop
+        && entry.precedes(later)
+        && barriers.beside(drop.range()).anyMatch(first -> before(first, later));
   }
 
   private static boolean meet(List<PartName> some, List<PartName> others) {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Statements that parts have yet to follow count in the order in which they were sent. */
@@ -147,5 +148,52 @@ class OrderStoriesTest extends TwoReplicas {
     b.sql("SYSTEM SYNC REPLICA t");
     b.sql("ALTER TABLE t ATTACH PARTITION 0");
     endsWith(1, 2, 3, 4, 5, 6, 7, 8);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"REPLACE, DROP", "ATTACH, DETACH"})
+  void copiedPartsComeMergedAcrossThoseThatWereDropped(String copy, String drop) {
+    create("max_replicated_merges_in_queue = 0", "old_parts_lifetime = 1");
+    a.sql(table("s", "max_replicated_merges_in_queue = 0"));
+    b.stop();
+    for (int first : List.of(1, 4)) {
+      a.sql("TRUNCATE TABLE s");
+      IntStream.range(first, first + 3).forEach(x -> a.sql("INSERT INTO s (x) SELECT " + x));
+      a.sql("ALTER TABLE t %s PARTITION 0 FROM s".formatted(first == 1 ? copy : "ATTACH"));
+    }
+    for (String part : a.sql("SELECT _part FROM t WHERE x IN (2, 5) ORDER BY x")) {
+      a.sql("ALTER TABLE t %s PART '%s'".formatted(drop, part));
+    }
+    a.sql("OPTIMIZE TABLE t FINAL");
+    seconds(200);
+    b.start();
+    endsWith(1, 3, 4, 6);
+  }
+
+  @Test
+  void aCopiedPartComesMergedAcrossADetachedPartOfItsLevel() {
+    create(
+        "max_replicated_merges_in_queue = 0",
+        "old_parts_lifetime = 1",
+        "max_bytes_to_merge_at_max_space_in_pool = 5000");
+    a.sql(table("s", "max_replicated_merges_in_queue = 0"));
+    String large = "INSERT INTO %s SELECT 0, number, intHash32(number) FROM numbers(3000)";
+    a.sql(large.formatted("t"));
+    insert(a, 1);
+    insert(a, 2);
+    a.sql("OPTIMIZE TABLE t");
+    world.settle();
+    b.stop();
+    a.sql("INSERT INTO s VALUES (0, 3, 3)");
+    a.sql(large.formatted("s"));
+    a.sql("ALTER TABLE t ATTACH PARTITION 0 FROM s");
+    a.sql("OPTIMIZE TABLE t");
+    a.sql("ALTER TABLE t DETACH PART '%s'".formatted(a.parts("t").get(1)));
+    a.sql("OPTIMIZE TABLE t FINAL");
+    seconds(200);
+    b.start();
+    world.check();
+    assertThat(rows(b)).hasSize(6000);
+    assertThat(detached(b)).containsExactly("0_1_2_1");
   }
 }
