@@ -12,7 +12,7 @@ import io.coppice.parts.format.MetadataVersionFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.Action;
-import io.coppice.replicated.log.RewrittenPart;
+import io.coppice.replicated.log.DetachedOriginal;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.producer.ProducerZnodes;
 import io.coppice.replicated.queue.Activity;
@@ -76,17 +76,25 @@ final class FetchExecutor {
   /** Carries out GET_PART and ATTACH_PART. */
   void get(QueueEntry entry) throws IOException {
     PartName part = entry.produces().get(0);
-    Optional<RewrittenPart> original = Optional.empty();
+    boolean rewritten = false;
     Optional<String> twin = Optional.empty();
     if (entry.action() instanceof Action.AttachPart attach) {
-      original = RewrittenPart.in(entry.text());
-      twin = detached(attach, original.map(RewrittenPart::checksum).orElse(attach.checksum()));
+      Optional<DetachedOriginal> original = DetachedOriginal.in(entry.text());
+      String checksum = original.map(DetachedOriginal::checksum).orElse(attach.checksum());
+      rewritten = !checksum.equalsIgnoreCase(attach.checksum());
+      twin =
+          detached(
+              original
+                  .map(DetachedOriginal::part)
+                  .orElseGet(
+                      () -> new PartName(part.partition(), 0, Long.MAX_VALUE, PartName.MAX_LEVEL)),
+              checksum);
     }
     boolean here = mayHaveDetachedCopy(entry) && replica.parts().covering(part).isPresent();
     boolean attached =
         twin.isPresent()
             && !here
-            && original.isEmpty()
+            && !rewritten
             && replica.shared().isEmpty()
             && replica
                 .local()
@@ -133,12 +141,13 @@ final class FetchExecutor {
   }
 
   /**
-   * The directory below detached/ that has the same files as a part that was attached elsewhere.
+   * The directory below detached/ that has some blocks and all files of a part that was attached
+   * elsewhere.
    */
-  private Optional<String> detached(Action.AttachPart attach, String checksum) throws IOException {
+  private Optional<String> detached(PartName blocks, String checksum) throws IOException {
     for (PartName part : Replica.partNames(replica.parts().detached())) {
       try {
-        if (part.partition().equals(attach.part().partition())
+        if (!part.disjoint(blocks)
             && !isListed(part)
             && PartHeader.of(replica.local().directory().within("detached/" + part))
                 .totalChecksumHex()

@@ -8,8 +8,8 @@ import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
+import io.coppice.replicated.log.DetachedOriginal;
 import io.coppice.replicated.log.LogEntry;
-import io.coppice.replicated.log.RewrittenPart;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.producer.PositionChange;
 import io.coppice.replicated.producer.ProducerZnodes;
@@ -127,9 +127,9 @@ public final class InsertCommit {
     this.quorum = new QuorumWait(tenures, asked);
   }
 
-  /** Names the original of its one part in the log, unless the table's entries lack the field. */
-  public InsertCommit rewriting(RewrittenPart original) {
-    if (replica.settings().format() >= LogEntry.WITH_ENTRY_ID) {
+  /** Names the original of its one part in the log, unless a replica may not know the field. */
+  public InsertCommit attaching(DetachedOriginal original) {
+    if (replica.settings().format() >= LogEntry.WITH_ENTRY_ID && !replica.shard().hasServers()) {
       entryId = original.entryId();
     }
     return this;

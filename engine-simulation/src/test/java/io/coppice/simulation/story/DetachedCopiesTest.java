@@ -50,6 +50,19 @@ class DetachedCopiesTest extends TwoReplicas {
   }
 
   @Test
+  void anEqualPartOfAnotherInsertStays() {
+    createWith();
+    world.everywhere("SYSTEM STOP FETCHES t");
+    insert(a, 1);
+    insert(b, 1);
+    a.sql(DETACH + " SETTINGS alter_sync = 2");
+    world.everywhere("SYSTEM START FETCHES t");
+    a.sql(ATTACH);
+    b.sql(ATTACH);
+    endsWith(1, 1);
+  }
+
+  @Test
   void anEntryThatRunsAgainTakesNoEqualPart() {
     createWith(1, 1);
     a.sql(DETACH);

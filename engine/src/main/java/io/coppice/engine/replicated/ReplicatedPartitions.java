@@ -28,8 +28,8 @@ import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.insert.ReplicatedInsert;
+import io.coppice.replicated.log.DetachedOriginal;
 import io.coppice.replicated.log.MutationEntry;
-import io.coppice.replicated.log.RewrittenPart;
 import io.coppice.replicated.plan.Awaited;
 import io.coppice.replicated.plan.Partitions;
 import io.coppice.replicated.plan.ShardMove;
@@ -268,7 +268,7 @@ public final class ReplicatedPartitions {
       }
       for (int i = 0; i < parts.size(); i++) {
         InsertCommit commit = store.commitOf(begun, ReplicatedInsert.DEFAULT, check);
-        original(directories.get(i), parts.get(i)).ifPresent(commit::rewriting);
+        original(directories.get(i), parts.get(i)).ifPresent(commit::attaching);
         commit.run(List.of(parts.get(i)));
         dropAttached(directories.get(i));
       }
@@ -277,15 +277,16 @@ public final class ReplicatedPartitions {
     }
   }
 
-  /** Empty if the copy has the same files, or if a shared table lists the detached part. */
-  private Optional<RewrittenPart> original(String detached, NewPart copy) throws IOException {
+  /** Empty if a shared table lists the detached part, or if that has no checksums. */
+  private Optional<DetachedOriginal> original(String detached, NewPart copy) throws IOException {
     Disk files = table.directory().within("detached/" + detached);
     if (!copy.sources().isEmpty() || !files.exists(ChecksumsFile.NAME)) {
       return Optional.empty();
     }
-    return Optional.of(PartHeader.of(files).totalChecksumHex())
-        .filter(checksum -> !checksum.equals(copy.header().totalChecksumHex()))
-        .map(RewrittenPart::new);
+    return Optional.of(
+        new DetachedOriginal(
+            PartitionCommands.detachedPart(table, detached),
+            PartHeader.of(files).totalChecksumHex()));
   }
 
   /** Asks ZooKeeper, because this replica may not have followed another's ALTER yet. */
