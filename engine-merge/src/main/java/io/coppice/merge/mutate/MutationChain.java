@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 
@@ -90,12 +91,20 @@ public final class MutationChain implements AutoCloseable {
 
   /** The work that {@link #ofColumns} leaves of some commands. */
   public static List<Command> ofRows(List<Command> commands, TableDefinition table) {
-    return commands.stream()
+    return ofRows(commands, 0, commands.size(), table);
+  }
+
+  /** The same for the commands [from, to). Later ones may rename their columns. */
+  @Internal
+  public static List<Command> ofRows(
+      List<Command> commands, int from, int to, TableDefinition table) {
+    return IntStream.range(from, to)
+        .boxed()
         .flatMap(
-            command ->
-                changesColumns(command)
-                    ? MutationTask.afterClearing(command, table).stream()
-                    : Stream.of(command))
+            i ->
+                changesColumns(commands.get(i))
+                    ? MutationTask.afterClearing(commands, i, table).stream()
+                    : Stream.of(commands.get(i)))
         .toList();
   }
 

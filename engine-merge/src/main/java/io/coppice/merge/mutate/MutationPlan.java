@@ -203,7 +203,7 @@ record MutationPlan(
         if (materialize.element() == Alter.Element.INDEX) {
           materialized.add(materialize.name());
         } else {
-          materialize(table.column(materialize.name()).orElseThrow());
+          materialize(column(materialize.name()));
         }
       } else {
         throw new IllegalArgumentException("not about rows: " + command.text());
@@ -355,9 +355,18 @@ record MutationPlan(
     }
 
     private ColumnDefinition updated(String name) {
-      return name.equals(VirtualColumns.ROW_EXISTS)
-          ? VirtualColumns.stored(name)
-          : table.column(name).orElseThrow();
+      return name.equals(VirtualColumns.ROW_EXISTS) ? VirtualColumns.stored(name) : column(name);
+    }
+
+    private ColumnDefinition column(String name) {
+      return table
+          .column(name)
+          .orElseThrow(
+              () ->
+                  EngineException.of(
+                      ErrorCode.NO_SUCH_COLUMN_IN_TABLE,
+                      "the mutation writes column %s, which the table does not have",
+                      name));
     }
 
     /** Computes the MATERIALIZED columns of what was updated, each after those that it needs. */
@@ -381,7 +390,9 @@ record MutationPlan(
 
     /** Values that were given stay; those that were always computed are so again. */
     private void materialize(ColumnDefinition column) {
-      boolean stays = column.defaultKind() == DefaultKind.DEFAULT && held.test(column.name());
+      boolean stays =
+          column.defaultKind() == DefaultKind.DEFAULT
+              && (held.test(column.name()) || written.containsKey(column.name()));
       if (stays) {
         return;
       }

@@ -168,11 +168,12 @@ public final class MutationTask implements AutoCloseable {
     PartChange change = PartChange.none(source.part().columns());
     List<Command> aboutRows = new ArrayList<>();
     boolean changes = false;
-    for (Command command : commands) {
+    for (int i = 0; i < commands.size(); i++) {
+      Command command = commands.get(i);
       if (PartChange.serves(command) && !expires(command, table, options)) {
         change = change.then(command);
         changes = true;
-        aboutRows.addAll(afterClearing(command, table));
+        aboutRows.addAll(afterClearing(commands, i, table));
       } else if (!MutatedProjections.materializes(command)) {
         aboutRows.add(command);
       }
@@ -202,12 +203,23 @@ public final class MutationTask implements AutoCloseable {
   }
 
   /** What computes the MATERIALIZED columns of a column again that a command clears. */
-  static List<Command> afterClearing(Command command, TableDefinition table) {
-    if (!(command instanceof Alter.ClearElement clear) || clear.element() != Alter.Element.COLUMN) {
+  static List<Command> afterClearing(List<Command> commands, int index, TableDefinition table) {
+    if (!(commands.get(index) instanceof Alter.ClearElement clear)
+        || clear.element() != Alter.Element.COLUMN) {
       return List.of();
     }
+    String name = clear.name(); // the table has it as the later commands leave it
+    for (Command later : commands.subList(index + 1, commands.size())) {
+      if (later instanceof Alter.RenameColumn rename && rename.from().equals(name)) {
+        name = rename.to();
+      } else if (later instanceof Alter.DropElement drop
+          && drop.element() == Alter.Element.COLUMN
+          && drop.name().equals(name)) {
+        return List.of();
+      }
+    }
     TableDependencies dependencies = TableDependencies.of(table);
-    return dependencies.materializedFrom(dependencies.columnsNamed(clear.name())).stream()
+    return dependencies.materializedFrom(dependencies.columnsNamed(name)).stream()
         .filter(column -> dependencies.obstacleToRecomputing(column).isEmpty())
         .<Command>map(
             column ->
@@ -230,7 +242,7 @@ public final class MutationTask implements AutoCloseable {
     boolean rewritesCompact = false;
     for (Command command : commands) {
       if (PartChange.serves(command) && !expires(command, table, options)) {
-        aboutRows.addAll(afterClearing(command, table));
+        aboutRows.addAll(afterClearing(List.of(command), 0, table));
         rewritesCompact |= part.compact() && SupportCheck.rewritesColumns(command, part);
       } else if (!MutatedProjections.materializes(command)) {
         aboutRows.add(command);

@@ -14,6 +14,7 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.LogEntry;
+import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueEntry;
@@ -32,7 +33,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -201,11 +204,10 @@ final class MergeExecutor {
       return replica.local().merge(merge, compact(entry.entry()), seconds, between);
     }
     PartName source = entry.sources().get(0);
-    List<Command> commands =
-        UnfinishedMutations.commands(
-            replica,
-            Optional.of(tenure),
-            tenure.log().mutations().pending(source).headMap(result.mutation(), true).values());
+    NavigableMap<Long, MutationEntry> pending = tenure.log().mutations().pending(source);
+    Collection<MutationEntry> due = pending.headMap(result.mutation(), true).values();
+    UnfinishedMutations.refuseOvertaken(replica, List.copyOf(pending.values()), due.size());
+    List<Command> commands = UnfinishedMutations.commands(replica, Optional.of(tenure), due);
     return replica.local().mutate(source, result, commands, seconds, between);
   }
 

@@ -193,6 +193,11 @@ public interface LocalTable {
    */
   Optional<String> damage(String directory, PartName part, Runnable progress);
 
+  /** Whether a command renames or drops a column that earlier ones need under its name. */
+  default boolean takesName(Command command, List<Command> earlier) {
+    return false;
+  }
+
   /** Commands of a mutation whose dictionaries give all its parts the same rows. */
   default List<Command> withOwnLookups(
       Optional<Tenure> tenure, MutationEntry mutation, List<Command> commands) {

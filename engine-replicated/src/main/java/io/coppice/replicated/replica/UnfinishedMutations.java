@@ -85,6 +85,36 @@ public final class UnfinishedMutations {
   }
 
   /**
+   * Refuses to run mutations that a later ALTER has overtaken. A replica follows the definition
+   * first, so they would use other columns. The replica that accepted the ALTER has their results.
+   *
+   * @param pending the mutations that a part awaits, in order
+   * @param due how many of them are to run
+   * @throws EngineException NO_REPLICA_HAS_PART
+   */
+  public static void refuseOvertaken(Replica replica, List<MutationEntry> pending, int due) {
+    List<Alter.Command> earlier = new ArrayList<>();
+    int parsed = 0;
+    for (int i = 1; i < pending.size(); i++) {
+      if (pending.get(i).alterVersion() < 0) {
+        continue;
+      }
+      while (parsed < Math.min(i, due)) {
+        pending.get(parsed++).parsedCommands().ifPresent(earlier::addAll);
+      }
+      for (Alter.Command command : pending.get(i).parsedCommands().orElse(List.of())) {
+        if (replica.local().takesName(command, earlier)) {
+          throw replica.error(
+              ErrorCode.NO_REPLICA_HAS_PART,
+              "%s has overtaken a mutation that uses the column, so its result must come from a replica that has finished it, such as %s",
+              command.text(),
+              pending.get(i).sourceReplica());
+        }
+      }
+    }
+  }
+
+  /**
    * The commands that a part goes through for some mutations, besides those of its {@link
    * SchemaHistory}.
    *

@@ -344,14 +344,15 @@ class StandardAltersTest {
   @Test
   void noDefaultChangesBeforeAClearHasFinished() {
     try (DdlWorld grid = new DdlWorld(1)) {
-      grid.sql(grid.b, ON, create("k INT, v BIGINT DEFAULT 5"), "SYSTEM STOP MERGES t");
+      grid.sql(grid.b, ON, create("k INT, v BIGINT DEFAULT 5, w INT"), "SYSTEM STOP MERGES t");
       grid.sql(
           grid.a,
-          "INSERT INTO t VALUES (1, 7)",
+          "INSERT INTO t VALUES (1, 7, 8)",
           "SYSTEM STOP MERGES t",
           "ALTER TABLE t CLEAR COLUMN v SETTINGS alter_sync = 0");
       assertFails(grid, "ALTER TABLE t ALTER COLUMN v SET DEFAULT rand()", "CLEAR COLUMN");
       assertFails(grid, "ALTER TABLE t ALTER COLUMN v SET DEFAULT 6", "CLEAR COLUMN");
+      grid.sql(grid.a, ON, "ALTER TABLE t ALTER COLUMN w SET DEFAULT 6");
       grid.sql(grid.a, "SYSTEM START MERGES t");
       grid.world.runUntil(Duration.ofMinutes(1), () -> false);
       assertThat(grid.sql(grid.a, "SELECT v FROM t")).containsExactly("5");

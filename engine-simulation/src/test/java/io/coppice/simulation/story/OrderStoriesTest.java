@@ -104,6 +104,92 @@ class OrderStoriesTest extends TwoReplicas {
   }
 
   @Test
+  void aRenameWaitsForAClear() {
+    stopped(true);
+    a.sql("SYSTEM START MERGES t");
+    a.sql("SYSTEM STOP REPLICATION QUEUES t");
+    queue("CLEAR COLUMN v");
+    world.begin(() -> a.sql("ALTER TABLE t RENAME COLUMN v TO u"));
+    seconds(2);
+    a.sql("SYSTEM START REPLICATION QUEUES t");
+    seconds(30);
+    assertThat(a.sql("SELECT u FROM t")).containsExactly("0", "0");
+  }
+
+  /** Regression: the late replica changed the column that had the name by then. */
+  @ParameterizedTest
+  @ValueSource(strings = {"CLEAR COLUMN v", "UPDATE v = 0 WHERE 1", "DELETE WHERE v = 9"})
+  void aLateReplicaRunsNoMutationUnderLaterNames(String mutation) {
+    create();
+    a.sql("ALTER TABLE t ADD COLUMN w Int32");
+    a.sql("INSERT INTO t VALUES (0, 1, 10, 9)");
+    world.settle();
+    b.stop();
+    a.sql("ALTER TABLE t " + mutation + " SETTINGS mutations_sync = 1");
+    a.sql("ALTER TABLE t RENAME COLUMN v TO u, RENAME COLUMN w TO v");
+    seconds(900); // a forgets the part between the two
+    a.stop();
+    b.start();
+    seconds(30);
+    assertThat(b.sql("SELECT v FROM t")).containsExactly("9");
+    a.start();
+    endsWith(1);
+  }
+
+  /** Regression: the late replica failed for ever, and did not fetch the result. */
+  @ParameterizedTest
+  @ValueSource(ints = {4, 5})
+  void aLateReplicaGetsPastTheUpdateOfADroppedColumn(int format) {
+    create("index_granularity_bytes = 0", "replicated_format_version = " + format);
+    insert(a, 1);
+    world.settle();
+    b.stop();
+    a.sql("ALTER TABLE t UPDATE v = 0 WHERE 1 SETTINGS mutations_sync = 1");
+    a.sql("ALTER TABLE t DROP COLUMN v");
+    b.start();
+    endsWith(1);
+  }
+
+  /** Regression: the MATERIALIZED column kept the value of before the CLEAR. */
+  @Test
+  void whatIsComputedFromAClearedColumnFollowsItsRename() {
+    stopped(false);
+    queue("ADD COLUMN m Int32 MATERIALIZED v + 1, MATERIALIZE COLUMN m");
+    atLast();
+    a.sql("ALTER TABLE t CLEAR COLUMN v, RENAME COLUMN v TO u");
+    assertThat(a.sql("SELECT m FROM t")).containsExactly("1", "1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void oneStatementLosesNoValueByItsOrder(boolean replicated) {
+    stopped(replicated);
+    refused(
+        ErrorCode.BAD_ARGUMENTS,
+        () -> queue("ADD COLUMN z Int32 DEFAULT v, MATERIALIZE COLUMN z, CLEAR COLUMN v"));
+    refused(
+        ErrorCode.BAD_ARGUMENTS,
+        () -> queue("DELETE WHERE v = 0, RENAME COLUMN v TO u, ADD COLUMN v Int32"));
+    queue("ADD COLUMN z Int32 DEFAULT 5, UPDATE z = 3 WHERE x = 1, MATERIALIZE COLUMN z");
+    assertThat(atLast()).containsExactly("0\t1\t10\t3", "1\t2\t300\t5");
+  }
+
+  /** Regression: the dates became the text of their former numbers. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aConversionSkipsNoTypeThatMatters(boolean replicated) {
+    stopped(replicated);
+    queue("MODIFY COLUMN v Int64");
+    queue("MODIFY COLUMN v UInt16");
+    atLast();
+    queue("MODIFY COLUMN v Date"); // rewrites no part
+    refused(ErrorCode.BAD_ARGUMENTS, () -> queue("MODIFY COLUMN v String"));
+    a.sql("OPTIMIZE TABLE t FINAL");
+    queue("MODIFY COLUMN v String");
+    assertThat(atLast()).containsExactly("0\t1\t1970-01-11", "1\t2\t1970-10-28");
+  }
+
+  @Test
   void rowsThatComeAfterATruncateFollowNoEarlierAlter() {
     stopped(false);
     queue("CLEAR COLUMN v");

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** What 26.7 allows a mutation of rows to do. Stateless. */
@@ -254,20 +255,73 @@ public final class RowRules {
     List<Command> earlier = new ArrayList<>(unfinished);
     for (Command command : commands) {
       for (Command other : earlier) {
-        if (command instanceof Alter.RenameColumn rename
-            && other instanceof Alter.ClearElement clear
-            && clear.element() == Alter.Element.COLUMN
-            && Stream.of(rename.from(), rename.to())
-                .anyMatch(name -> (name + ".").startsWith(clear.name() + "."))) {
+        if (renamesCleared(List.of(command), List.of(other))) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
               "%s: %s must finish first, in a statement of its own; see system.mutations",
-              rename.text(),
-              clear.text());
+              command.text(),
+              other.text());
         }
       }
       earlier.add(command);
     }
+  }
+
+  /** Whether commands rename from or to the name of a column that earlier ones clear. */
+  public static boolean renamesCleared(List<Command> commands, List<Command> earlier) {
+    return commands.stream()
+        .flatMap(
+            command ->
+                command instanceof Alter.RenameColumn rename
+                    ? Stream.of(rename.from(), rename.to())
+                    : Stream.empty())
+        .anyMatch(
+            name ->
+                earlier.stream()
+                    .anyMatch(
+                        other ->
+                            other instanceof Alter.ClearElement clear
+                                && clear.element() == Alter.Element.COLUMN
+                                && (name + ".").startsWith(clear.name() + ".")));
+  }
+
+  /**
+   * Whether a command takes away a name that earlier ones use. Only a replica that has finished
+   * them accepts such a command.
+   */
+  public static boolean takesName(TableDefinition table, Command command, List<Command> earlier) {
+    if (!(command instanceof Alter.RenameColumn
+        || (command instanceof Alter.DropElement drop && drop.element() == Alter.Element.COLUMN))) {
+      return false;
+    }
+    String taken = changed(command);
+    Set<String> names = new TreeSet<>();
+    earlier.forEach(one -> collect(one, names));
+    return renamesCleared(List.of(command), earlier)
+        || names.stream()
+            .map(
+                name ->
+                    TableDependencies.owner(
+                        name, c -> c.equals(taken) || table.column(c).isPresent()))
+            .anyMatch(taken::equals);
+  }
+
+  /**
+   * Whether a command must not run before the commands about rows that precede it in its statement.
+   *
+   * @param after the definition that the statement leaves
+   */
+  public static boolean overtakes(
+      TableDefinition before,
+      Supplier<TableDefinition> after,
+      Command command,
+      List<Command> rows) {
+    if (!waits(command)) {
+      return takesName(before, command, rows) && after.get().column(changed(command)).isPresent();
+    }
+    return affecting(before, List.of(command), rows).isPresent()
+        || (command instanceof Alter.ClearElement
+            && affecting(after.get(), List.of(command), rows).isPresent());
   }
 
   private static String changed(Command command) {

@@ -411,9 +411,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       } else if (RowRules.serves(command)) {
         rows.add(command);
       } else {
-        if (RowRules.affecting(table.definition(), List.of(command), rows)
-            .filter(RowRules::waits)
-            .isPresent()) {
+        if (!rows.isEmpty() && overtakes(command, rows, alter)) {
           throw EngineException.of(
               ErrorCode.BAD_ARGUMENTS,
               "table %s: %s would run before the command ahead of it that needs the column; send"
@@ -437,6 +435,21 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       steps.add(rows, () -> mutate(rows, alter.settings(), ChangeKeys.MUTATIONS_SYNC, changed));
     }
     steps.run();
+  }
+
+  /** Whether a command about the definition changes what earlier ones of its statement mean. */
+  private boolean overtakes(Alter.Command command, List<Alter.Command> rows, Alter alter) {
+    List<Alter.Command> definition =
+        alter.commands().stream()
+            .filter(one -> !PartitionCommands.serves(one) && !RowRules.serves(one))
+            .toList();
+    return RowRules.overtakes(
+        table.definition(),
+        () ->
+            table.definition(
+                Alteration.of(create(), definition, table.profile(), alter.settings()).create()),
+        command,
+        rows);
   }
 
   /** Runs a command about parts. MOVE PARTITION counts as an insert into its target. */

@@ -11,6 +11,7 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Durability;
 import io.coppice.engine.MergeInfo;
 import io.coppice.engine.TableProtection;
+import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.catalog.TableEntry;
@@ -418,6 +419,11 @@ final class ReplicaStore implements LocalTable {
         return stamped(task.take(), shape);
       }
     }
+  }
+
+  @Override
+  public boolean takesName(Command command, List<Command> earlier) {
+    return RowRules.takesName(table.definition(), command, earlier);
   }
 
   @Override

@@ -730,6 +730,14 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                       .isPresent(),
               awaited.limit());
     }
+    if (atOnce.stream().anyMatch(Alter.RenameColumn.class::isInstance)) {
+      protocol
+          .alters()
+          .finish(
+              mutation ->
+                  RowRules.renamesCleared(atOnce, mutation.parsedCommands().orElse(List.of())),
+              awaited.limit());
+    }
     Alters.Plan plan =
         new Alters.Plan() {
           private Optional<Tenure.Work> lastCheck = Optional.empty();

@@ -18,6 +18,7 @@ import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.DataType.NullableType;
 import io.coppice.language.type.PlainType;
+import io.coppice.merge.mutate.MutationChain;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.merge.mutate.TrialMutation;
@@ -268,6 +269,9 @@ public final class AlterPreflight {
       ConversionCheck check = new ConversionCheck(old, table.allocator());
       if (old.holds(name)) {
         check.stored(name, to.type());
+        new ConversionCheck(part.loaded().orElseThrow(), table.allocator())
+            .skipping(
+                change(part, List.of()).columns().get(name).oldName(), from.type(), to.type());
       } else if (!part.name().patch()
           && from.expression().isPresent()
           && from.expression().equals(to.expression())) {
@@ -289,15 +293,18 @@ public final class AlterPreflight {
   }
 
   private LoadedPart seen(Part part, List<Command> commands, TableDefinition definition) {
-    LoadedPart loaded = part.loaded().orElseThrow();
-    PartChange change = PartChange.none(loaded.columns());
+    return change(part, commands).seen(part.loaded().orElseThrow(), definition);
+  }
+
+  private PartChange change(Part part, List<Command> commands) {
+    PartChange change = PartChange.none(part.loaded().orElseThrow().columns());
     for (Command command : table.changes(part)) {
       change = change.then(command);
     }
     for (Command command : commands) {
       change = PartChange.serves(command) ? change.then(command) : change;
     }
-    return change.seen(loaded, definition);
+    return change;
   }
 
   private void requireSupported(LoadedPart part, List<Command> commands, TableDefinition definition)
@@ -366,8 +373,10 @@ public final class AlterPreflight {
     for (Command command : commands) {
       if (command instanceof Alter.ClearElement clear && clear.element() == Alter.Element.COLUMN) {
         changed.addAll(dependencies.columnsNamed(clear.name()));
-        dependencies.materializedFrom(changed).forEach(column -> recomputed.add(column.name()));
-      } else if (command instanceof Alter.MaterializeElement element
+      }
+    }
+    for (Command command : MutationChain.ofRows(commands, after)) {
+      if (command instanceof Alter.MaterializeElement element
           && element.element() == Alter.Element.COLUMN) {
         recomputed.add(element.name());
       }

@@ -393,6 +393,7 @@ public final class TableMutations {
     List<MutationChain.Step> steps = new ArrayList<>();
     steps.add(new MutationChain.Step(due.part().text(), List.of(), MutationChain.ofColumns(all)));
     long reached = due.part().dataVersion();
+    int end = 0;
     for (Mutation mutation : due.mutations()) {
       List<Part> before =
           Patches.of(Mutations.through(due.part(), reached), due.patches(), mutation.number());
@@ -405,12 +406,13 @@ public final class TableMutations {
                 List.of()));
       }
       reached = mutation.number();
+      int start = end;
+      end += commands(List.of(mutation), due.part(), present).size();
       steps.add(
           new MutationChain.Step(
               Mutations.through(due.part(), reached).text(),
               List.of(),
-              MutationChain.ofRows(
-                  commands(List.of(mutation), due.part(), present), present.definition())));
+              MutationChain.ofRows(all, start, end, present.definition())));
     }
     return steps;
   }

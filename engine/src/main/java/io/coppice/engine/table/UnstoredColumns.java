@@ -165,9 +165,9 @@ public final class UnstoredColumns {
   /** Throws if an unfinished mutation may yet take a column with a new default out of parts. */
   public void checkUnfinished(String id, List<Alter.Command> mutation) {
     for (Alter.Command command : mutation) {
-      if (!revalued.isEmpty()
-          && command instanceof Alter.ClearElement clear
-          && clear.element() == Alter.Element.COLUMN) {
+      if (command instanceof Alter.ClearElement clear
+          && clear.element() == Alter.Element.COLUMN
+          && revalued.stream().anyMatch(name -> (name + ".").startsWith(clear.name() + "."))) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "mutation %s of table %s has not finished %s, whose rows may take the new default; wait for it, or set %s = 1",
