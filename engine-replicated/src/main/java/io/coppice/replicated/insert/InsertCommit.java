@@ -127,9 +127,9 @@ public final class InsertCommit {
     this.quorum = new QuorumWait(tenures, asked);
   }
 
-  /** Names the original of its one part in the log, unless a replica may not know the field. */
+  /** Names the original of its one part in the log, unless the table's entries lack the field. */
   public InsertCommit attaching(DetachedOriginal original) {
-    if (replica.settings().format() >= LogEntry.WITH_ENTRY_ID && !replica.shard().hasServers()) {
+    if (replica.settings().format() >= LogEntry.WITH_ENTRY_ID) {
       entryId = original.entryId();
     }
     return this;

@@ -3,6 +3,7 @@ package io.coppice.simulation.story;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.coordination.sim.SimEnsemble;
+import java.time.ZoneOffset;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,6 +48,18 @@ class DetachedCopiesTest extends TwoReplicas {
     b.start();
     b.sql(ATTACH);
     endsWith(1, 1, 1, 1);
+  }
+
+  @Test
+  void theCopyOfARewrittenPartGoesBesideAServer() {
+    world.addServer("c", "26.7", ZoneOffset.UTC);
+    createWith(1);
+    a.sql(DETACH);
+    a.sql("ALTER TABLE t MODIFY COLUMN v Int64");
+    world.settle();
+    a.sql(ATTACH);
+    b.sql(ATTACH);
+    endsWith(1);
   }
 
   @Test
