@@ -126,6 +126,9 @@ final class Ranges {
       for (PartName part : widest) {
         if (!entry.produces().contains(part)) {
           dropInside(part);
+          if (dropsParts(entry) && replica.transactions().isPresent()) {
+            replica.transactions().get().beforeReplacement(part);
+          }
         }
       }
       fetches.commit(entry, received.stream().filter(one -> widest.contains(one.part())).toList());
@@ -139,6 +142,13 @@ final class Ranges {
     }
   }
 
+  private boolean dropsParts(QueueEntry entry) {
+    return entry.drops().stream()
+        .anyMatch(
+            range ->
+                !PartRegistry.within(replica.parts().activeIn(range.partition()), range).isEmpty());
+  }
+
   /**
    * Drops the parts across which a part was merged, as they may be in its way. Their own entries
    * wait for the replacement, and then find nothing.
@@ -146,6 +156,7 @@ final class Ranges {
   private void dropInside(PartName merged) throws IOException {
     for (QueueEntry other : tenure.queue().openIn(merged.partition())) {
       if (other.action() instanceof Action.DropRange drop
+          && !merged.disjoint(drop.range())
           && merged.minBlock() < drop.range().minBlock()
           && drop.range().maxBlock() < merged.maxBlock()) {
         drop(drop);

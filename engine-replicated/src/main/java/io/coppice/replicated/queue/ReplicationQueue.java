@@ -192,7 +192,7 @@ public final class ReplicationQueue {
   /**
    * Lets a running entry bring a part that covers what it is about.
    *
-   * @return false if another is at it, or something inside it has to be dropped first
+   * @return false if another is at it, or rows that it spans or replaces have to be dropped first
    */
   public synchronized boolean widen(QueueEntry entry, PartName cover) {
     List<PartName> wanted = List.of(cover);
@@ -208,7 +208,8 @@ public final class ReplicationQueue {
                 .noneMatch(
                     other ->
                         other != entry
-                            && meet(other.drops().or(other::clears).stream().toList(), wanted)
+                            && other.drops().or(other::clears).isPresent()
+                            && meet(other.touches(), wanted)
                             && !mayWaitFor(other, entry))
             && !brought;
     if (free) {

@@ -907,7 +907,20 @@ public final class PendingTransactions {
       }
     }
 
-    /** Grows whenever a transaction that the table learns of puts it behind. */
+    /**
+     * Puts the table behind if a part that replaces a partition will be hidden. Readers would see
+     * neither the old rows nor the new ones.
+     */
+    public void beforeReplacement(PartName part) throws IOException {
+      synchronized (PendingTransactions.this) {
+        if (pending.withholds(key, part)) {
+          track(List.of(key), true);
+          doubts.incrementAndGet();
+        }
+      }
+    }
+
+    /** Grows whenever a transaction puts the table behind. */
     public int doubts() {
       return doubts.get();
     }
