@@ -283,10 +283,12 @@ public final class ReplicatedPartitions {
     if (!copy.sources().isEmpty() || !files.exists(ChecksumsFile.NAME)) {
       return Optional.empty();
     }
-    return Optional.of(
-        new DetachedOriginal(
-            PartitionCommands.detachedPart(table, detached),
-            PartHeader.of(files).totalChecksumHex()));
+    String checksum = PartHeader.of(files).totalChecksumHex();
+    // An old server cannot read the field, so beside servers only a rewritten part is worth it.
+    return replica.shard().hasServers() && checksum.equals(copy.header().totalChecksumHex())
+        ? Optional.empty()
+        : Optional.of(
+            new DetachedOriginal(PartitionCommands.detachedPart(table, detached), checksum));
   }
 
   /** Asks ZooKeeper, because this replica may not have followed another's ALTER yet. */
