@@ -1,5 +1,6 @@
 package io.coppice.distributed.ddl;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
@@ -29,13 +30,23 @@ public interface DatabaseHost {
   /** Lets a replicated table take the definition that its znodes have now. */
   void follow(String table);
 
+  /** Whether a replicated table differs from the database's definition since a skipped ALTER. */
+  default boolean differs(String table) {
+    return false;
+  }
+
+  /** Why a table that {@link #differs} must not be the first to run an ALTER. */
+  default Optional<EngineException> refusalOf(Alter alter) {
+    return Optional.empty();
+  }
+
   /**
-   * Tells a table that an ALTER has run, or that the log goes on without it. It can be repeated.
+   * Lets a table note how it differs after an ALTER that it has run or skipped. It can be repeated.
    *
-   * @param missed the database's definition after an ALTER that was skipped; empty if it has run
+   * @param published the database's definition after it; empty if this replica decides the entry
    * @param millis the creation of the entry with that number
    */
-  default void noteAlter(Alter alter, Optional<StoredDefinition> missed, long entry, long millis)
+  default void noteAlter(Alter alter, Optional<StoredDefinition> published, long entry, long millis)
       throws IOException {}
 
   /** The names of the tables that are not detached. */

@@ -39,6 +39,7 @@ import java.util.stream.Stream;
  *   coppice_v1_failed  the error with which it was given up
  *   coppice_v1_in_doubt  see {@link QueueProgress#IN_DOUBT}
  *   coppice_v1_backup  its CREATE comes from a backup
+ *   coppice_v1_repair  its ALTER comes from a shard that has skipped one, so all compare tables
  *   coppice_v1_before  lines NAME, CREATE, FORMER NAMES, escaped and divided by tabs: the
  *                      definitions that it replaced, empty for a new name
  * </pre>
@@ -51,6 +52,7 @@ final class DatabaseLog {
   static final String OPEN = DatabaseNodes.OWN + "_open";
   static final String FAILED = DatabaseNodes.OWN + "_failed";
   static final String BACKUP = DatabaseNodes.OWN + "_backup";
+  static final String REPAIR = DatabaseNodes.OWN + "_repair";
   static final String BEFORE = DatabaseNodes.OWN + "_before";
 
   private static final Duration LOCK_LIMIT = Duration.ofMinutes(2);

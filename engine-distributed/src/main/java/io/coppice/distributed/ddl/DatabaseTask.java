@@ -139,12 +139,8 @@ final class DatabaseTask {
     Outcome outcome = new Outcome(status, error, error.isEmpty() || steps.tookEffect(session));
     if (outcome.tookEffect() && statement instanceof Alter alter) {
       follow(alter.table().table());
-      if (!steps.isInDoubt()) {
-        parts
-            .host()
-            .noteAlter(alter, Optional.empty(), DatabaseLog.number(name), node.createdMillis());
-      } else if (children.contains(DatabaseLog.COMMITTED)) {
-        noteSkipped(session, alter);
+      if (children.contains(DatabaseLog.COMMITTED)) {
+        compare(session, steps.isInDoubt() || children.contains(DatabaseLog.REPAIR));
       }
     }
     if (outcome.tookEffect() && changedPlainTable(true).isPresent()) {
@@ -171,18 +167,34 @@ final class DatabaseTask {
     if (!steps.refuseInShard(session, refusal)) {
       return false;
     }
-    if (statement instanceof Alter alter) {
-      noteSkipped(session, alter);
-    }
+    compare(session, DdlStatements.isReplicated(statement));
     return true;
   }
 
-  private void noteSkipped(Coordinator session, Alter alter) throws IOException {
-    long number = DatabaseLog.number(name);
-    StoredDefinition missed =
-        parts.log().snapshot(session, number).tables().get(alter.table().table());
-    if (missed != null) {
-      parts.host().noteAlter(alter, Optional.of(missed), number, node.createdMillis());
+  private Optional<Alter> redefinition() {
+    return statement instanceof Alter alter
+            && DdlStatements.redefines(alter, parts.host().runner(source())::changesRows)
+        ? Optional.of(alter)
+        : Optional.empty();
+  }
+
+  /**
+   * Compares the table of a committed ALTER with the database's definition.
+   *
+   * @param always whether the two may differ although they were equal before
+   */
+  private void compare(Coordinator session, boolean always) throws IOException {
+    DatabaseHost host = parts.host();
+    Optional<Alter> alter =
+        redefinition().filter(one -> always || host.differs(one.table().table()));
+    if (alter.isPresent()) {
+      long number = DatabaseLog.number(name);
+      String table = alter.get().table().table();
+      StoredDefinition published =
+          parts.log().snapshot(session, number).tables().get(host.innerTable(table).orElse(table));
+      if (published != null) {
+        host.noteAlter(alter.get(), Optional.of(published), number, node.createdMillis());
+      }
     }
   }
 
@@ -207,7 +219,19 @@ final class DatabaseTask {
    * @return whether the entry was committed
    */
   boolean decide(Coordinator session, Function<HostStatus, List<Op>> report) throws IOException {
-    Outcome outcome = run(session);
+    Optional<Alter> repair =
+        redefinition().filter(one -> parts.host().differs(one.table().table()));
+    Optional<EngineException> refusal = Optional.empty();
+    if (repair.isPresent() && !children.contains(DatabaseLog.REPAIR)) {
+      refusal = parts.host().refusalOf(repair.get());
+      if (refusal.isEmpty()) {
+        DdlContext.createEach(session, List.of(path + "/" + DatabaseLog.REPAIR));
+      }
+    }
+    Outcome outcome =
+        refusal.isEmpty()
+            ? run(session)
+            : new Outcome(HostStatus.of(refusal.get()), refusal, false);
     if (outcome.failedWithoutEffect()) {
       EngineException error = outcome.error().orElseThrow();
       boolean own = entry.initiator().equals(parts.server());
@@ -218,6 +242,12 @@ final class DatabaseTask {
       parts.receipts().delete(steps::owns);
       giveUp(session, error);
       return false;
+    }
+    if (repair.isPresent() && !steps.isInDoubt()) {
+      parts
+          .host()
+          .noteAlter(
+              repair.get(), Optional.empty(), DatabaseLog.number(name), node.createdMillis());
     }
     List<Op> ops = closing();
     ops.add(Op.create(path + "/" + DatabaseLog.COMMITTED, context.self().id()));
@@ -239,6 +269,9 @@ final class DatabaseTask {
     if (refused.filter(one -> one.index() >= closing().size()).isPresent()) {
       throw DdlContext.unexpected(
           "commit " + path + " at " + ops.get(refused.get().index()), refused.get());
+    }
+    if (refused.isEmpty() && (repair.isPresent() || children.contains(DatabaseLog.REPAIR))) {
+      compare(session, true);
     }
     return refused.isEmpty();
   }

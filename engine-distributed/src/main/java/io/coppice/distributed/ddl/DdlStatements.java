@@ -252,6 +252,13 @@ public final class DdlStatements {
     return groups;
   }
 
+  /** Whether an ALTER is about more than rows and partitions. */
+  static boolean redefines(Alter alter, Predicate<Alter.Command> onRows) {
+    return alter.commands().stream()
+        .filter(command -> !(command instanceof Alter.ClearElement))
+        .anyMatch(command -> !ON_PARTS.contains(command.getClass()) && !onRows.test(command));
+  }
+
   private static boolean perReplica(Alter.Command command) {
     return PER_REPLICA.contains(command.getClass())
         || command instanceof Alter.DropPartition drop && drop.detached();

@@ -246,9 +246,9 @@ final class Findings {
         add(
             FindingKind.MISSED_STATEMENTS,
             Fact.error(
-                "Table %s has refused an ALTER of column %s that other shards have run."
+                "Table %s differs from other shards in column %s, because a shard has refused an ALTER."
                     .formatted(name, column),
-                "The server has logged why. Remove the cause and repeat the ALTER, with IF EXISTS where needed."));
+                "That shard has logged why. Remove the cause and repeat the ALTER, with IF EXISTS where needed, or give the column one type and position with MODIFY COLUMN."));
       }
     }
     refresh

@@ -27,7 +27,7 @@ class RefusedAltersTest {
   private static final String LARGE = "9007199254740993";
   private static final String CONVERT = "ALTER TABLE t MODIFY COLUMN v Float64";
   private static final String RESTORE = "SYSTEM RESTORE DATABASE REPLICA r";
-  private static final String PROBLEMS =
+  static final String PROBLEMS =
       "SELECT fields['problem'] FROM system.coppice_status WHERE fields['kind'] = 'missed_statements'";
 
   private final DatabaseWorld db = new DatabaseWorld(1, "");
@@ -211,7 +211,8 @@ class RefusedAltersTest {
     assertThat(db.sql(db.a, PROBLEMS)).singleElement().asString().contains("r.u", "column v");
     db.cluster.submit(db.c, "ALTER TABLE r.u MODIFY COLUMN v Float64");
     db.world.run(Duration.ofMinutes(5));
-    db.sql(db.a, "ALTER TABLE u RENAME COLUMN v TO w");
+    db.refused(db.a, ErrorCode.QUERY_IS_PROHIBITED, "ALTER TABLE u RENAME COLUMN v TO w");
+    db.sql(db.c, "ALTER TABLE u RENAME COLUMN v TO w");
     db.cluster.restart(db.b);
     for (var replica : List.of(db.a, db.b)) {
       assertThatThrownBy(() -> db.sql(replica, "INSERT INTO u VALUES (3, 1.5)"))
@@ -337,13 +338,101 @@ class RefusedAltersTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"ALTER TABLE u ADD COLUMN x Int8", "ALTER TABLE u DELETE WHERE k = 9"})
-  void aShardThatHasRefusedATypeDoesNotHideItFromANewShard(String statement) {
-    refuse(db, "MODIFY COLUMN v Float64");
-    db.sql(db.a, statement);
+  @ValueSource(
+      strings = {"RENAME TABLE u TO e; RENAME TABLE e TO u", "ALTER TABLE u DELETE WHERE k = 9"})
+  void aShardThatHasRefusedAnAlterDoesNotHideItFromANewShard(String statements) {
+    refuse(db, "MODIFY COLUMN v Float64, DROP COLUMN w, ADD COLUMN y Int8 DEFAULT 7");
+    db.refused(db.a, ErrorCode.QUERY_IS_PROHIBITED, "ALTER TABLE u ADD COLUMN x Int8");
+    db.sql(db.a, statements.split(";"));
     SimReplica d = db.add("d", 3);
     db.cluster.sql(d, DatabaseWorld.CREATE);
-    assertThat(db.sql(d, "INSERT INTO u (v) SELECT 1.5", "SELECT v FROM u")).containsExactly("1.5");
+    assertThat(db.sql(d, "INSERT INTO u (v) SELECT 1.5", "SELECT * FROM u"))
+        .containsExactly("0\t1.5\t7");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aColumnThatIsAddedLateSwapsNoValues(boolean fromRefusingShard) {
+    refuse(db, "MODIFY COLUMN v Int32, ADD COLUMN x Int8");
+    alter(db, "ADD COLUMN y Int8");
+    db.sql(
+        fromRefusingShard ? db.a : db.c,
+        "ALTER TABLE u MODIFY COLUMN v Int64, ADD COLUMN IF NOT EXISTS x Int8");
+    SimReplica other = fromRefusingShard ? db.c : db.a;
+    String insert = "INSERT INTO u VALUES (2, 3, 4, 5, 6)";
+    String column = fromRefusingShard ? "y" : "x";
+    assertThatThrownBy(() -> db.sql(other, insert))
+        .hasMessageContainingAll("column " + column, "AFTER");
+    db.sql(other, "ALTER TABLE u MODIFY COLUMN " + column + " Int8 AFTER w");
+    db.assertSame("after the repair");
+    db.machines.forEach(machine -> assertThat(db.sql(machine, insert, PROBLEMS)).isEmpty());
+  }
+
+  @Test
+  void aRepairThatAnotherShardCommitsIsJudgedByThatShard() {
+    db.takeAway(db.b);
+    refuse(db, "MODIFY COLUMN v Int32, ADD COLUMN x Int8");
+    alter(db, "ADD COLUMN y Int8");
+    db.cluster.crashAt(db.a, SimEnsemble.touching("/metadata/u"));
+    assertThatThrownBy(
+            () ->
+                db.sql(
+                    db.a, "ALTER TABLE u MODIFY COLUMN v Int64, ADD COLUMN IF NOT EXISTS x Int8"))
+        .isInstanceOf(EngineException.class);
+    db.world.run(Duration.ofMinutes(3));
+    db.converge();
+    assertThatThrownBy(() -> db.sql(db.a, "INSERT INTO u VALUES (2, 3, 4, 5, 6)"))
+        .hasMessageContaining("column x has another position");
+  }
+
+  @Test
+  void onlyTheSkippedColumnOfARichTableIsReported() {
+    db.sql(
+        db.a,
+        "CREATE TABLE u (k INT CODEC(Delta, ZSTD), v Int64, d DateTime DEFAULT now() COMMENT 'é\\n', e Enum('a', 'b') TTL d + INTERVAL 1 DAY, n Nested(x Int8), m MATERIALIZED -k + 1.0, j JSON(a Int8), z Decimal32(2) NULL DEFAULT CAST(1 AS Int8), f EPHEMERAL [1], s Int8 STATISTICS(minmax)) ENGINE = ReplicatedMergeTree ORDER BY k",
+        "INSERT INTO u (v) VALUES (" + LARGE + ")");
+    alter(db, "MODIFY COLUMN v Float64");
+    db.cluster.restart(db.b);
+    assertCutsNothing(db.b, "v");
+    assertThat(db.sql(db.b, PROBLEMS)).singleElement().asString().contains("column v");
+    db.sql(db.b, "ALTER TABLE u CLEAR COLUMN v", "ALTER TABLE u MODIFY COLUMN v Float64");
+    db.assertSame("after the repair");
+    db.machines.forEach(machine -> assertThat(db.sql(machine, PROBLEMS)).isEmpty());
+  }
+
+  @Test
+  void aLateReplicaDoesNotJudgeAnAlterByALaterTable() {
+    refuse(db, "MODIFY COLUMN v Int32, DROP COLUMN w");
+    SimReplica d = db.add("d", 2);
+    db.cluster.sql(d, DatabaseWorld.CREATE);
+    db.takeAway(d);
+    db.cluster.submit(db.a, "TRUNCATE TABLE r.u");
+    db.cluster.submit(db.a, "ALTER TABLE r.u MODIFY COLUMN v Int32, DROP COLUMN w");
+    alter(db, "DROP COLUMN v");
+    AtomicBoolean noted = new AtomicBoolean();
+    db.world
+        .keeper()
+        .observe(
+            (session, ops, result) ->
+                noted.compareAndSet(false, SimEnsemble.touching("skipped").test(ops)));
+    db.assertSame("after the return");
+    assertThat(noted).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theFirstInsertAfterAStartOutlastsALostSession(boolean async) {
+    db.sql(db.a, "CREATE TABLE u AS t ENGINE = ReplicatedMergeTree ORDER BY k");
+    db.cluster.restart(db.a);
+    db.converge();
+    db.a.ensemble().expireSession(Duration.ofSeconds(10));
+    assertThat(
+            db.sql(
+                db.a,
+                "SET async_insert = " + async,
+                "INSERT INTO u VALUES (1, 2)",
+                "SELECT v FROM u"))
+        .containsExactly("2");
   }
 
   @Test

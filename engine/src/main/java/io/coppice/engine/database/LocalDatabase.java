@@ -127,14 +127,26 @@ public record LocalDatabase(
   }
 
   @Override
-  public void noteAlter(Alter alter, Optional<StoredDefinition> missed, long entry, long millis)
+  public boolean differs(String table) {
+    Optional<SkippedAlters> skipped = replicated(table).map(ReplicatedStorage::skippedAlters);
+    skipped.ifPresent(SkippedAlters::refresh);
+    return skipped.flatMap(SkippedAlters::wanted).isPresent();
+  }
+
+  @Override
+  public Optional<EngineException> refusalOf(Alter alter) {
+    return replicated(alter.table().table()).flatMap(one -> one.skippedAlters().refusalOf(alter));
+  }
+
+  @Override
+  public void noteAlter(Alter alter, Optional<StoredDefinition> published, long entry, long millis)
       throws IOException {
     Optional<ReplicatedStorage> table = replicated(alter.table().table());
     if (table.isPresent()) {
       table
           .get()
           .skippedAlters()
-          .note(alter, missed.map(one -> entry(alter.table(), one).create()), entry, millis);
+          .note(alter, published.map(one -> entry(alter.table(), one).create()), entry, millis);
     }
   }
 
@@ -178,7 +190,11 @@ public record LocalDatabase(
 
   @Override
   public Optional<StoredDefinition> definition(String table) {
-    Optional<SkippedAlters> skipped = replicated(table).map(ReplicatedStorage::skippedAlters);
+    // A shard that has skipped an ALTER must not hide it from a new shard.
+    Optional<CreateTable> wanted =
+        replicated(table)
+            .filter(one -> one.name().equals(name(table)))
+            .flatMap(one -> one.skippedAlters().wanted());
     return reading(
         catalog ->
             catalog
@@ -186,9 +202,13 @@ public record LocalDatabase(
                 .filter(entry -> !entry.detached())
                 .map(
                     entry ->
+                        wanted
+                            .map(one -> new TableEntry(entry.name(), entry.uuid(), one, false))
+                            .orElse(entry))
+                .map(
+                    entry ->
                         new StoredDefinition(
-                            Catalog.text(
-                                skipped.map(one -> one.withDatabaseTypes(entry)).orElse(entry)),
+                            Catalog.text(entry),
                             DefinitionRewrites.follows(entry)
                                 ? registry.context().alters().formerNames(entry).stored()
                                 : "")));

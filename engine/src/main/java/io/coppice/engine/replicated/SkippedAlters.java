@@ -9,7 +9,6 @@ import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
-import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.table.TableState;
 import io.coppice.expression.convert.ValueLoss;
 import io.coppice.language.parse.Parser;
@@ -25,23 +24,24 @@ import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The columns that a Replicated database has altered, while this table's shard refused: {@code
- * skipped_alters.txt} in the table's directory. Both fields are escaped as file names.
+ * How a table differs from the definition in its Replicated database, after its shard has refused
+ * an ALTER: {@code skipped_alters.txt} in the table's directory. Texts are escaped as file names.
  *
  * <pre>
  *   format version: 1
- *   column TAB its type in the database, unless it is dropped there
+ *   the database's definition, while the table differs from it
+ *   a line for each column that differs
  *   the number and the creation of the entry that changed the text
  * </pre>
  *
@@ -63,10 +63,12 @@ public final class SkippedAlters {
   private volatile boolean unread = true;
 
   /**
+   * @param wanted the database's definition; empty if the table has its columns
    * @param millis grows with each change
    */
-  private record Notes(Map<String, Optional<DataType>> columns, long entry, long millis) {
-    static final Notes NONE = new Notes(Map.of(), 0, 0);
+  private record Notes(
+      Optional<CreateTable> wanted, List<String> columns, long entry, long millis) {
+    static final Notes NONE = new Notes(Optional.empty(), List.of(), 0, 0);
   }
 
   SkippedAlters(TableState table, ReplicatedTable protocol) throws IOException {
@@ -86,31 +88,21 @@ public final class SkippedAlters {
       throw EngineException.of(
           ErrorCode.UNKNOWN_FORMAT_VERSION, "%s does not begin with '%s'", source, HEAD);
     }
-    Map<String, Optional<DataType>> read = new TreeMap<>();
-    for (String line : lines.subList(1, lines.size())) {
-      String[] fields = line.strip().split("\t", 2);
-      read.put(
-          FileNames.unescape(fields[0]),
-          fields.length == 1
-              ? Optional.empty()
-              : Optional.of(Parser.type(FileNames.unescape(fields[1]))));
-    }
     Matcher last = ENTRY.matcher(text);
-    return last.find()
-        ? new Notes(read, Long.parseLong(last.group(1)), Long.parseLong(last.group(2)))
-        : new Notes(read, 0, 0);
+    if (!last.find()) {
+      throw EngineException.of(ErrorCode.INCORRECT_DATA, "%s does not end with an entry", source);
+    }
+    return new Notes(
+        lines.stream().skip(1).findFirst().map(FileNames::unescape).map(Parser::createTable),
+        lines.stream().skip(2).map(FileNames::unescape).toList(),
+        Long.parseLong(last.group(1)),
+        Long.parseLong(last.group(2)));
   }
 
   private static String text(Notes notes) {
     StringBuilder text = new StringBuilder(HEAD).append('\n');
-    notes
-        .columns()
-        .forEach(
-            (name, type) ->
-                text.append(FileNames.escape(name))
-                    .append('\t')
-                    .append(type.map(DataType::text).map(FileNames::escape).orElse(""))
-                    .append('\n'));
+    Stream.concat(notes.wanted().map(CreateTable::text).stream(), notes.columns().stream())
+        .forEach(line -> text.append(FileNames.escape(line)).append('\n'));
     return text.append(notes.entry()).append(' ').append(notes.millis()).toString();
   }
 
@@ -167,40 +159,49 @@ public final class SkippedAlters {
   }
 
   /**
-   * Notes an ALTER of the database, unless another replica has.
+   * Compares the table with the database after an ALTER, unless another replica has. A late one
+   * must not, because its table may have run later ALTERs.
    *
-   * @param missed the database's definition after an ALTER that was skipped; empty if it has run
+   * @param published the database's definition; empty if this table's is about to become that
    * @param millis the creation of its entry, since a new log uses the same numbers again
    */
-  public void note(Alter alter, Optional<CreateTable> missed, long entry, long millis)
+  public void note(Alter alter, Optional<CreateTable> published, long entry, long millis)
       throws IOException {
-    if (alter.commands().stream().flatMap(SkippedAlters::defined).findAny().isEmpty()) {
-      return;
-    }
-    UnaryOperator<Notes> change =
+    CreateTable wanted = published.orElseGet(table::create);
+    exchange(
         last -> {
-          Map<String, Optional<DataType>> now = new TreeMap<>(last.columns());
-          missed.ifPresentOrElse(
-              wanted -> compare(now, alter, wanted),
-              () -> alter.commands().forEach(command -> settle(now, command)));
-          return now.equals(last.columns()) || (entry <= last.entry() && millis <= last.millis())
-              ? last
-              : new Notes(now, entry, Math.max(millis, last.millis() + 1));
-        };
-    try {
-      exchange(change);
-    } catch (SessionLostException e) {
-      // The table's own ZooKeeper must not stop the log for an ordinary ALTER.
-      if (missed.isPresent() || !notes.columns().isEmpty()) {
-        throw e;
-      }
-      unread = true;
-    }
+          if (entry <= last.entry() && millis <= last.millis()) {
+            return last;
+          }
+          List<String> columns =
+              Stream.concat(names(wanted), names(table.create()))
+                  .distinct()
+                  .filter(
+                      name ->
+                          !find(wanted, name).equals(find(table.create(), name))
+                              || staysNoted(last, alter, name))
+                  .toList();
+          return new Notes(
+              Optional.of(wanted)
+                  .filter(any -> !columns.isEmpty() || misplaced(wanted).isPresent()),
+              columns,
+              published.isPresent() ? entry : entry - 1, // another shard may yet decide the entry
+              Math.max(millis, last.millis() + 1));
+        });
   }
 
-  /** The columns that a command adds, drops, renames or gives a type. */
+  /** A column that the database has dropped and added again still has its former values here. */
+  private static boolean staysNoted(Notes last, Alter alter, String name) {
+    boolean dropped = last.wanted().flatMap(wanted -> find(wanted, name)).isEmpty();
+    return last.columns().contains(name)
+        && alter.commands().stream()
+            .filter(command -> defines(command, name))
+            .allMatch(command -> dropped && command instanceof Alter.AddColumn);
+  }
+
+  /** The columns that a command adds, drops, renames or modifies. */
   private static Stream<String> defined(Alter.Command command) {
-    if (command instanceof Alter.ModifyColumn modify && modify.column().type().isPresent()) {
+    if (command instanceof Alter.ModifyColumn modify) {
       return Stream.of(modify.column().name());
     } else if (command instanceof Alter.AddColumn add) {
       return Stream.of(add.column().name());
@@ -225,100 +226,95 @@ public final class SkippedAlters {
     return find(table.create(), name).flatMap(Column::type);
   }
 
-  /** Notes the columns of a skipped ALTER in which the table differs from the database. */
-  private void compare(Map<String, Optional<DataType>> now, Alter alter, CreateTable wanted) {
-    Set<String> names = new TreeSet<>(now.keySet());
-    Stream.of(wanted, table.create())
-        .forEach(create -> create.columns().forEach(column -> names.add(column.name())));
-    names.removeIf(name -> alter.commands().stream().noneMatch(one -> defines(one, name)));
-    for (String name : names) {
-      Optional<Column> theirs = find(wanted, name);
-      boolean keepsDropped = theirs.isPresent() && now.containsKey(name) && now.get(name).isEmpty();
-      if (keepsDropped || !theirs.equals(find(table.create(), name))) {
-        now.put(name, theirs.flatMap(Column::type));
-      } else {
-        now.remove(name);
-      }
-    }
+  private static Stream<String> names(CreateTable create) {
+    return create.columns().stream().map(Column::name);
+  }
+
+  /** The first column that stands later here, among those that both definitions have. */
+  private Optional<String> misplaced(CreateTable wanted) {
+    Set<String> all = names(wanted).collect(Collectors.toSet());
+    List<String> own = names(table.create()).filter(all::contains).toList();
+    List<String> theirs = names(wanted).filter(Set.copyOf(own)::contains).toList();
+    return IntStream.range(0, own.size())
+        .filter(i -> !own.get(i).equals(theirs.get(i)))
+        .mapToObj(theirs::get)
+        .findFirst();
+  }
+
+  /** The database's definition, while the table differs from it. */
+  public Optional<CreateTable> wanted() {
+    return notes.wanted();
+  }
+
+  /** The columns that differ; if none does, the first that is out of order. */
+  public List<String> columns() {
+    Notes now = notes;
+    return now.columns().isEmpty()
+        ? now.wanted().flatMap(this::misplaced).stream().toList()
+        : now.columns();
   }
 
   /**
-   * Applies a command that has run to the notes. The database's definition is no guide here,
-   * because this shard may have published it.
+   * Why this shard must not run an ALTER first. Its definition would become the database's, and so
+   * take back the changes that the ALTER neither repeats nor undoes.
    */
-  private void settle(Map<String, Optional<DataType>> now, Alter.Command command) {
-    if (command instanceof Alter.RenameColumn rename) {
-      now.getOrDefault(rename.from(), Optional.empty())
-          .ifPresent(type -> now.put(rename.to(), Optional.of(type)));
-      now.remove(rename.from());
-      now.remove(rename.to(), ownType(rename.to()));
-      return;
-    }
-    for (String name : now.keySet().stream().filter(one -> defines(command, one)).toList()) {
-      Optional<DataType> noted = now.get(name);
-      Optional<DataType> own = ownType(name);
-      if (command instanceof Alter.AddColumn add && add.ifNotExists()) {
-        // IF NOT EXISTS gives no type to a column that is there.
-        if (noted.isEmpty() && name.equals(add.column().name())) {
-          now.put(name, add.column().type());
-        } else {
-          now.remove(name, own);
-        }
-      } else if (command instanceof Alter.ModifyColumn modify) {
-        boolean nullable =
-            modify.nullability().orElse(false)
-                || (modify.keepsNullable() && noted.filter(DataType::nullable).isPresent());
-        if (noted.isPresent() && name.equals(modify.column().name())) {
-          now.remove(name);
-          if (own.isEmpty() || (nullable && !own.get().holdsNull())) {
-            now.put(name, modify.column().type().map(type -> nullable ? nullable(type) : type));
-          }
-        }
-      } else {
-        now.remove(name);
-      }
-    }
-  }
-
-  private static DataType nullable(DataType type) {
-    return type.bare().canBecomeNullable() ? new DataType.NullableType(type.bare()) : type;
-  }
-
-  /** The table as this shard publishes it, so that a new shard gets no former type. */
-  public TableEntry withDatabaseTypes(TableEntry own) {
-    Map<String, Optional<DataType>> noted = notes.columns();
-    if (noted.isEmpty() || own.create().view().isPresent()) {
-      return own;
-    }
-    List<Column> columns =
-        own.create().columns().stream()
-            .map(one -> noted.getOrDefault(one.name(), Optional.empty()).map(one::with).orElse(one))
+  public Optional<EngineException> refusalOf(Alter alter) {
+    List<String> left =
+        columns().stream()
+            .filter(name -> alter.commands().stream().noneMatch(one -> repairs(one, name)))
             .toList();
-    return new TableEntry(own.name(), own.uuid(), own.create().with(columns), own.detached());
+    return left.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            EngineException.of(
+                ErrorCode.QUERY_IS_PROHIBITED,
+                "this shard of table %s has skipped an ALTER of the columns %s. Repeat or undo all skipped changes in one ALTER, or send this statement to a shard that has run them",
+                table.name().text(),
+                left));
   }
 
-  public List<String> columns() {
-    return List.copyOf(notes.columns().keySet());
+  private boolean repairs(Alter.Command command, String name) {
+    boolean own = ownType(name).isPresent();
+    Predicate<String> theirs = one -> wanted().flatMap(wanted -> find(wanted, one)).isPresent();
+    if (!defines(command, name)) {
+      return false;
+    } else if (command instanceof Alter.ModifyColumn modify) {
+      return own && (modify.column().type().isPresent() || !notes.columns().contains(name));
+    } else if (command instanceof Alter.RenameColumn) {
+      return defined(command).allMatch(one -> ownType(one).isPresent() != theirs.test(one));
+    }
+    return !(command instanceof Alter.AddColumn && own && theirs.test(name));
   }
 
-  /** Refuses new rows if the table lacks a column of the database, or could cut its values. */
+  /** Refuses new rows if the table could drop, cut or swap values of the database's columns. */
   public void requireRoomForValues() {
     if (unread && !protocol.readOnly()) {
       ReplicaWaits.during(protocol, tenure -> exchange(UnaryOperator.identity()));
     }
-    notes
-        .columns()
-        .forEach(
-            (name, type) -> {
-              if (type.isPresent()
-                  && ownType(name).map(own -> ValueLoss.isPossible(type.get(), own)).orElse(true)) {
-                throw EngineException.of(
-                    ErrorCode.TABLE_IS_READ_ONLY,
-                    "table %s could cut new values, because its shard has skipped the ALTER that gives column %s the type %s. Remove the cause and repeat the ALTER, or undo it, with IF EXISTS or IF NOT EXISTS where needed",
-                    table.name().text(),
-                    name,
-                    type.get().text());
-              }
-            });
+    Notes now = notes;
+    if (now.wanted().isEmpty()) {
+      return;
+    }
+    CreateTable wanted = now.wanted().get();
+    for (String name : now.columns()) {
+      Optional<DataType> type = find(wanted, name).flatMap(Column::type);
+      if (type.isPresent()
+          && ownType(name).map(own -> ValueLoss.isPossible(type.get(), own)).orElse(true)) {
+        throw EngineException.of(
+            ErrorCode.TABLE_IS_READ_ONLY,
+            "table %s could cut new values, because its shard has skipped the ALTER that gives column %s the type %s. Remove the cause and repeat the ALTER, or undo it, with IF EXISTS or IF NOT EXISTS where needed",
+            table.name().text(),
+            name,
+            type.get().text());
+      }
+    }
+    Optional<String> misplaced = misplaced(wanted);
+    if (misplaced.isPresent()) {
+      throw EngineException.of(
+          ErrorCode.TABLE_IS_READ_ONLY,
+          "table %s could swap new values, because column %s has another position on other shards since a skipped ALTER. Give it one position with MODIFY COLUMN and FIRST or AFTER",
+          table.name().text(),
+          misplaced.get());
+    }
   }
 }
