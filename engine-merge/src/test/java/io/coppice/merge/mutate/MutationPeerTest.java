@@ -24,7 +24,9 @@ import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.SerializationFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.nativeformat.NativeWriter;
+import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
+import io.coppice.parts.scan.Scan;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
@@ -34,6 +36,7 @@ import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -264,13 +267,14 @@ class MutationPeerTest {
   @Tag("kept")
   @Test
   void dictionariesAfterADeleteAndValuesUnderNullAreThoseOfTheEngine() throws Exception {
-    compareRandomTables(60058, 60059, 60100);
-    assertThat(orderedOtherwise).as("if this is 0, remove hasVirtualsInOtherOrder").isEqualTo(1);
+    compareRandomTables(60058, 60059, 60100, 280021);
+    assertThat(orderedOtherwise).as("if this is 0, remove hasVirtualsInOtherOrder").isEqualTo(2);
   }
 
   /**
    * 26.7 appends new virtual columns to a Compact part in the order of a hash table of all names.
-   * The parts must differ only in the files that follow that order.
+   * The parts must differ only in the files that follow that order. Their sizes can differ too,
+   * where columns are compressed together.
    */
   private static boolean hasVirtualsInOtherOrder(Path theirs, Path ours) throws IOException {
     List<String> expected = Files.readAllLines(theirs.resolve("columns.txt"));
@@ -280,7 +284,6 @@ class MutationPeerTest {
         && Set.copyOf(expected).equals(Set.copyOf(found))
         && expected.stream().filter(real).toList().equals(found.stream().filter(real).toList())
         && Files.exists(theirs.resolve("data.bin"))
-        && Files.size(theirs.resolve("data.bin")) == Files.size(ours.resolve("data.bin"))
         && PartFiles.differences(theirs, ours).stream()
             .allMatch(
                 line ->
@@ -448,7 +451,10 @@ class MutationPeerTest {
                     ours.resolve(name.text())))) {
           damaged = true;
         } else if (Files.exists(theirs.resolve(name.text()))
-            && hasVirtualsInOtherOrder(theirs.resolve(name.text()), ours.resolve(name.text()))) {
+            && hasVirtualsInOtherOrder(theirs.resolve(name.text()), ours.resolve(name.text()))
+            && Arrays.equals(
+                values(theirs, name.text(), table, allocator),
+                values(ours, name.text(), table, allocator))) {
           reordered = true;
         } else if (Files.exists(theirs.resolve(name.text()))) {
           for (String line :
@@ -511,6 +517,21 @@ class MutationPeerTest {
         name,
         new LoadedPart.Hints(OptionalLong.of(table.settings().indexGranularity())),
         allocator);
+  }
+
+  /** All stored columns of a part, in the order of their names. */
+  private static byte[] values(
+      Path directory, String name, TableDefinition table, BufferAllocator allocator)
+      throws IOException {
+    LoadedPart part = load(new LocalDisk(directory), name, table, allocator);
+    List<String> columns = part.columns().keySet().stream().sorted().toList();
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try (BatchStream rows = Scan.of(part).columns(columns).open(allocator)) {
+      while (rows.next()) {
+        out.write(toNative(rows.batch(), allocator));
+      }
+    }
+    return out.toByteArray();
   }
 
   /** What a part looks like, for the message of a failure. */
