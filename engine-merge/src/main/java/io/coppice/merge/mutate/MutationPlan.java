@@ -111,7 +111,7 @@ record MutationPlan(
     later.stream().filter(MutationPlan::serves).forEach(second::add);
     Optional<Expression> matched = second.plan().touched();
     if (matched.isPresent()) {
-      first.refreshAliases(matched.get());
+      first.refresh(matched.get());
       first.steps.add(
           new RowStep.Delete(
               first.compiler.compile(
@@ -178,9 +178,11 @@ record MutationPlan(
 
     void add(Command command) {
       if (command instanceof Alter.Delete delete) {
-        refreshAliases(delete.where());
-        steps.add(new RowStep.Delete(condition(delete.where(), ErrorCode.BAD_ARGUMENTS)));
+        // The new part stores all columns, with the values that they have now.
+        table.storedColumns().forEach(column -> refresh(Expression.Identifier.of(column.name())));
         deletes = true;
+        refresh(delete.where());
+        steps.add(new RowStep.Delete(condition(delete.where(), ErrorCode.BAD_ARGUMENTS)));
       } else if (command instanceof Alter.Update update) {
         update(update);
       } else if (command instanceof Alter.ApplyDeletedMask
@@ -269,18 +271,36 @@ record MutationPlan(
       return new FunctionCall("and", List.of(), operands, false);
     }
 
-    /** ALIAS columns that an expression uses are computed again from what steps have changed. */
-    private void refreshAliases(Expression expression) {
+    private boolean isComputedOnRead(ColumnDefinition column) {
+      return column.expression().isPresent()
+          && !deletes
+          && !held.test(column.name())
+          && !written.containsKey(column.name());
+    }
+
+    /** Whether the part does not store a column, and a step has changed what its default reads. */
+    private boolean hasStaleDefault(ColumnDefinition column) {
+      return isComputedOnRead(column)
+          && column.defaultKind() != DefaultKind.EPHEMERAL
+          && !Collections.disjoint(
+              dependencies.closure(Set.of(column.name()), this::isComputedOnRead), written.keySet())
+          && dependencies.obstacleToRecomputing(column).isEmpty();
+    }
+
+    /** Computes the aliases and unstored columns of an expression from what steps have changed. */
+    private void refresh(Expression expression) {
       if (written.isEmpty() && !staleAliases) {
         return;
       }
       for (String name : dependencies.named(expression)) {
-        Optional<ColumnDefinition> alias =
-            table.column(name).filter(c -> c.defaultKind() == DefaultKind.ALIAS);
-        if (alias.isPresent()) {
-          refreshAliases(alias.get().expression().orElseThrow());
+        Optional<ColumnDefinition> stale =
+            table
+                .column(name)
+                .filter(c -> c.defaultKind() == DefaultKind.ALIAS || hasStaleDefault(c));
+        if (stale.isPresent()) {
+          refresh(stale.get().expression().orElseThrow());
           steps.add(
-              new RowStep.Assign(Optional.empty(), List.of(value(alias.get(), Optional.empty()))));
+              new RowStep.Assign(Optional.empty(), List.of(value(stale.get(), Optional.empty()))));
         }
       }
     }
@@ -297,8 +317,11 @@ record MutationPlan(
     }
 
     private void update(Alter.Update update) {
-      refreshAliases(update.where());
-      update.assignments().forEach(a -> refreshAliases(a.expression()));
+      refresh(update.where());
+      for (CreateTable.Assignment assignment : update.assignments()) {
+        refresh(assignment.expression());
+        refresh(Expression.Identifier.of(assignment.column())); // for the other rows
+      }
       TypedExpression where = condition(update.where(), ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT);
       Expression chosen = update.where();
       if (varies(chosen)) { // all columns must change in the same rows
@@ -383,7 +406,7 @@ record MutationPlan(
     }
 
     private void compute(ColumnDefinition column) {
-      refreshAliases(column.expression().orElseThrow());
+      refresh(column.expression().orElseThrow());
       steps.add(new RowStep.Assign(Optional.empty(), List.of(value(column, Optional.empty()))));
       written.put(column.name(), column);
     }
