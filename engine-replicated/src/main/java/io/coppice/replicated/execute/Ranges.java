@@ -121,6 +121,7 @@ final class Ranges {
         tenure.log().enqueue(missing.stream().map(tenure.log()::wish).toList(), List.of());
         replica.log(Level.WARNING, "%s continues without %s, which no replica has", entry, missing);
       }
+      fetches.requireWanted(entry); // a later replacement may have made it leave parts out
       List<PartName> widest =
           VirtualParts.of(received.stream().map(Downloads.Received::part).toList()).names();
       for (PartName part : widest) {

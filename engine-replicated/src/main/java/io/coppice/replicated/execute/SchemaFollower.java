@@ -219,12 +219,21 @@ public final class SchemaFollower {
     }
   }
 
-  /** Carries out CLEAR_COLUMN and CLEAR_INDEX. */
+  /**
+   * Carries out CLEAR_COLUMN and CLEAR_INDEX. A fetch may have brought the result of a later merge
+   * or mutation, which stays as it is.
+   */
   void clear(PartName range, Alter.Element element, String name) throws IOException {
+    List<PartName> later =
+        tenure.queue().openIn(range.partition()).stream()
+            .filter(entry -> !entry.sources().isEmpty())
+            .map(entry -> entry.produces().get(0))
+            .toList();
     for (Part part : replica.parts().active()) {
       boolean has = element == Alter.Element.INDEX || part.loaded().orElseThrow().holds(name);
       if (has
           && VirtualParts.holds(range, part.name())
+          && !later.contains(part.name())
           && !rewrite(
               part.name(),
               List.of(new Alter.ClearElement(element, name, true, Optional.empty())))) {

@@ -208,9 +208,10 @@ public final class ReplicationQueue {
                 .noneMatch(
                     other ->
                         other != entry
-                            && other.drops().or(other::clears).isPresent()
+                            && (other.drops().isPresent()
+                                || (other.executing && other.clears().isPresent()))
                             && meet(other.touches(), wanted)
-                            && !mayWaitFor(other, entry))
+                            && !takesOver(entry, other))
             && !brought;
     if (free) {
       entry.claimed.add(cover);
@@ -221,14 +222,50 @@ public final class ReplicationQueue {
   }
 
   /**
-   * Whether a drop may be waiting for a replacement, which then must not wait for it. A part that
-   * reaches beyond the drop was merged after it, and has none of its rows.
+   * Whether a replacement carries out a drop, which may be waiting for it. A part that reaches
+   * beyond the drop was merged after it, and has none of its rows. As the drop would, it waits for
+   * ALTERs and for entries that work on the same blocks.
    */
-  private synchronized boolean mayWaitFor(QueueEntry later, QueueEntry entry) {
+  private synchronized boolean takesOver(QueueEntry entry, QueueEntry drop) {
     return entry.action() instanceof Action.ReplaceRange
-        && later.action() instanceof Action.DropRange drop
+        && drop.action() instanceof Action.DropRange
+        && openCount(Action.AlterMetadata.class) == 0
+        && running.stream()
+            .noneMatch(other -> other != entry && meet(other.claimed, drop.touches()))
+        && barriers.firstBeside(drop, first -> before(first, drop)).isPresent();
+  }
+
+  /** Whether a replacement drops all that an earlier one brings or drops. */
+  private static boolean supersedes(QueueEntry later, QueueEntry entry) {
+    return entry.action() instanceof Action.ReplaceRange
+        && later.action() instanceof Action.ReplaceRange replace
+        && replace.drops()
         && entry.precedes(later)
-        && barriers.beside(drop.range()).anyMatch(first -> before(first, later));
+        && entry.touches().stream().allMatch(name -> VirtualParts.holds(replace.dropRange(), name));
+  }
+
+  /**
+   * The later replacement with which an entry is done, so that the old rows are read until then.
+   * There is none behind a drop of the partition, which waits for the entry.
+   */
+  private synchronized Optional<QueueEntry> successor(QueueEntry entry) {
+    return entry.action() instanceof Action.ReplaceRange replace && replace.drops()
+        ? barriers
+            .beside(replace.dropRange())
+            .takeWhile(
+                other -> !(other.action() instanceof Action.DropRange drop) || drop.onePart())
+            .filter(other -> supersedes(other, entry))
+            .findFirst()
+        : Optional.empty();
+  }
+
+  /** Such an entry stays open although its part is here, so that the CLEAR leaves that part out. */
+  @GuardedBy("this")
+  private boolean followsClear(QueueEntry entry) {
+    return !entry.sources().isEmpty()
+        && barriers
+            .firstBeside(entry, other -> other.clears().isPresent() && before(other, entry))
+            .isPresent();
   }
 
   private static boolean meet(List<PartName> some, List<PartName> others) {
@@ -268,6 +305,7 @@ public final class ReplicationQueue {
         if (entry.ofOnePart()
             && !stopped.contains(Activity.REPLICATION_QUEUES)
             && parts.covering(entry.produces().get(0)).isPresent()
+            && !followsClear(entry)
             && !runsAnyway.test(entry)) {
           needless.add(entry);
           continue;
@@ -364,9 +402,19 @@ public final class ReplicationQueue {
         return Optional.of("an entry for the same blocks is running: " + other.node());
       }
     }
-    Optional<QueueEntry> earlier =
-        (entry.clears().isPresent() ? byPartition : barriers)
-            .firstBeside(entry, other -> other != entry && before(other, entry));
+    Optional<QueueEntry> earlier = successor(entry);
+    if (earlier.isEmpty()) {
+      // A replacement with a successor brings no part that would have to be dropped.
+      boolean dropsPart = entry.action() instanceof Action.DropRange drop && drop.onePart();
+      earlier =
+          (entry.clears().isPresent() ? byPartition : barriers)
+              .firstBeside(
+                  entry,
+                  other ->
+                      other != entry
+                          && before(other, entry)
+                          && !(dropsPart && successor(other).isPresent()));
+    }
     if (earlier.isPresent()) {
       return earlier.map(other -> "waits for " + other.action().type() + " " + other.node());
     }
@@ -403,7 +451,7 @@ public final class ReplicationQueue {
     if (first.clears().isPresent() && second.drops().isPresent()) {
       return false; // it may be waiting for what the drop takes away
     }
-    return older && meet(first.touches(), second.touches());
+    return older && meet(first.touches(), second.touches()) && !supersedes(second, first);
   }
 
   @GuardedBy("this")
@@ -455,7 +503,8 @@ public final class ReplicationQueue {
                   .filter(
                       other ->
                           other.ofOnePart()
-                              && VirtualParts.holds(entry.drops().get(), other.produces().get(0)))
+                              ? VirtualParts.holds(entry.drops().get(), other.produces().get(0))
+                              : supersedes(entry, other))
                   .toList();
       for (QueueEntry other : dropped) {
         close(other);

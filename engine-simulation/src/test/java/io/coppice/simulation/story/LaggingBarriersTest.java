@@ -1,0 +1,71 @@
+package io.coppice.simulation.story;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A replica finds several statements about one partition in its queue. */
+@Tag("simulation")
+class LaggingBarriersTest extends TwoReplicas {
+  private static final String NO_MERGES = "max_replicated_merges_in_queue = 0";
+  private static final String REPLACE = "ALTER TABLE t REPLACE PARTITION 0 FROM s";
+
+  private void createWithSource(String setting) {
+    create(setting, "old_parts_lifetime = 1");
+    a.sql(table("s", setting));
+    a.sql("INSERT INTO s VALUES (0, 2, 2)");
+    insert(a, 1);
+    world.settle();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "INSERT INTO t VALUES (0, 2, 2); OPTIMIZE TABLE t FINAL; %s",
+        "INSERT INTO t VALUES (0, 2, 2); %s; OPTIMIZE TABLE t FINAL",
+        REPLACE + "; %s; INSERT INTO t VALUES (0, 3, 3); OPTIMIZE TABLE t FINAL",
+        REPLACE + "; %s; ALTER TABLE t UPDATE v = 7 WHERE 1"
+      })
+  void partsComeMergedOrMutatedAroundAClearInPlace(String statements) {
+    createWithSource("index_granularity_bytes = 0");
+    b.stop();
+    List.of(statements.formatted("ALTER TABLE t CLEAR COLUMN v IN PARTITION 0").split("; "))
+        .forEach(a::sql);
+    seconds(200);
+    b.start();
+    world.check();
+    assertThat(b.sql("SELECT * FROM t ORDER BY x")).isEqualTo(a.sql("SELECT * FROM t ORDER BY x"));
+  }
+
+  @Test
+  void theOldRowsAreReadUntilTheLastReplacementHasItsParts() {
+    createWithSource(NO_MERGES);
+    a.sql("INSERT INTO s VALUES (0, 3, 3)");
+    b.sql("SYSTEM STOP FETCHES");
+    a.sql(REPLACE);
+    a.sql(REPLACE);
+    a.sql("ALTER TABLE t DROP PART '%s'".formatted(a.parts("t").get(0)));
+    a.sql(REPLACE);
+    seconds(100);
+    assertThat(rows(b)).containsExactly(1);
+    b.crash();
+    b.start();
+    endsWith(2, 3);
+  }
+
+  @Test
+  void aDetachBetweenTwoReplacementsKeepsNoReplacedRows() {
+    createWithSource(NO_MERGES);
+    b.stop();
+    a.sql(REPLACE);
+    a.sql("ALTER TABLE t DETACH PARTITION 0");
+    a.sql(REPLACE);
+    b.start();
+    endsWith(2);
+    assertThat(detached(b)).isEmpty();
+  }
+}
