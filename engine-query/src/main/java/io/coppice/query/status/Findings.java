@@ -242,13 +242,14 @@ final class Findings {
   void ofStorage(Storage table, Optional<ViewRefresh> refresh) {
     String name = table.name().text();
     if (table instanceof ReplicatedStorage replica) {
-      for (String column : replica.skippedAlters().columns()) {
+      String differences = String.join(", ", replica.skippedAlters().differences());
+      if (!differences.isEmpty()) {
         add(
             FindingKind.MISSED_STATEMENTS,
             Fact.error(
-                "Table %s differs from other shards in column %s, because a shard has refused an ALTER."
-                    .formatted(name, column),
-                "That shard has logged why. Remove the cause and repeat the ALTER, with IF EXISTS where needed, or give the column one type and position with MODIFY COLUMN."));
+                "Table %s differs from other shards in %s, because a shard has refused an ALTER."
+                    .formatted(name, differences),
+                "That shard has logged why. Remove the cause and repeat the ALTER, with IF EXISTS where needed, or give a column one type and position with MODIFY COLUMN."));
       }
     }
     refresh

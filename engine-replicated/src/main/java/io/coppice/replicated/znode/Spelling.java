@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The ways in which the expressions of a table's definition are printed. */
-enum Spelling {
+public enum Spelling {
   /** As a server writes them: functions by their own names. */
   WRITTEN,
   /** The same, but functions that have been renamed go by the names that 18.16.1 knows. */
@@ -47,12 +47,12 @@ enum Spelling {
     return expression;
   }
 
-  String text(Expression expression) {
+  public String text(Expression expression) {
     return of(expression).text();
   }
 
   /** The elements of a key; those beyond the list of directions ascend. */
-  String key(List<Expression> elements, List<Boolean> descending) {
+  public String key(List<Expression> elements, List<Boolean> descending) {
     StringJoiner out = new StringJoiner(", ");
     for (int i = 0; i < elements.size(); i++) {
       out.add(text(elements.get(i)) + (i < descending.size() && descending.get(i) ? " DESC" : ""));
@@ -60,7 +60,7 @@ enum Spelling {
     return out.toString();
   }
 
-  String ttl(CreateTable table) {
+  public String ttl(CreateTable table) {
     return list(
         table.ttl(),
         rule -> new CreateTable.TtlElement(of(rule.expression()), action(rule.action())).text());

@@ -139,6 +139,11 @@ public record TableSchema(String metadata, String columns) {
     return all.stream().filter(one -> !others.contains(one)).collect(Collectors.joining(", "));
   }
 
+  /** A text that is equal for columns that mean the same. Comments do not count. */
+  public static String meaning(Column column) {
+    return ColumnsText.meaning(column);
+  }
+
   private static List<String> meanings(List<Column> list, boolean inOrder) {
     return (inOrder ? list : ColumnsText.byKind(list)).stream().map(ColumnsText::meaning).toList();
   }

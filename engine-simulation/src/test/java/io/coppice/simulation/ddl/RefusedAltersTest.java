@@ -208,7 +208,10 @@ class RefusedAltersTest {
     db.cluster.submit(db.c, "ALTER TABLE r.u MODIFY COLUMN v Int32");
     db.world.run(Duration.ofMinutes(5));
     db.sql(db.a, "INSERT INTO u VALUES (2, 2)");
-    assertThat(db.sql(db.a, PROBLEMS)).singleElement().asString().contains("r.u", "column v");
+    assertThat(db.sql(db.a, PROBLEMS))
+        .singleElement()
+        .asString()
+        .contains("r.u", "in column v, because");
     db.cluster.submit(db.c, "ALTER TABLE r.u MODIFY COLUMN v Float64");
     db.world.run(Duration.ofMinutes(5));
     db.refused(db.a, ErrorCode.QUERY_IS_PROHIBITED, "ALTER TABLE u RENAME COLUMN v TO w");
@@ -389,15 +392,78 @@ class RefusedAltersTest {
   void onlyTheSkippedColumnOfARichTableIsReported() {
     db.sql(
         db.a,
-        "CREATE TABLE u (k INT CODEC(Delta, ZSTD), v Int64, d DateTime DEFAULT now() COMMENT 'é\\n', e Enum('a', 'b') TTL d + INTERVAL 1 DAY, n Nested(x Int8), m MATERIALIZED -k + 1.0, j JSON(a Int8), z Decimal32(2) NULL DEFAULT CAST(1 AS Int8), f EPHEMERAL [1], s Int8 STATISTICS(minmax)) ENGINE = ReplicatedMergeTree ORDER BY k",
+        "CREATE TABLE u (k INT CODEC(Delta, ZSTD), v Int64, d DateTime DEFAULT now() COMMENT 'é\\n', e Enum('a', 'b') TTL d + INTERVAL 1 DAY, n Nested(x Int8), m MATERIALIZED -k + 1.0, j JSON(a Int8), z Decimal32(2) NULL DEFAULT CAST(1 AS Int8), f EPHEMERAL [1], s Int8 STATISTICS(minmax), CONSTRAINT p CHECK ABS(k) BETWEEN -1 AND 9) ENGINE = ReplicatedMergeTree ORDER BY (k) TTL d + INTERVAL 1 YEAR DELETE WHERE ABS(k) IN (1, 2)",
         "INSERT INTO u (v) VALUES (" + LARGE + ")");
     alter(db, "MODIFY COLUMN v Float64");
     db.cluster.restart(db.b);
     assertCutsNothing(db.b, "v");
-    assertThat(db.sql(db.b, PROBLEMS)).singleElement().asString().contains("column v");
+    assertThat(db.sql(db.b, PROBLEMS)).singleElement().asString().contains("in column v, because");
     db.sql(db.b, "ALTER TABLE u CLEAR COLUMN v", "ALTER TABLE u MODIFY COLUMN v Float64");
     db.assertSame("after the repair");
     db.machines.forEach(machine -> assertThat(db.sql(machine, PROBLEMS)).isEmpty());
+  }
+
+  private void refuseWithRules(String commands) {
+    db.sql(
+        db.a,
+        "CREATE TABLE u (k Int32, v Int64, d Date DEFAULT '2140-01-01', m Date MATERIALIZED d, e Int8 TTL d) ENGINE = ReplicatedMergeTree ORDER BY k TTL d",
+        "INSERT INTO u (v) VALUES (" + LARGE + ")");
+    alter(db, "MODIFY COLUMN v Int32, " + commands);
+  }
+
+  private void assertRepaired() {
+    db.assertSame("after the repair");
+    db.machines.forEach(
+        machine -> assertThat(db.sql(machine, "INSERT INTO u (k) VALUES (4)", PROBLEMS)).isEmpty());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "MODIFY COLUMN d DEFAULT '2141-01-01', column d",
+    "MODIFY COLUMN m REMOVE MATERIALIZED, column m",
+    "MODIFY COLUMN e REMOVE TTL, column e",
+    "ADD CONSTRAINT p CHECK k >= 0, constraint p",
+    "REMOVE TTL, the TTL"
+  })
+  void aSkippedRuleKeepsRowsOutUntilItIsRepeated(String command, String difference) {
+    refuseWithRules(command);
+    db.refused(db.a, ErrorCode.QUERY_IS_PROHIBITED, "ALTER TABLE u MODIFY COLUMN v Int64");
+    alter(db, "MODIFY COLUMN v Int64");
+    assertThat(db.sql(db.b, PROBLEMS))
+        .singleElement()
+        .asString()
+        .contains("in " + difference + ", because");
+    db.refused(db.b, ErrorCode.TABLE_IS_READ_ONLY, "INSERT INTO u (k) VALUES (3)");
+    db.cluster.submit(db.a, "ALTER TABLE r.u " + command);
+    assertRepaired();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRepeatedAlterRepairsWhatItChangesIndirectly(boolean fromRefusingShard) {
+    String commands = "RENAME COLUMN IF EXISTS d TO x, COMMENT COLUMN k 'key'";
+    refuseWithRules(commands);
+    db.sql(fromRefusingShard ? db.a : db.c, "ALTER TABLE u MODIFY COLUMN v Int64, " + commands);
+    assertRepaired();
+  }
+
+  @Test
+  void aSkippedCommentHoldsNothingUp() {
+    refuse(db, "MODIFY COLUMN v Int32, COMMENT COLUMN w 'new'");
+    assertThat(db.sql(db.a, "ALTER TABLE u MODIFY COLUMN v Int64", PROBLEMS)).isEmpty();
+  }
+
+  @Test
+  void aSkippedSortingKeyKeepsRowsOut() {
+    refuse(db, "MODIFY COLUMN v Int32, ADD COLUMN x Int8, MODIFY ORDER BY (k, x)");
+    alter(db, "MODIFY COLUMN v Int64, ADD COLUMN IF NOT EXISTS x Int8");
+    assertThatThrownBy(() -> db.sql(db.a, "INSERT INTO u (k) VALUES (3)"))
+        .hasMessageContaining("the sorting key");
+    db.sql(
+        db.a,
+        "ALTER TABLE u MODIFY ORDER BY k",
+        "ALTER TABLE u ADD COLUMN y Int8, MODIFY ORDER BY (k, y)");
+    assertRepaired();
   }
 
   @Test
@@ -439,7 +505,10 @@ class RefusedAltersTest {
   void aColumnThatHasKeptItsDroppedValuesStaysReported() {
     refuse(db, "MODIFY COLUMN v Int32, DROP COLUMN w");
     alter(db, "MODIFY COLUMN v Int64, ADD COLUMN IF NOT EXISTS w Int64");
-    assertThat(db.sql(db.a, PROBLEMS)).singleElement().asString().contains("column w");
+    db.cluster.restart(db.a);
+    db.cluster.restart(db.b);
+    alter(db, "ADD COLUMN x Int8");
+    assertThat(db.sql(db.a, PROBLEMS)).singleElement().asString().contains("in column w, because");
   }
 
   @ParameterizedTest

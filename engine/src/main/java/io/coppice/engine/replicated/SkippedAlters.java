@@ -1,5 +1,6 @@
 package io.coppice.engine.replicated;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -9,6 +10,7 @@ import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.SessionLostException;
 import io.coppice.coordination.Znode;
+import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.table.TableState;
 import io.coppice.expression.convert.ValueLoss;
 import io.coppice.language.parse.Parser;
@@ -21,9 +23,14 @@ import io.coppice.parts.name.FileNames;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.table.ReplicatedTable;
+import io.coppice.replicated.znode.Spelling;
+import io.coppice.replicated.znode.TableSchema;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -41,7 +48,7 @@ import java.util.stream.Stream;
  * <pre>
  *   format version: 1
  *   the database's definition, while the table differs from it
- *   a line for each column that differs
+ *   a line for each column that differs; it ends with a tab if the database has dropped its values
  *   the number and the creation of the entry that changed the text
  * </pre>
  *
@@ -54,6 +61,10 @@ public final class SkippedAlters {
   private static final String ZNODE = "temp/coppice_v1_skipped_alters";
   private static final Pattern ENTRY = Pattern.compile("([0-9]{1,18}) ([0-9]{1,18})$");
   private static final int LIMIT_BYTES = 16 << 20;
+  private static final String COLUMN = "column ";
+  private static final String CONSTRAINT = "constraint ";
+  private static final String TTL = "the TTL";
+  private static final String ORDER_BY = "the sorting key";
 
   private final TableState table;
   private final ReplicatedTable protocol;
@@ -63,12 +74,17 @@ public final class SkippedAlters {
   private volatile boolean unread = true;
 
   /**
-   * @param wanted the database's definition; empty if the table has its columns
+   * @param wanted the database's definition; empty if the table has its columns and clauses
+   * @param dropped the columns that keep values which the database has dropped
    * @param millis grows with each change
    */
   private record Notes(
-      Optional<CreateTable> wanted, List<String> columns, long entry, long millis) {
-    static final Notes NONE = new Notes(Optional.empty(), List.of(), 0, 0);
+      Optional<CreateTable> wanted,
+      List<String> columns,
+      List<String> dropped,
+      long entry,
+      long millis) {
+    static final Notes NONE = new Notes(Optional.empty(), List.of(), List.of(), 0, 0);
   }
 
   SkippedAlters(TableState table, ReplicatedTable protocol) throws IOException {
@@ -94,15 +110,22 @@ public final class SkippedAlters {
     }
     return new Notes(
         lines.stream().skip(1).findFirst().map(FileNames::unescape).map(Parser::createTable),
-        lines.stream().skip(2).map(FileNames::unescape).toList(),
+        lines.stream().skip(2).map(String::strip).map(FileNames::unescape).toList(),
+        lines.stream()
+            .filter(line -> line.endsWith("\t"))
+            .map(String::strip)
+            .map(FileNames::unescape)
+            .toList(),
         Long.parseLong(last.group(1)),
         Long.parseLong(last.group(2)));
   }
 
   private static String text(Notes notes) {
     StringBuilder text = new StringBuilder(HEAD).append('\n');
-    Stream.concat(notes.wanted().map(CreateTable::text).stream(), notes.columns().stream())
-        .forEach(line -> text.append(FileNames.escape(line)).append('\n'));
+    notes.wanted().ifPresent(wanted -> text.append(FileNames.escape(wanted.text())).append('\n'));
+    for (String name : notes.columns()) {
+      text.append(FileNames.escape(name)).append(notes.dropped().contains(name) ? "\t\n" : "\n");
+    }
     return text.append(notes.entry()).append(' ').append(notes.millis()).toString();
   }
 
@@ -177,14 +200,17 @@ public final class SkippedAlters {
               Stream.concat(names(wanted), names(table.create()))
                   .distinct()
                   .filter(
-                      name ->
-                          !find(wanted, name).equals(find(table.create(), name))
-                              || staysNoted(last, alter, name))
+                      name -> !same(wanted, table.create(), name) || staysNoted(last, alter, name))
                   .toList();
           return new Notes(
               Optional.of(wanted)
-                  .filter(any -> !columns.isEmpty() || misplaced(wanted).isPresent()),
+                  .filter(
+                      any ->
+                          !columns.isEmpty()
+                              || misplaced(wanted).isPresent()
+                              || !otherClauses(wanted, table.create()).isEmpty()),
               columns,
+              columns.stream().filter(name -> staysNoted(last, alter, name)).toList(),
               published.isPresent() ? entry : entry - 1, // another shard may yet decide the entry
               Math.max(millis, last.millis() + 1));
         });
@@ -193,7 +219,7 @@ public final class SkippedAlters {
   /** A column that the database has dropped and added again still has its former values here. */
   private static boolean staysNoted(Notes last, Alter alter, String name) {
     boolean dropped = last.wanted().flatMap(wanted -> find(wanted, name)).isEmpty();
-    return last.columns().contains(name)
+    return (dropped ? last.columns() : last.dropped()).contains(name)
         && alter.commands().stream()
             .filter(command -> defines(command, name))
             .allMatch(command -> dropped && command instanceof Alter.AddColumn);
@@ -222,6 +248,13 @@ public final class SkippedAlters {
     return create.columns().stream().filter(column -> column.name().equals(name)).findFirst();
   }
 
+  /** Whether two definitions agree on a column, apart from its spelling and comment. */
+  private static boolean same(CreateTable one, CreateTable other, String name) {
+    return find(one, name)
+        .map(TableSchema::meaning)
+        .equals(find(other, name).map(TableSchema::meaning));
+  }
+
   private Optional<DataType> ownType(String name) {
     return find(table.create(), name).flatMap(Column::type);
   }
@@ -246,8 +279,57 @@ public final class SkippedAlters {
     return notes.wanted();
   }
 
+  /** The texts of the clauses that decide which rows a table keeps, by their names. */
+  private static Map<String, String> clauses(CreateTable create) {
+    Map<String, String> all = new HashMap<>();
+    all.put(TTL, Spelling.COMPARED.ttl(create));
+    create
+        .orderBy()
+        .ifPresent(
+            key -> all.put(ORDER_BY, Spelling.COMPARED.key(key.elements(), key.descending())));
+    create
+        .constraints()
+        .forEach(
+            one ->
+                all.put(
+                    CONSTRAINT + one.name(),
+                    (one.assume() ? "ASSUME " : "CHECK ")
+                        + Spelling.COMPARED.text(one.expression())));
+    return all;
+  }
+
+  /** The names of the clauses that differ. */
+  private static List<String> otherClauses(CreateTable wanted, CreateTable create) {
+    Map<String, String> theirs = clauses(wanted);
+    Map<String, String> own = clauses(create);
+    return Stream.concat(theirs.keySet().stream(), own.keySet().stream())
+        .filter(name -> !Objects.equals(theirs.get(name), own.get(name)))
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  private static boolean setsClause(Alter.Command command, String name) {
+    if (command instanceof Alter.AddConstraint add) {
+      return name.equals(CONSTRAINT + add.constraint().name());
+    } else if (command instanceof Alter.DropElement drop) {
+      return drop.element() == Alter.Element.CONSTRAINT && name.equals(CONSTRAINT + drop.name());
+    }
+    return (command instanceof Alter.ModifyOrderBy && name.equals(ORDER_BY))
+        || ((command instanceof Alter.ModifyTtl || command instanceof Alter.RemoveTtl)
+            && name.equals(TTL));
+  }
+
+  /** What differs, such as {@code column v} or {@code the TTL}. */
+  public List<String> differences() {
+    return Stream.concat(
+            columns().stream().map(COLUMN::concat),
+            wanted().stream().flatMap(wanted -> otherClauses(wanted, table.create()).stream()))
+        .toList();
+  }
+
   /** The columns that differ; if none does, the first that is out of order. */
-  public List<String> columns() {
+  private List<String> columns() {
     Notes now = notes;
     return now.columns().isEmpty()
         ? now.wanted().flatMap(this::misplaced).stream().toList()
@@ -259,18 +341,39 @@ public final class SkippedAlters {
    * take back the changes that the ALTER neither repeats nor undoes.
    */
   public Optional<EngineException> refusalOf(Alter alter) {
-    List<String> left =
+    CreateTable wanted = wanted().orElseGet(table::create);
+    CreateTable after = after(alter);
+    Predicate<String> repeated =
+        name -> same(after, wanted, name) && !same(after, table.create(), name);
+    Stream<String> columns =
         columns().stream()
-            .filter(name -> alter.commands().stream().noneMatch(one -> repairs(one, name)))
-            .toList();
+            .filter(repeated.negate())
+            .filter(name -> alter.commands().stream().noneMatch(one -> repairs(one, name)));
+    Stream<String> clauses =
+        otherClauses(wanted, table.create()).stream()
+            .filter(otherClauses(wanted, after)::contains)
+            .filter(name -> alter.commands().stream().noneMatch(one -> setsClause(one, name)));
+    List<String> left = Stream.concat(columns.map(COLUMN::concat), clauses).toList();
     return left.isEmpty()
         ? Optional.empty()
         : Optional.of(
             EngineException.of(
                 ErrorCode.QUERY_IS_PROHIBITED,
-                "this shard of table %s has skipped an ALTER of the columns %s. Repeat or undo all skipped changes in one ALTER, or send this statement to a shard that has run them",
+                "this shard of table %s has skipped an ALTER of %s. Repeat or undo all skipped changes in one ALTER, or send this statement to a shard that has run them",
                 table.name().text(),
-                left));
+                String.join(", ", left)));
+  }
+
+  /** The table's definition after an ALTER; the present one if the ALTER does not apply. */
+  private CreateTable after(Alter alter) {
+    try {
+      return Alteration.of(table.create(), alter.commands(), table.profile(), alter.settings())
+          .create();
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      replica().log(Level.DEBUG, "an ALTER is judged only by the names in it: %s", e.getMessage());
+      return table.create();
+    }
   }
 
   private boolean repairs(Alter.Command command, String name) {
@@ -286,7 +389,9 @@ public final class SkippedAlters {
     return !(command instanceof Alter.AddColumn && own && theirs.test(name));
   }
 
-  /** Refuses new rows if the table could drop, cut or swap values of the database's columns. */
+  /**
+   * Refuses new rows if the table could store them otherwise than the database's definition says.
+   */
   public void requireRoomForValues() {
     if (unread && !protocol.readOnly()) {
       ReplicaWaits.during(protocol, tenure -> exchange(UnaryOperator.identity()));
@@ -316,5 +421,42 @@ public final class SkippedAlters {
           table.name().text(),
           misplaced.get());
     }
+    List<String> rules =
+        Stream.concat(
+                now.columns().stream()
+                    .filter(name -> hasOtherRules(wanted, name))
+                    .map(COLUMN::concat),
+                otherClauses(wanted, table.create()).stream())
+            .toList();
+    if (!rules.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.TABLE_IS_READ_ONLY,
+          "table %s could store other rows than other shards, because its shard has skipped an ALTER of %s. Remove the cause and repeat the ALTER, or undo it, with IF EXISTS or IF NOT EXISTS where needed",
+          table.name().text(),
+          String.join(", ", rules));
+    }
+  }
+
+  /** Whether a column has another default or TTL in the database. */
+  private boolean hasOtherRules(CreateTable wanted, String name) {
+    Optional<DataType> type = ownType(name);
+    return type.isPresent()
+        && Stream.of(wanted, table.create())
+                .flatMap(create -> find(create, name).stream())
+                .map(
+                    one ->
+                        new Column(
+                            name,
+                            type,
+                            one.defaults(),
+                            Optional.empty(),
+                            List.of(),
+                            List.of(),
+                            one.ttl(),
+                            Map.of()))
+                .map(TableSchema::meaning)
+                .distinct()
+                .count()
+            > 1;
   }
 }
