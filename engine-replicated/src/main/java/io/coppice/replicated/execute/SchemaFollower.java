@@ -149,7 +149,7 @@ public final class SchemaFollower {
     if (!same || version > history.version()) {
       tenure.log().pull(); // for the mutations of these ALTERs
       local.adopt(
-          create -> same ? create : schema.appliedTo(create),
+          create -> schema.commenting(same ? create : schema.appliedTo(create)),
           history.continued(version, tenure.log().mutations()));
     }
     inPlace = altered && tenure.peers().stream().anyMatch(Peer::classic);

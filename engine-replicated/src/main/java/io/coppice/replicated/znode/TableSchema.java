@@ -198,6 +198,23 @@ public record TableSchema(String metadata, String columns) {
     return appliedTo(new MetadataText(metadata).skeleton());
   }
 
+  /** A table of these columns with their comments, unless this text is of a form that has none. */
+  public CreateTable commenting(CreateTable local) {
+    if (!modern()) {
+      return local;
+    }
+    Map<String, Column> stored = new HashMap<>();
+    ColumnsText.read(columns).forEach(column -> stored.put(column.name(), column));
+    return local.with(
+        local.columns().stream()
+            .map(
+                own -> {
+                  Column theirs = stored.getOrDefault(own.name(), own);
+                  return theirs.comment().equals(own.comment()) ? own : theirs;
+                })
+            .toList());
+  }
+
   /** A column that has not changed keeps its spelling, and its comment if the text has none. */
   private List<Column> columnsFor(CreateTable local) {
     Map<String, Column> known = new HashMap<>();

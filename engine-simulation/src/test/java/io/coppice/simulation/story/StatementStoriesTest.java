@@ -228,6 +228,20 @@ class StatementStoriesTest extends TwoReplicas {
     assertThat(world.hits(Probe.RESULT_DIFFERED)).isZero();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"COMMENT COLUMN v ''", "MODIFY COLUMN v REMOVE COMMENT"})
+  void theCommentOfAColumnIsSetAndRemovedOnAllReplicas(String removal) {
+    create();
+    String comments = "SELECT comment FROM system.columns WHERE table = 't' AND comment != ''";
+    a.sql("ALTER TABLE t COMMENT COLUMN v 'price' SETTINGS alter_sync = 2");
+    world.running().forEach(machine -> assertThat(machine.sql(comments)).containsExactly("price"));
+    a.stop();
+    b.sql("ALTER TABLE t " + removal);
+    a.start();
+    world.check();
+    world.running().forEach(machine -> assertThat(machine.sql(comments)).isEmpty());
+  }
+
   @Test
   void aPartitionIsAttachedFromEachReplicasOwnCopy() {
     create();
