@@ -178,11 +178,9 @@ record MutationPlan(
 
     void add(Command command) {
       if (command instanceof Alter.Delete delete) {
-        // The new part stores all columns, with the values that they have now.
-        table.storedColumns().forEach(column -> refresh(Expression.Identifier.of(column.name())));
-        deletes = true;
         refresh(delete.where());
         steps.add(new RowStep.Delete(condition(delete.where(), ErrorCode.BAD_ARGUMENTS)));
+        deletes = true;
       } else if (command instanceof Alter.Update update) {
         update(update);
       } else if (command instanceof Alter.ApplyDeletedMask
@@ -287,7 +285,10 @@ record MutationPlan(
           && dependencies.obstacleToRecomputing(column).isEmpty();
     }
 
-    /** Computes the aliases and unstored columns of an expression from what steps have changed. */
+    /**
+     * Computes the aliases and unstored columns of an expression from what steps have changed. A
+     * default that no command reads is stored with its former value, as in ClickHouse's parts.
+     */
     private void refresh(Expression expression) {
       if (written.isEmpty() && !staleAliases) {
         return;
@@ -318,10 +319,7 @@ record MutationPlan(
 
     private void update(Alter.Update update) {
       refresh(update.where());
-      for (CreateTable.Assignment assignment : update.assignments()) {
-        refresh(assignment.expression());
-        refresh(Expression.Identifier.of(assignment.column())); // for the other rows
-      }
+      update.assignments().forEach(a -> refresh(a.expression()));
       TypedExpression where = condition(update.where(), ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT);
       Expression chosen = update.where();
       if (varies(chosen)) { // all columns must change in the same rows
