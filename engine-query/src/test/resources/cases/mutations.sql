@@ -438,3 +438,12 @@ ALTER TABLE t UPDATE u = 4 + k WHERE p = 2, DELETE WHERE v = 4;
 SELECT groupArray((p, k, g, v, w)) FROM (SELECT * FROM t ORDER BY p, k);
 -- expect:
 -- [(0,0,3,3,3),(0,1,3,3,3),(1,0,0,1,1),(1,1,0,9,9),(2,1,0,5,1)]
+
+-- case unstored_default_with_an_ephemeral_input: it follows an UPDATE too
+CREATE TABLE t (u Int8, g Int8, e Int8 EPHEMERAL 2) ENGINE = MergeTree ORDER BY tuple();
+INSERT INTO t VALUES (1, 0);
+ALTER TABLE t ADD COLUMN v Int8 DEFAULT u + e;
+ALTER TABLE t UPDATE u = 3 WHERE 1, UPDATE g = v WHERE 1 SETTINGS mutations_sync = 2;
+SELECT (g, v) FROM t;
+-- expect:
+-- (5,5)

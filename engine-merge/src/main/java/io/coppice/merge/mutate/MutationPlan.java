@@ -279,10 +279,10 @@ record MutationPlan(
     /** Whether the part does not store a column, and a step has changed what its default reads. */
     private boolean hasStaleDefault(ColumnDefinition column) {
       return isComputedOnRead(column)
-          && column.defaultKind() != DefaultKind.EPHEMERAL
           && !Collections.disjoint(
               dependencies.closure(Set.of(column.name()), this::isComputedOnRead), written.keySet())
-          && dependencies.obstacleToRecomputing(column).isEmpty();
+          && !dependencies.fixedColumns().contains(column.name())
+          && !TableDependencies.namesUser(column.expression().orElseThrow());
     }
 
     /**

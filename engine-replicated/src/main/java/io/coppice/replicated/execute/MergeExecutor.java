@@ -206,7 +206,7 @@ final class MergeExecutor {
     PartName source = entry.sources().get(0);
     NavigableMap<Long, MutationEntry> pending = tenure.log().mutations().pending(source);
     Collection<MutationEntry> due = pending.headMap(result.mutation(), true).values();
-    UnfinishedMutations.refuseOvertaken(replica, List.copyOf(pending.values()), due.size());
+    UnfinishedMutations.refuseOvertaken(replica, source, List.copyOf(pending.values()), due.size());
     List<Command> commands = UnfinishedMutations.commands(replica, Optional.of(tenure), due);
     return replica.local().mutate(source, result, commands, seconds, between);
   }

@@ -193,8 +193,8 @@ public interface LocalTable {
    */
   Optional<String> damage(String directory, PartName part, Runnable progress);
 
-  /** Whether a command renames or drops a column that earlier ones need under its name. */
-  default boolean takesName(Command command, List<Command> earlier) {
+  /** Whether a command renames, drops or converts a column that earlier ones need of a part. */
+  default boolean overtakes(PartName part, Command command, List<Command> earlier) {
     return false;
   }
 

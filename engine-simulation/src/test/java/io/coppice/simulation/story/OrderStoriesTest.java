@@ -136,6 +136,35 @@ class OrderStoriesTest extends TwoReplicas {
     endsWith(1);
   }
 
+  /** Regression: the late replica deleted by the text of dates, and lost a row. */
+  @ParameterizedTest
+  @CsvSource({"Date, 2", "Int64, 1"})
+  void aLateReplicaRunsNoMutationUnderAnotherKindOfType(String type, int meanwhile) {
+    create();
+    a.sql("INSERT INTO t VALUES (0, 1, 7), (0, 2, 20)");
+    world.settle();
+    b.stop();
+    a.sql("ALTER TABLE t DELETE WHERE length(toString(v)) > 1 SETTINGS mutations_sync = 1");
+    a.sql("ALTER TABLE t MODIFY COLUMN v " + type);
+    seconds(900);
+    a.stop();
+    b.start();
+    seconds(30);
+    assertThat(rows(b)).hasSize(meanwhile);
+    a.start();
+    endsWith(1);
+  }
+
+  @Test
+  void aSecondConversionBringsNoNullBack() {
+    stopped(false);
+    queue("ADD COLUMN n Nullable(Int8)");
+    a.sql("INSERT INTO t VALUES (0, 3, 3, NULL)");
+    queue("MODIFY COLUMN n Int16 DEFAULT 0");
+    assertThat(refused(ErrorCode.BAD_ARGUMENTS, () -> queue("MODIFY COLUMN n Nullable(Int64)")))
+        .contains("still stores");
+  }
+
   /** Regression: the late replica failed for ever, and did not fetch the result. */
   @ParameterizedTest
   @ValueSource(ints = {4, 5})
@@ -170,6 +199,10 @@ class OrderStoriesTest extends TwoReplicas {
     refused(
         ErrorCode.BAD_ARGUMENTS,
         () -> queue("DELETE WHERE v = 0, RENAME COLUMN v TO u, ADD COLUMN v Int32"));
+    refused(
+        ErrorCode.BAD_ARGUMENTS,
+        () -> queue("ADD COLUMN z String DEFAULT v, MATERIALIZE COLUMN z, MODIFY COLUMN v Date"));
+    refused(ErrorCode.BAD_ARGUMENTS, () -> queue("MODIFY COLUMN v Date, MODIFY COLUMN v String"));
     queue("ADD COLUMN z Int32 DEFAULT 5, UPDATE z = 3 WHERE x = 1, MATERIALIZE COLUMN z");
     assertThat(atLast()).containsExactly("0\t1\t10\t3", "1\t2\t300\t5");
   }

@@ -7,6 +7,7 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.type.DataType;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.projection.Projection;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -221,12 +223,8 @@ public final class RowRules {
   /** The first of some commands that changes what earlier ones about rows read or write. */
   public static Optional<Command> affecting(
       TableDefinition table, List<Command> commands, List<Command> earlier) {
-    Set<String> names = new TreeSet<>();
-    earlier.forEach(command -> collect(command, names));
     TableDependencies dependencies = TableDependencies.of(table);
-    Set<String> touched = new TreeSet<>();
-    names.forEach(
-        name -> touched.add(TableDependencies.owner(name, c -> table.column(c).isPresent())));
+    Set<String> touched = named(table, earlier);
     // An UPDATE also writes MATERIALIZED columns.
     Set<String> assigned = new TreeSet<>();
     for (Command command : earlier) {
@@ -307,6 +305,44 @@ public final class RowRules {
   }
 
   /**
+   * Whether a command gives another type to a column that earlier ones use. A wider integer does
+   * not count, nor does a new Nullable or LowCardinality.
+   *
+   * @param former the type that a column had, if it is known
+   */
+  public static boolean retypes(
+      TableDefinition table,
+      Function<String, Optional<DataType>> former,
+      Command command,
+      List<Command> earlier) {
+    if (!(command instanceof Alter.ModifyColumn modify) || modify.column().type().isEmpty()) {
+      return false;
+    }
+    DataType to = ColumnCommands.typeOf(modify).orElseThrow();
+    return former.apply(changed(command)).filter(from -> widens(from, to)).isEmpty()
+        && TableDependencies.of(table)
+            .closure(named(table, earlier), column -> true)
+            .contains(changed(command));
+  }
+
+  private static boolean widens(DataType source, DataType target) {
+    DataType from = source.bare();
+    DataType to = target.bare();
+    return (!source.holdsNull() || target.holdsNull())
+        && (from.equals(to)
+            || (from.isInteger() && to.isInteger() && from.widthBytes() < to.widthBytes()));
+  }
+
+  private static Set<String> named(TableDefinition table, List<Command> commands) {
+    Set<String> names = new TreeSet<>();
+    commands.forEach(command -> collect(command, names));
+    Set<String> owners = new TreeSet<>();
+    names.forEach(
+        name -> owners.add(TableDependencies.owner(name, c -> table.column(c).isPresent())));
+    return owners;
+  }
+
+  /**
    * Whether a command must not run before the commands about rows that precede it in its statement.
    *
    * @param after the definition that the statement leaves
@@ -320,6 +356,8 @@ public final class RowRules {
       return takesName(before, command, rows) && after.get().column(changed(command)).isPresent();
     }
     return affecting(before, List.of(command), rows).isPresent()
+        || retypes(
+            after.get(), name -> before.column(name).map(ColumnDefinition::type), command, rows)
         || (command instanceof Alter.ClearElement
             && affecting(after.get(), List.of(command), rows).isPresent());
   }

@@ -422,8 +422,16 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
-  public boolean takesName(Command command, List<Command> earlier) {
-    return RowRules.takesName(table.definition(), command, earlier);
+  public boolean overtakes(PartName part, Command command, List<Command> earlier) {
+    try (PartSnapshot held = hold(List.of(part))) {
+      LoadedPart stored = held.loadedParts().get(0);
+      return RowRules.takesName(table.definition(), command, earlier)
+          || RowRules.retypes(
+              table.definition(),
+              name -> Optional.ofNullable(stored.columns().get(name)),
+              command,
+              earlier);
+    }
   }
 
   @Override

@@ -179,7 +179,7 @@ public final class AlterPreflight {
       }
       for (Part part : parts) {
         if (!ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings)) {
-          requireValuesKept(part, alteration.converted(), after);
+          requireValuesKept(part, alteration, after);
         }
         checked.add(part.name());
       }
@@ -257,9 +257,13 @@ public final class AlterPreflight {
     }
   }
 
-  private void requireValuesKept(Part part, List<String> converted, TableDefinition after)
+  private void requireValuesKept(Part part, Alteration alteration, TableDefinition after)
       throws IOException {
-    for (String name : converted) {
+    for (Command command : alteration.mutation()) {
+      if (!(command instanceof Alter.ModifyColumn modify)) {
+        continue;
+      }
+      String name = modify.column().name();
       ColumnDefinition from = before.column(name).orElse(null);
       ColumnDefinition to = after.column(name).orElse(null);
       if (from == null || to == null) {
@@ -269,6 +273,9 @@ public final class AlterPreflight {
       ConversionCheck check = new ConversionCheck(old, table.allocator());
       if (old.holds(name)) {
         check.stored(name, to.type());
+        if (Collections.frequency(alteration.converted(), name) > 1) {
+          check.skipping(name, modify.column().type().orElseThrow(), to.type());
+        }
         new ConversionCheck(part.loaded().orElseThrow(), table.allocator())
             .skipping(
                 change(part, List.of()).columns().get(name).oldName(), from.type(), to.type());

@@ -75,6 +75,7 @@ final class ConversionCheck {
     if (Stream.of(from, skipped, to).map(DataType::bare).distinct().count() < 3) {
       return;
     }
+    boolean nullsReturn = !skipped.holdsNull() && to.holdsNull();
     ColumnExpression differs =
         ColumnExpression.labelled(
             "column " + column,
@@ -84,7 +85,7 @@ final class ConversionCheck {
                         "ifNull",
                         FunctionCall.of(
                             "notEquals", textAs(column, to), textAs(column, skipped, to)),
-                        Literal.IntegerLiteral.of(0))));
+                        Literal.IntegerLiteral.of(nullsReturn ? 1 : 0))));
     try (BatchStream rows = Scan.of(part).columns(List.of(column)).open(allocator)) {
       while (rows.next()) {
         Cancellation.current().check();
@@ -95,7 +96,7 @@ final class ConversionCheck {
           if (IntStream.range(0, flags.size()).anyMatch(row -> flags.get(row) != 0)) {
             throw EngineException.of(
                 ErrorCode.BAD_ARGUMENTS,
-                "part %s still stores column %s as %s, which gives other values as %s than %s does. Run OPTIMIZE TABLE … FINAL first, or set %s = 1",
+                "part %s still stores column %s as %s, which gives other values as %s than %s does. Run OPTIMIZE TABLE … FINAL between the two conversions, or set %s = 1",
                 part.name(),
                 column,
                 from.text(),
