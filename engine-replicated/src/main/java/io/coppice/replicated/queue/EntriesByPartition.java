@@ -41,6 +41,10 @@ final class EntriesByPartition {
     return removed;
   }
 
+  boolean contains(QueueEntry entry) {
+    return in(entry.partitions().get(0)).contains(entry);
+  }
+
   Set<QueueEntry> in(String partition) {
     return entries.getOrDefault(partition, Set.of());
   }

@@ -22,6 +22,9 @@ public final class QueueEntry {
   /** The names that nobody else works on while it runs. */
   final List<PartName> claimed = new ArrayList<>();
 
+  /** The entry that it last waited for, which spares a search while that one is open. */
+  Optional<QueueEntry> blocker = Optional.empty();
+
   boolean executing;
   int tries;
   int failures;

@@ -246,17 +246,26 @@ public final class ReplicationQueue {
 
   /**
    * The later replacement with which an entry is done, so that the old rows are read until then.
-   * There is none behind a drop of the partition, which waits for the entry.
+   * There is none behind a drop of the partition, which waits for the entry. Nor is there one if a
+   * new part is active, because readers may see it beside the old rows.
    */
   private synchronized Optional<QueueEntry> successor(QueueEntry entry) {
-    return entry.action() instanceof Action.ReplaceRange replace && replace.drops()
-        ? barriers
-            .beside(replace.dropRange())
-            .takeWhile(
-                other -> !(other.action() instanceof Action.DropRange drop) || drop.onePart())
-            .filter(other -> supersedes(other, entry))
-            .findFirst()
-        : Optional.empty();
+    if (!(entry.action() instanceof Action.ReplaceRange replace) || !replace.drops()) {
+      return Optional.empty();
+    }
+    return entry
+        .blocker
+        .filter(other -> barriers.contains(other) && supersedes(other, entry))
+        .or(
+            () ->
+                barriers
+                    .beside(replace.dropRange())
+                    .takeWhile(
+                        other ->
+                            !(other.action() instanceof Action.DropRange drop) || drop.onePart())
+                    .filter(other -> supersedes(other, entry))
+                    .findFirst())
+        .filter(any -> entry.produces().stream().allMatch(part -> parts.covering(part).isEmpty()));
   }
 
   /** Such an entry stays open although its part is here, so that the CLEAR leaves that part out. */
@@ -406,15 +415,20 @@ public final class ReplicationQueue {
     if (earlier.isEmpty()) {
       // A replacement with a successor brings no part that would have to be dropped.
       boolean dropsPart = entry.action() instanceof Action.DropRange drop && drop.onePart();
+      Predicate<QueueEntry> blocks =
+          other ->
+              other != entry
+                  && before(other, entry)
+                  && !(dropsPart && successor(other).isPresent());
+      EntriesByPartition others = entry.clears().isPresent() ? byPartition : barriers;
       earlier =
-          (entry.clears().isPresent() ? byPartition : barriers)
-              .firstBeside(
-                  entry,
-                  other ->
-                      other != entry
-                          && before(other, entry)
-                          && !(dropsPart && successor(other).isPresent()));
+          entry
+              .blocker
+              .filter(others::contains)
+              .filter(blocks)
+              .or(() -> others.firstBeside(entry, blocks));
     }
+    entry.blocker = earlier;
     if (earlier.isPresent()) {
       return earlier.map(other -> "waits for " + other.action().type() + " " + other.node());
     }

@@ -68,4 +68,29 @@ class LaggingBarriersTest extends TwoReplicas {
     endsWith(2);
     assertThat(detached(b)).isEmpty();
   }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReplacementWhosePartsAreHereDoesNotWaitForTheNext(boolean crash) {
+    createWithSource(NO_MERGES);
+    b.sql(table("s", NO_MERGES));
+    a.sql("INSERT INTO t VALUES (1, 9, 9)");
+    world.settle();
+    b.sql("SYSTEM STOP REPLICATION QUEUES t");
+    a.sql("ALTER TABLE t %s PARTITION 1".formatted(crash ? "DROP" : "DETACH"));
+    b.sql(REPLACE + " SETTINGS alter_sync = 0");
+    a.sql("INSERT INTO s VALUES (0, 3, 3)");
+    a.sql(REPLACE);
+    seconds(5);
+    a.stop();
+    if (crash) {
+      b.crash();
+      b.start();
+    }
+    b.sql("SYSTEM START REPLICATION QUEUES t");
+    seconds(100);
+    assertThat(rows(b)).containsExactly(2);
+    a.start();
+    endsWith(2, 3);
+  }
 }
