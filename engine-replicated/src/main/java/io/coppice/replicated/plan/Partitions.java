@@ -574,7 +574,11 @@ public final class Partitions {
         boolean detaching =
             tenure
                 .queue()
-                .has(entry -> entry.action() instanceof Action.DropRange drop && drop.detach());
+                .hasOpen(
+                    entry ->
+                        entry.action() instanceof Action.DropRange drop
+                            && drop.detach()
+                            && dropped.filter(range -> !range.disjoint(drop.range())).isPresent());
         replica.registry().accept(placed, dropped.filter(range -> !detaching));
         tenure.noteNewRows();
       }

@@ -79,6 +79,7 @@ class LaggingBarriersTest extends TwoReplicas {
     b.sql("SYSTEM STOP REPLICATION QUEUES t");
     a.sql("ALTER TABLE t %s PARTITION 1".formatted(crash ? "DROP" : "DETACH"));
     b.sql(REPLACE + " SETTINGS alter_sync = 0");
+    assertThat(b.sql("SELECT x FROM t WHERE p = 0")).containsExactly("2");
     a.sql("INSERT INTO s VALUES (0, 3, 3)");
     a.sql(REPLACE);
     seconds(5);
