@@ -208,10 +208,16 @@ public record TableSchema(String metadata, String columns) {
     return local.with(
         local.columns().stream()
             .map(
-                own -> {
-                  Column theirs = stored.getOrDefault(own.name(), own);
-                  return theirs.comment().equals(own.comment()) ? own : theirs;
-                })
+                own ->
+                    new Column(
+                        own.name(),
+                        own.type(),
+                        own.defaults(),
+                        stored.getOrDefault(own.name(), own).comment(),
+                        own.codecs(),
+                        own.statistics(),
+                        own.ttl(),
+                        own.settings()))
             .toList());
   }
 

@@ -243,6 +243,16 @@ class StatementStoriesTest extends TwoReplicas {
   }
 
   @Test
+  void aCommentGivesAnEphemeralColumnNoDefault() {
+    world.everywhere(
+        table("t").replace("v Int32", "e Int8 EPHEMERAL, v UInt64 DEFAULT length(toString(e))"));
+    a.sql("ALTER TABLE t COMMENT COLUMN e 'input'");
+    a.sql("ALTER TABLE t MODIFY COLUMN e String");
+    a.sql("INSERT INTO t (x) VALUES (1)");
+    assertThat(a.sql("SELECT v FROM t")).containsExactly("0");
+  }
+
+  @Test
   void aPartitionIsAttachedFromEachReplicasOwnCopy() {
     create();
     insert(a, 1);
