@@ -156,6 +156,23 @@ class OrderStoriesTest extends TwoReplicas {
   }
 
   @Test
+  void aLateReplicaRunsNoMutationWithoutTheSign() {
+    create();
+    a.sql("INSERT INTO t VALUES (0, 1, -7)");
+    world.settle();
+    b.stop();
+    a.sql("ALTER TABLE t DELETE WHERE v > 100, UPDATE v = 0 WHERE 1 SETTINGS mutations_sync = 1");
+    a.sql("ALTER TABLE t MODIFY COLUMN v UInt64");
+    seconds(900);
+    a.stop();
+    b.start();
+    seconds(30);
+    assertThat(rows(b)).containsExactly(1);
+    a.start();
+    endsWith(1);
+  }
+
+  @Test
   void aSecondConversionBringsNoNullBack() {
     stopped(false);
     queue("ADD COLUMN n Nullable(Int8)");

@@ -330,7 +330,10 @@ public final class RowRules {
     DataType to = target.bare();
     return (!source.holdsNull() || target.holdsNull())
         && (from.equals(to)
-            || (from.isInteger() && to.isInteger() && from.widthBytes() < to.widthBytes()));
+            || (from.isInteger()
+                && to.isInteger()
+                && from.widthBytes() < to.widthBytes()
+                && (to.isSignedInteger() || !from.isSignedInteger())));
   }
 
   private static Set<String> named(TableDefinition table, List<Command> commands) {
