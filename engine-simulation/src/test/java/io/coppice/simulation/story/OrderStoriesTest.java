@@ -182,6 +182,19 @@ class OrderStoriesTest extends TwoReplicas {
         .contains("still stores");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aColumnIsNullableAgainOnlyAfterItsNullsAreGone(boolean replicated) {
+    stopped(replicated);
+    queue("ADD COLUMN n Nullable(Int8)");
+    a.sql("INSERT INTO t VALUES (0, 3, 3, NULL)");
+    queue("MODIFY COLUMN n Int8 DEFAULT 0");
+    refused(ErrorCode.BAD_ARGUMENTS, () -> queue("MODIFY COLUMN n Nullable(Int8)"));
+    atLast();
+    queue("MODIFY COLUMN n Nullable(Int8)");
+    assertThat(atLast()).contains("0\t3\t3\t0");
+  }
+
   /** Regression: the late replica failed for ever, and did not fetch the result. */
   @ParameterizedTest
   @ValueSource(ints = {4, 5})

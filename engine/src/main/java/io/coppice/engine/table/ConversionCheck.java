@@ -72,10 +72,11 @@ final class ConversionCheck {
    */
   void skipping(String column, DataType skipped, DataType to) throws IOException {
     DataType from = part.columns().get(column);
-    if (Stream.of(from, skipped, to).map(DataType::bare).distinct().count() < 3) {
+    boolean nullsReturn = !skipped.holdsNull() && to.holdsNull();
+    if (!(nullsReturn && from.holdsNull())
+        && Stream.of(from, skipped, to).map(DataType::bare).distinct().count() < 3) {
       return;
     }
-    boolean nullsReturn = !skipped.holdsNull() && to.holdsNull();
     ColumnExpression differs =
         ColumnExpression.labelled(
             "column " + column,
