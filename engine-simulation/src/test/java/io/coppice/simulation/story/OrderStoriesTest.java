@@ -136,6 +136,16 @@ class OrderStoriesTest extends TwoReplicas {
     endsWith(1);
   }
 
+  @Test
+  void oneStatementCopiesAnEnumAndExtendsIt() {
+    stopped(false);
+    queue("ADD COLUMN e Enum8('a' = 1)");
+    a.sql("INSERT INTO t VALUES (0, 3, 3, 'a')");
+    queue(
+        "ADD COLUMN z String DEFAULT e, MATERIALIZE COLUMN z, MODIFY COLUMN e Enum8('a' = 1, 'b' = 2)");
+    assertThat(atLast()).hasSize(3).allMatch(row -> row.endsWith("\ta"));
+  }
+
   /** Regression: the late replica deleted by the text of dates, and lost a row. */
   @ParameterizedTest
   @CsvSource({"Date, 2", "Int64, 1"})

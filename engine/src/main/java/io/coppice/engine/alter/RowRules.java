@@ -13,6 +13,7 @@ import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.projection.Projection;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.VirtualColumns;
+import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
@@ -306,7 +307,7 @@ public final class RowRules {
 
   /**
    * Whether a command gives another type to a column that earlier ones use. A wider integer does
-   * not count, nor does a new Nullable or LowCardinality.
+   * not count, nor does a longer Enum, a new Nullable or LowCardinality.
    *
    * @param former the type that a column had, if it is known
    */
@@ -330,6 +331,7 @@ public final class RowRules {
     DataType to = target.bare();
     return (!source.holdsNull() || target.holdsNull())
         && (from.equals(to)
+            || (to.isEnum() && ArrowMapping.sameBytes(from, to))
             || (from.isInteger()
                 && to.isInteger()
                 && from.widthBytes() < to.widthBytes()
