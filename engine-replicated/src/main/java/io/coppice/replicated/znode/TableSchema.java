@@ -158,8 +158,16 @@ public record TableSchema(String metadata, String columns) {
     Optional<Expression> primaryKey = local.primaryKey();
     Optional<CreateTable.SortingKey> orderBy = local.orderBy();
     if (stored.has(Line.SORTING_KEY) || primaryKey.isPresent()) {
-      primaryKey = primaryKey.or(() -> Optional.of(stored.key(Line.PRIMARY_KEY).expression()));
-      orderBy = Optional.of(stored.key(Line.SORTING_KEY));
+      CreateTable.SortingKey sorting = stored.key(Line.SORTING_KEY);
+      // Both keys must be spelled alike.
+      List<String> spelled = sorting.elements().stream().map(Expression::text).toList();
+      primaryKey =
+          primaryKey
+              .filter(
+                  own ->
+                      own.keyElements().stream().map(Expression::text).allMatch(spelled::contains))
+              .or(() -> Optional.of(stored.key(Line.PRIMARY_KEY).expression()));
+      orderBy = Optional.of(sorting);
     }
     // The old syntax has its sampling among the arguments of the engine.
     Optional<Expression> sampleBy =

@@ -228,6 +228,15 @@ class StatementStoriesTest extends TwoReplicas {
     assertThat(world.hits(Probe.RESULT_DIFFERED)).isZero();
   }
 
+  @Test
+  void anAlterIsFollowedIfZooKeeperSpellsThePrimaryKeyOtherwise() {
+    world.everywhere(table("t").replace("ORDER BY x", "PRIMARY KEY ABS(x) ORDER BY (ABS(x), v)"));
+    insert(a, 1);
+    a.sql("ALTER TABLE t MODIFY COLUMN v DEFAULT 7 SETTINGS alter_sync = 2");
+    insert(b, 2);
+    endsWith(1, 2);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"COMMENT COLUMN v ''", "MODIFY COLUMN v REMOVE COMMENT"})
   void theCommentOfAColumnIsSetAndRemovedOnAllReplicas(String removal) {
