@@ -351,7 +351,10 @@ class DamageTest {
       Map<String, byte[]> other = largest("other " + settings, table, SEED + 1);
       int equal = 0;
       for (String file : subject.files().keySet()) {
-        if (file.endsWith(".bin") && other.get(file).length == subject.files().get(file).length) {
+        // Two seeds can give a column the same values, and then the swap is no damage.
+        if (file.endsWith(".bin")
+            && other.get(file).length == subject.files().get(file).length
+            && !Arrays.equals(other.get(file), subject.files().get(file))) {
           equal++;
           Map<String, byte[]> swapped = with(subject.files(), file, other.get(file));
           attempt(subject, swapped, file, true, "of another part, as large");
