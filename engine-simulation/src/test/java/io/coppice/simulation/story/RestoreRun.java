@@ -21,6 +21,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -43,6 +45,10 @@ final class RestoreRun {
           ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR,
           ErrorCode.UNFINISHED,
           ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION);
+
+  private static final Pattern ADVICE =
+      Pattern.compile(
+          "restored from replica (\\w+),.* run (SYSTEM DROP REPLICA .*) there and try again");
 
   private final SimWorld world;
   private final List<SimReplica> machines;
@@ -93,6 +99,9 @@ final class RestoreRun {
     }
     for (int round = 0; round < 3; round++) {
       machines.forEach(machine -> TABLES.forEach(table -> restore(machine, table)));
+    }
+    if (setBack && !lagging) {
+      machines.forEach(machine -> TABLES.forEach(table -> followAdvice(machine, table)));
     }
     world.run(Duration.ofSeconds(10));
     reading = false;
@@ -216,6 +225,24 @@ final class RestoreRun {
   private void restore(SimReplica machine, String table) {
     attempt(machine, "SYSTEM RESTORE REPLICA " + table);
     read(machine, TABLES);
+  }
+
+  /**
+   * The copy may lack only this replica's fetches, so that the first one has nothing to restore.
+   */
+  private void followAdvice(SimReplica machine, String table) {
+    try {
+      machine.sql("SYSTEM RESTORE REPLICA " + table);
+    } catch (EngineException e) {
+      requireExpected(e);
+      Matcher advice = ADVICE.matcher(e.getMessage());
+      if (advice.find()) {
+        machines.stream()
+            .filter(first -> first.name().equals(advice.group(1)))
+            .forEach(first -> first.sql(advice.group(2)));
+        restore(machine, table);
+      }
+    }
   }
 
   /** Whatever was refused, the setting brings all tables back. */
