@@ -244,10 +244,14 @@ class JsonInputTest {
               return text.toString();
             });
     String type = "'JSON(a Variant(Int8, Array(Date), Tuple(b String)), c Dynamic)'";
-    // What is not JSON for the functions is none for the type, and what is stored can be read back.
+    // The text of an object in a typed path, beside a path below that, has one key twice.
+    refused(
+        "SELECT CAST(toString(CAST('{\"a.x\":1,\"a\":{\"b\":\"y\"}}', %s)), %<s)".formatted(type),
+        "has the path 'a' twice");
+    // What is not JSON for the functions is none for the type, and all else can be read back.
     assertThat(
             raw(
-                "WITH accurateCastOrNull(s, %s) AS j SELECT countIf(j IS NOT NULL AND NOT (isValidJSON(s) AND accurateCastOrNull(toString(j), %<s) IS NOT NULL)), count(j) > 100 FROM %s"
+                "WITH accurateCastOrNull(s, %s) AS j SELECT countIf(j IS NOT NULL AND NOT (isValidJSON(s) AND (accurateCastOrNull(toString(j), %<s) IS NOT NULL OR arrayExists(path -> match(path, '^[ac][.]'), JSONAllPaths(assumeNotNull(j)))))), count(j) > 100 FROM %s"
                     .formatted(type, file(rows.getBytes(UTF_8), ", TSVRaw, 's String'"))))
         .isEqualTo("0\t1");
   }
