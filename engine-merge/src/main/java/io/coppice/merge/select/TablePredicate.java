@@ -12,8 +12,8 @@ import java.util.TreeSet;
 /**
  * What may be merged in a table that is not replicated: parts of one partition that nothing merges
  * or mutates already, that the same mutations went through and that have the same projections. No
- * merge closes a gap in which a part of a higher level lies that waits to be deleted: it may come
- * back when the table is loaded. Immutable.
+ * merge closes a gap in which a part of a higher level or mutation lies that waits to be deleted:
+ * it may come back when the table is loaded. Immutable.
  */
 public final class TablePredicate implements MergePredicate {
   private final Set<PartName> inUse;
@@ -79,7 +79,14 @@ public final class TablePredicate implements MergePredicate {
           "between parts %s and %s there is an outdated one of level %d"
               .formatted(first, second, level));
     }
-    return Optional.empty();
+    // A transaction gives a new version only to the parts that it changes.
+    return others.subSet(first, second).stream()
+        .filter(other -> other.mutation() > Math.max(first.mutation(), second.mutation()))
+        .findFirst()
+        .map(
+            other ->
+                "between parts %s and %s there is an outdated one of mutation %d"
+                    .formatted(first, second, other.mutation()));
   }
 
   private static Set<String> sorted(Set<String> names) {

@@ -552,8 +552,8 @@ public final class PartSet {
   }
 
   /**
-   * The names of parts above level 0 that are not active and may lie in a gap between active ones.
-   * Most outdated parts are covered, and are neither listed nor looked at.
+   * The names of merged or mutated parts that are not active and may lie in a gap between active
+   * ones. Most outdated parts are covered, and are neither listed nor looked at.
    */
   public List<PartName> uncoveredInactive() {
     lock.lock();
@@ -575,7 +575,7 @@ public final class PartSet {
       Stream<Part> found =
           coverMayBeLost.remove(partition)
               ? between(partition, 0, Long.MAX_VALUE).stream()
-                  .filter(part -> part.name().level() > 0 && covering(part.name()).isEmpty())
+                  .filter(part -> isDerived(part.name()) && covering(part.name()).isEmpty())
               : uncovered.getOrDefault(partition, List.of()).stream();
       List<Part> left =
           found
@@ -584,11 +584,15 @@ public final class PartSet {
       uncovered.compute(partition, (id, old) -> left.isEmpty() ? null : left);
       return Stream.concat(left.stream(), arriving.stream())
           .map(Part::name)
-          .filter(name -> name.level() > 0 && name.partition().equals(partition))
+          .filter(name -> isDerived(name) && name.partition().equals(partition))
           .toList();
     } finally {
       lock.unlock();
     }
+  }
+
+  private static boolean isDerived(PartName part) {
+    return part.level() > 0 || part.mutation() > 0;
   }
 
   /** The part of a name, unless it is gone or was never here. */

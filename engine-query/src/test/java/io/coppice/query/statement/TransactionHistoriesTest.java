@@ -84,6 +84,12 @@ class TransactionHistoriesTest {
     assertThat(outcomes).containsAll(OUTCOMES);
   }
 
+  /** A transaction had changed the emptied part after its neighbours, and the power is cut. */
+  @Test
+  void aMergeAcrossAnEmptiedPartCoversIt() throws IOException {
+    new History(290_026).run();
+  }
+
   private record Key(String table, int k) {}
 
   /** A session, and the model of its transaction. */

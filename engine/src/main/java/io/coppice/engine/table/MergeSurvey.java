@@ -73,7 +73,7 @@ record MergeSurvey(
                     .toList(),
                 busy));
       }
-      // One of level 0 keeps no merge from closing its gap.
+      // One of level 0 without a mutation keeps no merge from closing its gap.
       List<PartName> others = set.uncoveredInactive(partition);
       // What a merge writes is as the table is now: it may not be changed once more.
       List<PartName> waiting = names.stream().filter(present::changes).toList();
