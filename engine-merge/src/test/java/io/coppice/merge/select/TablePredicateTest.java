@@ -58,6 +58,16 @@ class TablePredicateTest {
   }
 
   @Test
+  void aGapWithALaterMutationInItStaysOpen() {
+    TablePredicate emptied =
+        new TablePredicate(List.of(), List.of(), OptionalLong.empty(), names("a_2_2_0_5"));
+    assertThat(ranges(emptied, parts("a_1_1_0_4", "a_3_3_0")))
+        .containsExactly("a_1_1_0_4", "a_3_3_0");
+    assertThat(ranges(emptied, parts("a_1_1_0_5", "a_3_3_0")))
+        .containsExactly("a_1_1_0_5 to a_3_3_0");
+  }
+
+  @Test
   void aGapWithAHigherPartInItStaysOpen() {
     List<CandidatePart> parts = parts("a_1_1_0", "a_5_5_1", "a_6_6_0");
     TablePredicate dropped =
