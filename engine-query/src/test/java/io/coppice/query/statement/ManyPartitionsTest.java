@@ -22,6 +22,7 @@ import io.coppice.merge.select.MergeChooser;
 import io.coppice.merge.select.MergeSettings;
 import io.coppice.merge.select.ScheduledMergeSelector;
 import io.coppice.merge.select.TablePredicate;
+import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.query.Session;
@@ -89,6 +90,26 @@ class ManyPartitionsTest {
 
   private List<String> files() throws IOException {
     return storage().state().directory().list("").stream().map(Disk.Entry::name).toList();
+  }
+
+  @Test
+  void optimizeDeletesADroppedPartThatKeepsAGapOpen() throws IOException {
+    create(2);
+    sql("INSERT INTO t VALUES (0, 2), (1, 2)");
+    sql("INSERT INTO t VALUES (0, 3)");
+    PartSet parts = storage().state().partSet();
+    PartName middle = parts.activeIn("0").get(1).name();
+    sql("ALTER TABLE t MODIFY SETTING remove_empty_parts = 0");
+    sql("ALTER TABLE t DROP PART '" + middle + "'");
+    PartName empty = parts.covering(middle).orElseThrow().name();
+    String counts = "SELECT uniqExact(_part) FROM t GROUP BY p ORDER BY p";
+    try (PartSnapshot read = parts.lend(empty).orElseThrow()) {
+      parts.remove(empty);
+      sql("OPTIMIZE TABLE t FINAL");
+      assertThat(sql(counts)).isEqualTo("2\n1");
+    }
+    sql("OPTIMIZE TABLE t FINAL SETTINGS optimize_throw_if_noop = 1");
+    assertThat(sql(counts)).isEqualTo("1\n1");
   }
 
   @Test

@@ -281,7 +281,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       throws IOException {
     context.publications().await(uuid()); // parts behind a hidden one cannot be merged
     mutating.finishChanges();
-    return merges.optimize(options);
+    return merges.optimize(options, cleaner);
   }
 
   @Override

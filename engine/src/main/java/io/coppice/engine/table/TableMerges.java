@@ -667,33 +667,35 @@ public final class TableMerges {
    */
   @SuppressWarnings("LockNotBeforeTry")
   public // taken only to be waited for
-  Optional<String> optimize(OptimizeOptions options) throws IOException {
+  Optional<String> optimize(OptimizeOptions options, TableCleaner cleaner) throws IOException {
     requireAllowed(options);
     // Waits for inserts that were overtaken: all that was acknowledged can be merged then.
     table.commits().writeLock().lock();
     table.commits().writeLock().unlock();
     if (options.partition().isPresent()) {
-      return optimizePartition(options.partition().get(), options);
+      return optimizePartition(options.partition().get(), options, cleaner);
     }
     if (!options.last()) {
       return merge(options, this::partitions, MergeChooser::optimize);
     }
+    List<String> reasons = new ArrayList<>();
     for (String partition : partitions()) {
-      Optional<String> not = optimizePartition(partition, options);
-      if (not.isPresent()) {
-        return not;
-      }
+      optimizePartition(partition, options, cleaner).ifPresent(reasons::add);
     }
-    return Optional.empty();
+    return reasons.stream().findFirst();
   }
 
-  private Optional<String> optimizePartition(String partition, OptimizeOptions options)
-      throws IOException {
-    return merge(
-        options,
-        () -> List.of(partition),
+  private Optional<String> optimizePartition(
+      String partition, OptimizeOptions options, TableCleaner cleaner) throws IOException {
+    Choice whole =
         (chooser, now) ->
-            chooser.wholePartition(now, partition, options.last(), options.skipMerged()));
+            chooser.wholePartition(now, partition, options.last(), options.skipMerged());
+    Optional<String> reason = merge(options, () -> List.of(partition), whole);
+    if (reason.isEmpty() || table.partSet().uncoveredInactive(partition).isEmpty()) {
+      return reason;
+    }
+    cleaner.cleanNow(); // a dropped part may keep its gap open
+    return merge(options, () -> List.of(partition), whole);
   }
 
   private interface Choice {
