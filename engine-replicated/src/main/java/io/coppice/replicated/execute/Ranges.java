@@ -1,11 +1,6 @@
 package io.coppice.replicated.execute;
 
-import io.coppice.base.disk.Disk;
-import io.coppice.base.disk.SecondNames;
-import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.base.error.IoFailures;
-import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.queue.QueueEntry;
@@ -17,7 +12,6 @@ import io.coppice.replicated.replica.Tenure;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -35,61 +29,15 @@ final class Ranges {
 
   /** DROP_RANGE and DROP_PART. */
   void drop(Action.DropRange drop) throws IOException {
-    if (drop.detach() && replica.shared().isPresent()) {
-      replica.holds().mirrorDetachedOfLocalParts(tenure);
-    } else if (drop.detach()) {
-      for (PartName part :
-          PartRegistry.within(replica.parts().activeIn(drop.range().partition()), drop.range())) {
-        if (replica.local().directory().exists(part.text())
-            && !detachedAlready(part)
-            && !detachAsItReads(part)) {
-          replica.parts().copyToDetached(part);
-        }
-      }
+    if (drop.detach()) {
+      new Detaching(tenure)
+          .copy(
+              PartRegistry.within(
+                  replica.parts().activeIn(drop.range().partition()), drop.range()));
     }
     replica.registry().accept(List.of(), Optional.of(drop.range()));
     replica.registry().purge(tenure, drop.range());
     replica.shared().ifPresent(shared -> shared.updateLosses(tenure));
-  }
-
-  /**
-   * Detaches a part that has yet to follow ALTERs, of which nothing would tell when it is attached.
-   */
-  private boolean detachAsItReads(PartName part) throws IOException {
-    Disk disk = replica.local().directory();
-    if (replica.parts().part(part).filter(replica.local()::outOfShape).isEmpty()
-        || disk.exists("detached/" + part)) {
-      return false;
-    }
-    try {
-      disk.createDirectories("detached");
-      disk.syncDirectory("");
-      disk.rename(
-          replica.local().mutate(part, part, List.of(), replica.nowSeconds(), () -> {}),
-          "detached/" + part);
-      disk.syncDirectory("detached");
-      disk.syncDirectory("");
-      return true;
-    } catch (EngineException e) {
-      IoFailures.rethrowIfUnread(e);
-      replica.log(
-          Level.WARNING,
-          "part %s is detached with the columns that it had: %s",
-          part,
-          e.getMessage());
-      return false;
-    }
-  }
-
-  /** Whether an attempt before a crash has come so far. */
-  private boolean detachedAlready(PartName part) throws IOException {
-    Disk disk = replica.local().directory();
-    String sums = part + "/" + ChecksumsFile.NAME;
-    return disk.exists("detached/" + sums)
-        && Arrays.equals(
-            disk.readAll(sums, ChecksumsFile.LIMIT_BYTES),
-            disk.readAll("detached/" + sums, ChecksumsFile.LIMIT_BYTES))
-        && SecondNames.contains(disk.within("detached/" + part), disk.within(part.text()));
   }
 
   /**
@@ -132,7 +80,13 @@ final class Ranges {
           }
         }
       }
-      fetches.commit(entry, received.stream().filter(one -> widest.contains(one.part())).toList());
+      Runnable ended = replica.registry().beginReplacement(entry.drops(), widest);
+      try {
+        fetches.commit(
+            entry, received.stream().filter(one -> widest.contains(one.part())).toList());
+      } finally {
+        ended.run();
+      }
       if (entry.drops().isPresent()) {
         replica.registry().purge(tenure, entry.drops().get());
       }

@@ -170,6 +170,7 @@ public final class Recovery {
       }
     }
     broken.clear();
+    registry.recovered();
     registry.refreshRewritten(tenure);
     if (lost) {
       List<Op> ops = new ArrayList<>();

@@ -18,6 +18,7 @@ import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.replica.BlockLocks;
+import io.coppice.replicated.replica.FormerSchema;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.SchemaHistory;
@@ -256,6 +257,10 @@ public final class Alters {
       refuse(ClassicGaps.ofMutation(change.create().columns(), mutation));
     }
     int alterVersion = altered && !classic ? before.metadataVersion() + 1 : -1;
+    if (alterVersion >= 0
+        && !new FormerSchema(before.metadataVersion(), before.schema()).keep(tenure)) {
+      return Optional.empty();
+    }
     boolean keys = altered && (!classic || !after.metadata().equals(before.schema().metadata()));
     List<Op> ops = new ArrayList<>();
     ops.add(

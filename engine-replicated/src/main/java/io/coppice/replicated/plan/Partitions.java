@@ -11,6 +11,7 @@ import io.coppice.coordination.Read;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.execute.Detaching;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.DroppedIds;
 import io.coppice.replicated.insert.NewPart;
@@ -544,6 +545,7 @@ public final class Partitions {
       List<Op> ops)
       throws IOException {
     List<PartRegistry.Placed> placed = new ArrayList<>();
+    Runnable ended = () -> {};
     try (ReplicationQueue.Claim claim =
         tenure.queue().claim(Stream.concat(names.stream(), dropped.stream()).toList())) {
       if (dropped.isPresent()) {
@@ -553,7 +555,10 @@ public final class Partitions {
             .await(Awaited.DEFAULT.limit(), () -> tenure.queue().idle(dropped.get()))) {
           return Optional.empty();
         }
+        tenure.log().pull();
+        new Detaching(tenure).ahead(dropped.get());
       }
+      ended = replica.registry().beginReplacement(dropped, names);
       List<Op> sharing = new ArrayList<>();
       for (NewPart part : parts) {
         PartRegistry.Placed one =
@@ -570,21 +575,27 @@ public final class Partitions {
       }
       try {
         tenure.log().pull(); // its entry keeps others out of the range when the claim has ended
+        if (dropped.isPresent()) {
+          new Detaching(tenure).ahead(dropped.get()); // a DETACH PART may have come between
+        }
       } finally {
-        boolean detaching =
-            tenure
-                .queue()
-                .hasOpen(
-                    entry ->
-                        entry.action() instanceof Action.DropRange drop
-                            && drop.detach()
-                            && dropped.filter(range -> !range.disjoint(drop.range())).isPresent());
-        replica.registry().accept(placed, dropped.filter(range -> !detaching));
+        replica.registry().accept(placed, dropped);
         tenure.noteNewRows();
       }
+      dropped.ifPresent(range -> purge(tenure, range));
       return Optional.of(committed);
     } finally {
       replica.registry().abandon(tenure, placed);
+      ended.run();
+    }
+  }
+
+  /** The replacement is committed, so an error is not the statement's: its entry tries again. */
+  private void purge(Tenure tenure, PartName range) {
+    try {
+      replica.registry().purge(tenure, range);
+    } catch (IOException | EngineException e) {
+      replica.log(System.Logger.Level.DEBUG, "can't delete the parts of %s yet: %s", range, e);
     }
   }
 

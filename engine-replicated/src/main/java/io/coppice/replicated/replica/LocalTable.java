@@ -136,6 +136,25 @@ public interface LocalTable {
     return merge(merge, atSeconds, between);
   }
 
+  /** Chooses the definition of a merge or mutation. What it throws refuses the work. */
+  interface SchemaChoice {
+    SchemaChoice PRESENT = (ofParts, ofTable) -> Optional.empty();
+
+    /** Empty for the present definition. The arguments are versions. */
+    Optional<FormerSchema> between(int ofParts, int ofTable);
+  }
+
+  /** A merge under a chosen definition. */
+  default String merge(
+      Action.MergeParts merge,
+      Optional<Boolean> compact,
+      SchemaChoice schema,
+      long atSeconds,
+      Runnable between)
+      throws IOException {
+    return merge(merge, compact, atSeconds, between);
+  }
+
   /** Whether the table's settings make the merge of these parts Compact. */
   default boolean mergesToCompact(List<LoadedPart> sources) {
     return false;
@@ -155,6 +174,18 @@ public interface LocalTable {
   String mutate(
       PartName source, PartName result, List<Command> commands, long atSeconds, Runnable between)
       throws IOException;
+
+  /** The same under a chosen definition. */
+  default String mutate(
+      PartName source,
+      PartName result,
+      List<Command> commands,
+      SchemaChoice schema,
+      long atSeconds,
+      Runnable between)
+      throws IOException {
+    return mutate(source, result, commands, atSeconds, between);
+  }
 
   /** Throws if the table's settings forbid new parts. */
   default void requireWritable() {}
@@ -193,10 +224,13 @@ public interface LocalTable {
    */
   Optional<String> damage(String directory, PartName part, Runnable progress);
 
-  /** Whether a command renames, drops or converts a column that earlier ones need of a part. */
-  default boolean overtakes(PartName part, Command command, List<Command> earlier) {
+  /** Whether a command renames, drops or converts a column that earlier ones need. */
+  default boolean overtakes(Command command, List<Command> earlier) {
     return false;
   }
+
+  /** Keeps just these active parts from readers; see {@link Replacement}. */
+  default void conceal(Set<PartName> parts) {}
 
   /** Commands of a mutation whose dictionaries give all its parts the same rows. */
   default List<Command> withOwnLookups(

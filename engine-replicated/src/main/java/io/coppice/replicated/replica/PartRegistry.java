@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -50,6 +51,9 @@ public final class PartRegistry {
   private final AtomicLong directories = new AtomicLong();
   private final AtomicLong restores = new AtomicLong();
   private volatile boolean known;
+
+  /** The replacements that have ended and still have their files, by range. */
+  private final Map<PartName, Replacement> replaced = new TreeMap<>();
 
   PartRegistry(LocalTable local, Scheduler scheduler) {
     this.local = local;
@@ -169,6 +173,71 @@ public final class PartRegistry {
         : List.of(Op.create(path, header.bytes()));
   }
 
+  /**
+   * Notes durably that parts are about to be placed instead of a range.
+   *
+   * @return what to run when they are accepted or abandoned
+   */
+  public Runnable beginReplacement(Optional<PartName> range, List<PartName> parts)
+      throws IOException {
+    if (range.isEmpty()) {
+      return () -> {};
+    }
+    List<Part> active = local.parts().activeIn(range.get().partition());
+    Replacement replacement = new Replacement(range.get(), within(active, range.get()), parts);
+    if (replacement.oldParts().isEmpty() || replacement.newParts().isEmpty()) {
+      return () -> {};
+    }
+    synchronized (replaced) {
+      replaced.remove(range.get());
+    }
+    replacement.write(local.directory());
+    return () -> endReplacements(List.of(replacement));
+  }
+
+  /** Deletes the files of these and earlier replacements, as far as they are needless. */
+  private void endReplacements(List<Replacement> ended) {
+    synchronized (replaced) {
+      ended.forEach(one -> replaced.put(one.range(), one));
+      for (Replacement one : List.copyOf(replaced.values())) {
+        if (!one.isMixed(local.parts())) {
+          deleteTemporary(one.file());
+          replaced.remove(one.range());
+        }
+      }
+    }
+  }
+
+  /** Shows the new parts of each committed replacement, and the old ones of any other. */
+  private void decideReplacements() throws IOException {
+    List<Replacement> found = Replacement.read(local.directory());
+    List<Replacement> committed = new ArrayList<>();
+    Set<PartName> uncounted = new HashSet<>();
+    for (Replacement one : found) {
+      if (one.newParts().stream().anyMatch(registered::contains)) {
+        committed.add(one);
+        if (one.newParts().stream().anyMatch(local.parts()::isActive)) {
+          uncounted.addAll(one.dropped(local.parts()));
+        }
+      } else {
+        uncounted.addAll(one.newParts());
+      }
+    }
+    local.conceal(uncounted);
+    for (Replacement one : committed) {
+      accept(
+          one.newParts().stream().filter(undecided::containsKey).map(undecided::get).toList(),
+          Optional.of(one.range()));
+    }
+    endReplacements(found);
+  }
+
+  /** Says that all active parts have their znodes, at the beginning of a tenure. */
+  public void recovered() {
+    local.conceal(Set.of());
+    endReplacements(List.of());
+  }
+
   /** Parts have their znodes: they are read from now on, and those in a range no more, at once. */
   public synchronized void accept(List<Placed> parts, Optional<PartName> dropped) {
     List<Part> fresh = new ArrayList<>();
@@ -282,6 +351,7 @@ public final class PartRegistry {
             Replica.partNames(tenure.require(Read.children(replica.own().parts())).children()));
     registered.addAll(there);
     registered.retainAll(there);
+    decideReplacements();
     for (Placed placed : List.copyOf(undecided.values())) {
       if (there.contains(placed.name())) {
         replica.hit(Probe.IN_DOUBT_COMMITTED);
@@ -391,5 +461,6 @@ public final class PartRegistry {
         .filter(name -> VirtualParts.holds(range, name))
         .forEach(gone::add);
     forget(tenure, gone);
+    endReplacements(List.of());
   }
 }

@@ -107,6 +107,11 @@ public record SchemaHistory(int version, NavigableMap<Integer, List<Command>> ch
     return new SchemaHistory(later, all);
   }
 
+  /** This as it was at an earlier version. */
+  public SchemaHistory until(int earlier) {
+    return new SchemaHistory(earlier, changes.headMap(earlier, true));
+  }
+
   /** What a part of a version has yet to go through. */
   public List<Command> since(int partVersion) {
     return changes.tailMap(partVersion, false).values().stream().flatMap(List::stream).toList();

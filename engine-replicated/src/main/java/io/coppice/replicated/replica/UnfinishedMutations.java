@@ -8,7 +8,6 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.text.ByteText;
 import io.coppice.merge.mutate.MutationTask;
-import io.coppice.parts.name.PartName;
 import io.coppice.replicated.log.MutationEntry;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -86,16 +85,15 @@ public final class UnfinishedMutations {
   }
 
   /**
-   * Refuses to run mutations that a later ALTER has overtaken. A replica follows the definition
-   * first, so they would use other columns or types. The replica that accepted the ALTER has their
+   * Refuses to run mutations that a later ALTER has overtaken, where no {@link FormerSchema} is
+   * known. They would use other columns or types. The replica that accepted the ALTER has their
    * results.
    *
    * @param pending the mutations that a part awaits, in order
    * @param due how many of them are to run
    * @throws EngineException NO_REPLICA_HAS_PART
    */
-  public static void refuseOvertaken(
-      Replica replica, PartName part, List<MutationEntry> pending, int due) {
+  public static void refuseOvertaken(Replica replica, List<MutationEntry> pending, int due) {
     List<Alter.Command> earlier = new ArrayList<>();
     int parsed = 0;
     for (int i = 1; i < pending.size(); i++) {
@@ -106,7 +104,7 @@ public final class UnfinishedMutations {
         pending.get(parsed++).parsedCommands().ifPresent(earlier::addAll);
       }
       for (Alter.Command command : pending.get(i).parsedCommands().orElse(List.of())) {
-        if (replica.local().overtakes(part, command, earlier)) {
+        if (replica.local().overtakes(command, earlier)) {
           throw replica.error(
               ErrorCode.NO_REPLICA_HAS_PART,
               "%s has overtaken a mutation that uses the column, so its result must come from a replica that has finished it, such as %s. If none is left, see docs/sql/mutations.md",

@@ -13,6 +13,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.MutationList;
+import io.coppice.replicated.replica.Replacement;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.SetAsideParts;
 import io.coppice.replicated.replica.UnfinishedMutations;
@@ -22,6 +23,7 @@ import java.lang.System.Logger.Level;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 
 /**
@@ -53,6 +55,7 @@ final class SavedParts {
   void save(boolean forced, Runnable between) throws IOException {
     delete();
     disk.createDirectories(DIRECTORY);
+    Set<PartName> uncounted = Replacement.uncounted(disk, replica.parts());
     for (Part part : replica.parts().active()) {
       between.run();
       PartName name = part.name();
@@ -61,6 +64,15 @@ final class SavedParts {
       }
       if (!disk.exists(name.text())) {
         replica.log(Level.WARNING, "part %s is not restored: its directory has vanished", name);
+      } else if (uncounted.contains(name)) {
+        SecondNames.ofDirectory(disk, name.text(), path(name));
+        DetachedName kept =
+            detach(new Saved(name, PartHeader.of(disk.within(path(name)))), Optional.of("ignored"));
+        replica.log(
+            Level.WARNING,
+            "part %s of an interrupted REPLACE PARTITION is moved to detached/%s",
+            name,
+            kept);
       } else if (!saveMutated(name, forced, between)) {
         if (replica.local().outOfShape(part)) {
           saveRewritten(name, List.of(), replica.nowSeconds(), between);
@@ -80,7 +92,7 @@ final class SavedParts {
           UnfinishedMutations.read(disk).stream()
               .filter(mutation -> MutationList.awaits(mutation, part))
               .toList();
-      UnfinishedMutations.refuseOvertaken(replica, part, pending, pending.size());
+      UnfinishedMutations.refuseOvertaken(replica, pending, pending.size());
       List<Alter.Command> commands =
           UnfinishedMutations.commands(replica, Optional.empty(), pending);
       if (!commands.isEmpty()) {

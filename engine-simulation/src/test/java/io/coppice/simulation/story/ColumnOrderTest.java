@@ -54,7 +54,9 @@ class ColumnOrderTest {
   private enum Timing {
     ONE_STATEMENT,
     MERGES_STOPPED,
-    REPLICA_STOPPED
+    REPLICA_STOPPED,
+    /** The late replica has nobody to fetch from. */
+    OTHER_DROPPED
   }
 
   private record Outcome(List<String> accepted, List<String> rows) {}
@@ -115,7 +117,7 @@ class ColumnOrderTest {
   private void compare(List<String> commands, Timing timing) {
     Outcome replicated = run(commands, timing, true);
     List<String> inTurn = inTurn(replicated.accepted()).orElseThrow();
-    if (timing == Timing.REPLICA_STOPPED) {
+    if (timing == Timing.REPLICA_STOPPED || timing == Timing.OTHER_DROPPED) {
       assertThat(replicated).isEqualTo(new Outcome(commands, inTurn));
     } else if (!replicated.rows().equals(inTurn)) {
       assertThat(replicated)
@@ -128,7 +130,8 @@ class ColumnOrderTest {
     List<String> accepted = new ArrayList<>();
     try (SimWorld world = new SimWorld(Seeds.seed())) {
       SimReplica a = world.add("a");
-      SimReplica late = timing == Timing.REPLICA_STOPPED ? world.add("b") : a;
+      SimReplica late =
+          timing == Timing.REPLICA_STOPPED || timing == Timing.OTHER_DROPPED ? world.add("b") : a;
       fill(world, a, replicated);
       switch (timing) {
         case ONE_STATEMENT -> {
@@ -141,10 +144,14 @@ class ColumnOrderTest {
           commands.stream().takeWhile(command -> accepts(a, command, 0)).forEach(accepted::add);
           a.sql("SYSTEM START MERGES t");
         }
-        case REPLICA_STOPPED -> {
+        case REPLICA_STOPPED, OTHER_DROPPED -> {
           world.settle();
           late.stop();
           commands.stream().takeWhile(command -> accepts(a, command, 1)).forEach(accepted::add);
+          if (timing == Timing.OTHER_DROPPED) {
+            a.stop();
+            TwoReplicas.wipe(world, "/t/replicas/a");
+          }
           late.start();
         }
       }
@@ -153,8 +160,8 @@ class ColumnOrderTest {
       } else {
         a.sql("ALTER TABLE t APPLY DELETED MASK SETTINGS mutations_sync = 1");
       }
-      assertThat(rows(late)).isEqualTo(rows(a));
-      return new Outcome(accepted, rows(a));
+      world.running().forEach(one -> assertThat(rows(one)).isEqualTo(rows(late)));
+      return new Outcome(accepted, rows(late));
     }
   }
 

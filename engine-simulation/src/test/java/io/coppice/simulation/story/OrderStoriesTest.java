@@ -148,8 +148,8 @@ class OrderStoriesTest extends TwoReplicas {
 
   /** Regression: the late replica deleted by the text of dates, and lost a row. */
   @ParameterizedTest
-  @CsvSource({"Date, 2", "Int64, 1"})
-  void aLateReplicaRunsNoMutationUnderAnotherKindOfType(String type, int meanwhile) {
+  @ValueSource(strings = {"Date", "Int64"})
+  void aLateReplicaRunsNoMutationUnderAnotherKindOfType(String type) {
     create();
     a.sql("INSERT INTO t VALUES (0, 1, 7), (0, 2, 20)");
     world.settle();
@@ -160,7 +160,7 @@ class OrderStoriesTest extends TwoReplicas {
     a.stop();
     b.start();
     seconds(30);
-    assertThat(rows(b)).hasSize(meanwhile);
+    assertThat(rows(b)).containsExactly(1);
     a.start();
     endsWith(1);
   }

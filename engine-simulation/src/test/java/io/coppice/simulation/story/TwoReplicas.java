@@ -100,6 +100,10 @@ abstract class TwoReplicas {
 
   /** Deletes znodes as an operator might. */
   void wipe(String root) {
+    wipe(world, root);
+  }
+
+  static void wipe(SimWorld world, String root) {
     world.keeper().paths().stream()
         .filter(path -> (path + "/").startsWith(root + "/"))
         .sorted(Comparator.reverseOrder())

@@ -378,8 +378,19 @@ final class ReplicaStore implements LocalTable {
   public String merge(
       Action.MergeParts merge, Optional<Boolean> compact, long atSeconds, Runnable between)
       throws IOException {
+    return merge(merge, compact, SchemaChoice.PRESENT, atSeconds, between);
+  }
+
+  @Override
+  public String merge(
+      Action.MergeParts merge,
+      Optional<Boolean> compact,
+      SchemaChoice schema,
+      long atSeconds,
+      Runnable between)
+      throws IOException {
     try (PartSnapshot held = hold(merge.sources())) {
-      ReplicaSchema shape = table.present().shape();
+      ReplicaSchema shape = chosen(schema, held);
       List<String> distinct =
           merge.deduplicate() && merge.deduplicateBy().isEmpty()
               ? shape.definition().storedColumns().stream().map(ColumnDefinition::name).toList()
@@ -421,17 +432,32 @@ final class ReplicaStore implements LocalTable {
     }
   }
 
-  @Override
-  public boolean overtakes(PartName part, Command command, List<Command> earlier) {
-    try (PartSnapshot held = hold(List.of(part))) {
-      LoadedPart stored = held.loadedParts().get(0);
-      return RowRules.takesName(table.definition(), command, earlier)
-          || RowRules.retypes(
-              table.definition(),
-              name -> Optional.ofNullable(stored.columns().get(name)),
-              command,
-              earlier);
+  private ReplicaSchema chosen(SchemaChoice choice, PartSnapshot sources) throws IOException {
+    ReplicaSchema present = table.present().shape();
+    int ofParts = 0;
+    for (LoadedPart part : sources.loadedParts()) {
+      ofParts = Math.max(ofParts, part.metadataVersion());
     }
+    return choice
+        .between(ofParts, present.history().version())
+        .map(
+            former -> {
+              CreateTable create = former.schema().appliedTo(present.create());
+              return new ReplicaSchema(
+                  create, table.definition(create), present.history().until(former.version()));
+            })
+        .orElse(present);
+  }
+
+  @Override
+  public boolean overtakes(Command command, List<Command> earlier) {
+    return RowRules.takesName(table.definition(), command, earlier)
+        || RowRules.retypes(table.definition(), name -> Optional.empty(), command, earlier);
+  }
+
+  @Override
+  public void conceal(Set<PartName> parts) {
+    table.publisher().conceal(parts);
   }
 
   @Override
@@ -448,8 +474,20 @@ final class ReplicaStore implements LocalTable {
   public String mutate(
       PartName source, PartName result, List<Command> commands, long atSeconds, Runnable between)
       throws IOException {
+    return mutate(source, result, commands, SchemaChoice.PRESENT, atSeconds, between);
+  }
+
+  @Override
+  public String mutate(
+      PartName source,
+      PartName result,
+      List<Command> commands,
+      SchemaChoice schema,
+      long atSeconds,
+      Runnable between)
+      throws IOException {
     try (PartSnapshot held = hold(List.of(source))) {
-      ReplicaSchema shape = table.present().shape();
+      ReplicaSchema shape = chosen(schema, held);
       LoadedPart part = held.loadedParts().get(0);
       List<Command> all = new ArrayList<>(shape.changes(part));
       commands.stream()

@@ -17,6 +17,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.health.Watermark;
+import io.coppice.replicated.replica.Replacement;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TransactionGuards;
 import io.coppice.replicated.restore.RestorePhase;
@@ -112,6 +113,7 @@ public final class ReplicatedFactory extends MergeTreeFactory {
             readOnly,
             context.resources(),
             context.alters());
+    table.publisher().conceal(Replacement.uncounted(directory, table.partSet()));
     if (!readOnly) {
       return new ReplicatedStorage(
           table, context, replication.orElseThrow(), sharedDrops, kept.get());

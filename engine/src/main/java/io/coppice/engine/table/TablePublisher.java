@@ -26,6 +26,7 @@ public final class TablePublisher {
   private TableState.Present schema;
   private PartSet.Version active = new PartSet.Version(List.of(), 0, 0);
   private final Set<PartName> hidden = new HashSet<>();
+  private Set<PartName> concealed = Set.of();
   private boolean paused;
   private Optional<Predicate<PartName>> withheld = Optional.empty();
   private boolean behind;
@@ -96,10 +97,17 @@ public final class TablePublisher {
 
   /** A definition goes ahead of the catalog only if the parts may need it. */
   private void publishParts() {
+    PartSet.Version counted =
+        concealed.isEmpty()
+            ? active
+            : new PartSet.Version(
+                active.parts().stream().filter(part -> !concealed.contains(part.name())).toList(),
+                active.rewrites(),
+                active.change());
     withholding =
         withheld
-            .map(which -> withholding.next(active, which))
-            .orElseGet(() -> WithheldParts.none(active));
+            .map(which -> withholding.next(counted, which))
+            .orElseGet(() -> WithheldParts.none(counted));
     if (!paused) {
       slot.update(
           last ->
@@ -127,6 +135,17 @@ public final class TablePublisher {
             slot.update(last -> contents(schema));
           }
           slot.list(listed);
+        });
+  }
+
+  /** Treats just these active parts as absent, until a replica has recovered. */
+  public void conceal(Set<PartName> parts) {
+    store.atomically(
+        () -> {
+          if (!parts.equals(concealed)) {
+            concealed = Set.copyOf(parts);
+            publishParts();
+          }
         });
   }
 

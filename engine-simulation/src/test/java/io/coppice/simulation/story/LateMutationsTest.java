@@ -1,0 +1,87 @@
+package io.coppice.simulation.story;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A replica misses mutations and later ALTERs, and has nobody to fetch the results from. */
+class LateMutationsTest extends TwoReplicas {
+  private static final String SCHEMAS = "/t/temp/coppice_v1_former_schemas";
+  private static final String ROWS = "SELECT * FROM t ORDER BY x";
+  private static final String ZONE =
+      "UPDATE w = toHour(d) WHERE 1; MODIFY COLUMN d DateTime('Asia/Tokyo')";
+  private static final String HASH = "UPDATE w = sipHash64(v) WHERE 1; MODIFY COLUMN v Int64";
+
+  /** Returns the rows of the replica that ran the commands. */
+  private List<String> miss(String commands) {
+    create();
+    a.sql("ALTER TABLE t ADD COLUMN w UInt64, ADD COLUMN d DateTime('UTC')");
+    a.sql("SYSTEM STOP MERGES t");
+    b.sql("SYSTEM STOP MERGES t");
+    a.sql("INSERT INTO t VALUES (0, 1, 10, 7, 3600)");
+    a.sql("INSERT INTO t VALUES (0, 2, 20, 8, 7200)");
+    world.settle();
+    b.stop();
+    a.sql("SYSTEM START MERGES t");
+    for (String command : commands.split("; ", -1)) {
+      a.sql(command.equals("merge") ? "OPTIMIZE TABLE t FINAL" : "ALTER TABLE t " + command);
+    }
+    seconds(900); // a forgets the parts in between
+    List<String> rows = a.sql(ROWS);
+    a.stop();
+    return rows;
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        HASH,
+        ZONE,
+        "merge; " + HASH,
+        ZONE + "; merge; UPDATE v = toHour(d) WHERE 1; DROP COLUMN d",
+        "MODIFY COLUMN v Date; MODIFY COLUMN v String",
+        "MODIFY COLUMN d Date SETTINGS coppice_allow_value_loss = 1; MODIFY COLUMN d DateTime('UTC')",
+        "ADD COLUMN e Int32 DEFAULT x; DELETE WHERE e = 1; MODIFY COLUMN e DEFAULT 1",
+        "ADD COLUMN e Int32 ALIAS x; UPDATE w = e WHERE 1; MODIFY COLUMN e ALIAS v",
+        "UPDATE w = v WHERE 1; RENAME COLUMN v TO u, RENAME COLUMN w TO v; UPDATE u = v + 1 WHERE 1",
+        "CLEAR COLUMN v; DROP COLUMN v; RENAME COLUMN w TO v",
+        "MODIFY TTL d DELETE WHERE x = 1; REMOVE TTL"
+      })
+  void aMutationRunsUnderTheDefinitionOfItsTime(String commands) {
+    List<String> expected = miss(commands);
+    b.start();
+    seconds(60);
+    assertThat(b.sql(ROWS)).isEqualTo(expected);
+    assertThat(b.sql("SELECT command FROM system.mutations WHERE NOT is_done")).isEmpty();
+    a.start();
+    world.check();
+    a.sql("ALTER TABLE t ADD COLUMN z UInt8");
+    assertThat(world.keeper().children(SCHEMAS)).isEmpty();
+  }
+
+  @Test
+  void aDefinitionThatIsNotKeptIsCaught() {
+    List<String> expected = miss(ZONE);
+    wipe(SCHEMAS);
+    wipe("/t/replicas/a");
+    b.start();
+    world.settle();
+    assertThat(b.sql(ROWS)).isNotEqualTo(expected);
+  }
+
+  /** As after an ALTER by ClickHouse or an earlier release. */
+  @Test
+  void withoutTheDefinitionAnOvertakenMutationIsFetched() {
+    List<String> expected = miss(HASH);
+    wipe(SCHEMAS);
+    b.start();
+    seconds(60);
+    assertThat(b.sql("SELECT w FROM t ORDER BY x")).containsExactly("7", "8");
+    a.start();
+    world.check();
+    assertThat(b.sql(ROWS)).isEqualTo(expected);
+  }
+}
