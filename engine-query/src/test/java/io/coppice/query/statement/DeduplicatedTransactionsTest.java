@@ -214,6 +214,71 @@ class DeduplicatedTransactionsTest {
     requireBoth("[1,2,3]");
   }
 
+  @Test
+  void aRowThatGetsAnEarlierValueBackIsNotLost() throws IOException {
+    run(B, "INSERT INTO t VALUES (2)", "OPTIMIZE TABLE t FINAL");
+    run("BEGIN", "DELETE FROM t WHERE k = 4", "INSERT INTO t VALUES (6)", "COMMIT");
+    fails(ErrorCode.DUPLICATE_DATA_PART, "BEGIN", "DELETE FROM t WHERE k = 6", B);
+    run("ROLLBACK");
+    assertThat(rows("t")).isEqualTo("[2,6]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "UPDATE u SET v = v + 1 WHERE 1",
+        "TRUNCATE TABLE u",
+        "ALTER TABLE e REPLACE PARTITION tuple() FROM u"
+      })
+  void aChangeDoesNotCommitWithoutItsInsert(String change) throws IOException {
+    run("CREATE TABLE u (k Int32, v Int32) ORDER BY k; CREATE TABLE e AS u");
+    run("INSERT INTO u VALUES (1, 1)", NAMED);
+    fails(ErrorCode.DUPLICATE_DATA_PART, "BEGIN", change, NAMED);
+    fails(ErrorCode.DUPLICATE_DATA_PART, "ROLLBACK", "BEGIN", NAMED, change);
+    run("ROLLBACK", "BEGIN", NAMED, "DELETE FROM u WHERE k = 2", "COMMIT");
+    String total = "SELECT (SELECT sum(v) FROM u) + (SELECT sum(v) FROM e)";
+    assertThat(run(total)).isEqualTo("1");
+    run("SET coppice_allow_partial_transactions = 1", "BEGIN", NAMED, change, "COMMIT");
+    assertThat(run(total)).isEqualTo(change.startsWith("TRUNCATE") ? "0" : "2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {B + "; COMMIT", "COMMIT; " + B})
+  void aDropForgetsTheIdsOfEmptiedParts(String rest) throws IOException {
+    run(B, "ALTER TABLE t DELETE WHERE 1 SETTINGS mutations_sync = 1");
+    run("BEGIN", "TRUNCATE TABLE t", "TRUNCATE TABLE w", rest);
+    requireBoth("[4]");
+    restart();
+    run(B);
+    requireBoth("[4]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"SELECT 1", "TRUNCATE TABLE t"})
+  void anIdThatComesBetweenTheSnapshotAndTheInsertIsAConflict(String first) throws IOException {
+    run("DROP TABLE w", "BEGIN", first);
+    new Session(engine).update(A);
+    fails(ErrorCode.SERIALIZATION_ERROR, A);
+    run("ROLLBACK", "BEGIN", first, A);
+    assertThat(rows("t")).isEqualTo("[1,2,3]");
+  }
+
+  @Test
+  void insertsThatCancelEachOtherKeepTheirIds() throws IOException {
+    run(
+        "CREATE TABLE s (k Int32, v Int32) ENGINE = SummingMergeTree ORDER BY k SETTINGS non_replicated_deduplication_window = 100");
+    run("CREATE MATERIALIZED VIEW steps ORDER BY k AS SELECT v AS k FROM s");
+    for (int attempt = 0; attempt < 2; attempt++) {
+      run("BEGIN");
+      for (int step : List.of(1, 2, 3, -6)) {
+        run("INSERT INTO s VALUES (0, " + step + ")");
+      }
+      run("COMMIT");
+      restart();
+    }
+    assertThat(rows("steps")).isEqualTo("[-6,1,2,3]");
+  }
+
   /** An id moves from a dropped part to a new one, so it must be there whatever the outcome. */
   @Test
   void aPowerCutInAReloadLosesNoId() throws IOException {

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /**
  * The deduplication ids that a transaction will write into one plain table. An insert is compared
@@ -41,6 +42,7 @@ final class AddedIds {
   private final Map<String, Set<Long>> notes = new HashMap<>();
   private final Blocks dropped = new Blocks();
   private final Blocks changed = new Blocks();
+  private final List<Predicate<PartName>> droppedPartitions = new ArrayList<>();
 
   /** A part of an insert, by the name that it had before any merge. */
   private record Added(
@@ -90,6 +92,15 @@ final class AddedIds {
     }
   }
 
+  /** A partition also has the ids of parts that a mutation or a merge has left without rows. */
+  void noteDropped(Predicate<PartName> partitions) {
+    droppedPartitions.add(partitions);
+  }
+
+  boolean dropsPartitions() {
+    return !droppedPartitions.isEmpty();
+  }
+
   private void index(Added part) {
     for (DeduplicationLog.Entry entry : part.entries()) {
       entries.putIfAbsent(entry.block(), entry);
@@ -100,7 +111,8 @@ final class AddedIds {
   }
 
   private boolean counts(PartName part) {
-    return dropped.covering(part).isEmpty();
+    return dropped.covering(part).isEmpty()
+        && (droppedPartitions.stream().noneMatch(one -> one.test(part)) || writes.isLater(part));
   }
 
   /** A token that comes twice is a repeated statement. Equal rows are two inserts. */
@@ -142,6 +154,9 @@ final class AddedIds {
                 writes.table.name().text());
           }
           table.reveal(holders);
+          if (stored.parts(ids).stream().anyMatch(writes::isLater)) {
+            throw overtaken(); // later statements would neither read nor change these rows
+          }
           repeats.note(insert, !stored.parts(ids).isEmpty(), !sifted.fresh().isEmpty());
           return sifted;
         });
@@ -183,8 +198,12 @@ final class AddedIds {
   /** Throws if the table has got one of the ids since its statement. */
   void requireNew() {
     if (!table.withIds(this::counts, known -> added.stream().allMatch(one -> isNew(one, known)))) {
-      throw writes.conflict("another insert has brought some of the same rows meanwhile");
+      throw overtaken();
     }
+  }
+
+  private EngineException overtaken() {
+    return writes.conflict("another insert has brought some of the same rows meanwhile");
   }
 
   private static boolean isNew(Added part, KnownIds known) {

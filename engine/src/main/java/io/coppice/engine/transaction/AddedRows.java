@@ -185,6 +185,10 @@ final class AddedRows {
             new PartName(end.partition(), last.get(0).name().minBlock(), end.maxBlock(), level),
             settings(),
             MergeOptions.Ttl.LEFT);
+    if (TableWrites.rows(merged) == 0 && schema.history().isEmpty()) {
+      files.discard(merged); // a plain table keeps ids only for parts with rows
+      return false;
+    }
     last.forEach(files::discard);
     last.clear();
     partition.add(merged);

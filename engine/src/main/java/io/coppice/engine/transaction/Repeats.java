@@ -7,11 +7,12 @@ import io.coppice.language.setting.ChangeKeys;
 /**
  * Keeps deduplication from storing half of a transaction. If the tables have some of its inserts
  * and not the others, it may be a retry, or new rows that happen to equal earlier ones. Only tokens
- * and producers tell which. Confined to one thread at a time.
+ * and producers tell which, and a change of rows has neither. Confined to one thread at a time.
  */
 final class Repeats {
   private boolean dropped;
   private boolean stored;
+  private boolean changed;
   private boolean unnamed;
   private boolean allowed;
 
@@ -21,6 +22,23 @@ final class Repeats {
     stored |= storesRows;
     unnamed |= !insert.isNamed() && (dropsRows || storesRows);
     allowed |= insert.allowsPartial();
+    requireWhole();
+  }
+
+  /** The same for a statement that has changed, deleted or replaced rows. */
+  void noteChange(boolean allowsPartial) {
+    changed = true;
+    allowed |= allowsPartial;
+    requireWhole();
+  }
+
+  private void requireWhole() {
+    if (dropped && changed && !allowed) {
+      throw EngineException.of(
+          ErrorCode.DUPLICATE_DATA_PART,
+          "the tables have an insert of this transaction already, and deduplication would drop it but not the changes of other rows. If this is no retry, use a new insert_deduplication_token or set insert_deduplicate = 0. Set %s = 1 to commit without that insert",
+          ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
+    }
     if (dropped && stored && unnamed && !allowed) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,

@@ -102,6 +102,12 @@ final class TableWrites {
                         + " after the transaction began"));
   }
 
+  /** Whether the table has got the part of an insert after the snapshot. */
+  boolean isLater(PartName inserted) {
+    return table.partSet().covering(inserted).filter(now -> !snapshot.hasRowsOf(now)).isPresent()
+        && held.storedParts().stream().map(Part::name).allMatch(inserted::disjoint);
+  }
+
   /** What the transaction sees in the place of a part of the snapshot. */
   Optional<Part> successor(Part old) {
     return changed.getOrDefault(old, Optional.of(old));
@@ -161,7 +167,9 @@ final class TableWrites {
   }
 
   void drop(PartitionId partition) throws IOException {
-    rewrite(meant(partition), (part, settings) -> Optional.empty());
+    Predicate<PartName> meant = meant(partition);
+    rewrite(meant, (part, settings) -> Optional.empty());
+    ids.noteDropped(meant);
   }
 
   private Predicate<PartName> meant(PartitionId partition) {

@@ -307,6 +307,10 @@ public final class WriteSet {
     } finally {
       writes.table.end();
     }
+    if (!writes.changed.isEmpty()
+        || commands.stream().anyMatch(Alter.ReplacePartition.class::isInstance)) {
+      repeats.noteChange(ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS.in(settings));
+    }
     return found;
   }
 
@@ -347,7 +351,7 @@ public final class WriteSet {
     replicas.close();
     for (TableWrites writes : tables.values()) {
       writes.close();
-      if (!writes.changed.isEmpty() && writes.table.tryBegin()) {
+      if ((!writes.changed.isEmpty() || writes.ids.dropsPartitions()) && writes.table.tryBegin()) {
         try {
           writes.storage.deleteDropped();
         } finally {
