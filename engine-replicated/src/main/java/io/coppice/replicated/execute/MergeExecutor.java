@@ -215,6 +215,7 @@ final class MergeExecutor {
           int version = former.map(FormerSchema::version).orElse(ofTable);
           UnfinishedMutations.refuseOvertaken(
               replica,
+              former,
               tenure.log().mutations().pending(source).values().stream()
                   .takeWhile(mutation -> mutation.alterVersion() <= version)
                   .toList(),

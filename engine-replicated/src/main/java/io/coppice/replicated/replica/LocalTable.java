@@ -225,7 +225,7 @@ public interface LocalTable {
   Optional<String> damage(String directory, PartName part, Runnable progress);
 
   /** Whether a command renames, drops or converts a column that earlier ones need. */
-  default boolean overtakes(Command command, List<Command> earlier) {
+  default boolean overtakes(Optional<FormerSchema> former, Command command, List<Command> earlier) {
     return false;
   }
 

@@ -5,6 +5,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Scheduler;
 import io.coppice.base.duty.Turn;
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.IoFailures;
 import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
@@ -203,8 +204,25 @@ public final class PartRegistry {
         if (!one.isMixed(local.parts())) {
           deleteTemporary(one.file());
           replaced.remove(one.range());
+        } else if (!one.isCommitted() && one.newParts().stream().anyMatch(registered::contains)) {
+          noteCommit(one.asCommitted());
         }
       }
+    }
+  }
+
+  /** The old parts can only be deleted with ZooKeeper. A start without it must not show them. */
+  private void noteCommit(Replacement committed) {
+    try {
+      committed.write(local.directory());
+      replaced.put(committed.range(), committed);
+    } catch (IOException | EngineException e) {
+      System.getLogger(PartRegistry.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "can''t write {0}: {1}",
+              committed.file(),
+              e.getMessage());
     }
   }
 

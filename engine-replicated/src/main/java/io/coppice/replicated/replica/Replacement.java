@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
  *
  * <p>The file {@code replacing_RANGE.txt} is written before the first new part gets its name. Its
  * lines have {@code format version: 1}, the old parts and the new parts, with spaces between names.
+ * The line of the old parts is emptied if they outlast the commit.
  */
 public record Replacement(PartName range, List<PartName> oldParts, List<PartName> newParts) {
   private static final String PREFIX = "replacing_";
@@ -29,6 +30,14 @@ public record Replacement(PartName range, List<PartName> oldParts, List<PartName
 
   String file() {
     return PREFIX + range + SUFFIX;
+  }
+
+  Replacement asCommitted() {
+    return new Replacement(range, List.of(), newParts);
+  }
+
+  boolean isCommitted() {
+    return oldParts.isEmpty();
   }
 
   void write(Disk directory) throws IOException {
@@ -74,15 +83,17 @@ public record Replacement(PartName range, List<PartName> oldParts, List<PartName
 
   /**
    * The parts that do not count while ZooKeeper has not told what is committed. They are the new
-   * ones, unless the deletion of the old ones has begun, or a new one was merged with later
-   * inserts.
+   * ones, unless the commit is noted, the deletion of the old ones has begun, or a new one was
+   * merged with later inserts.
    */
   public static Set<PartName> uncounted(Disk directory, PartSet parts) throws IOException {
     Set<PartName> uncounted = new HashSet<>();
     for (Replacement one : read(directory)) {
       if (one.isMixed(parts)) {
         boolean undone =
-            one.isUntouched(directory, parts) && one.newParts.stream().noneMatch(parts::coversAny);
+            !one.isCommitted()
+                && one.isUntouched(directory, parts)
+                && one.newParts.stream().noneMatch(parts::coversAny);
         uncounted.addAll(undone ? one.newParts : one.dropped(parts));
       }
     }

@@ -89,11 +89,13 @@ public final class UnfinishedMutations {
    * known. They would use other columns or types. The replica that accepted the ALTER has their
    * results.
    *
+   * @param former the definition under which they run, unless that is the present one
    * @param pending the mutations that a part awaits, in order
    * @param due how many of them are to run
    * @throws EngineException NO_REPLICA_HAS_PART
    */
-  public static void refuseOvertaken(Replica replica, List<MutationEntry> pending, int due) {
+  public static void refuseOvertaken(
+      Replica replica, Optional<FormerSchema> former, List<MutationEntry> pending, int due) {
     List<Alter.Command> earlier = new ArrayList<>();
     int parsed = 0;
     for (int i = 1; i < pending.size(); i++) {
@@ -104,7 +106,7 @@ public final class UnfinishedMutations {
         pending.get(parsed++).parsedCommands().ifPresent(earlier::addAll);
       }
       for (Alter.Command command : pending.get(i).parsedCommands().orElse(List.of())) {
-        if (replica.local().overtakes(command, earlier)) {
+        if (replica.local().overtakes(former, command, earlier)) {
           throw replica.error(
               ErrorCode.NO_REPLICA_HAS_PART,
               "%s has overtaken a mutation that uses the column, so its result must come from a replica that has finished it, such as %s. If none is left, see docs/sql/mutations.md",

@@ -92,7 +92,7 @@ final class SavedParts {
           UnfinishedMutations.read(disk).stream()
               .filter(mutation -> MutationList.awaits(mutation, part))
               .toList();
-      UnfinishedMutations.refuseOvertaken(replica, pending, pending.size());
+      UnfinishedMutations.refuseOvertaken(replica, Optional.empty(), pending, pending.size());
       List<Alter.Command> commands =
           UnfinishedMutations.commands(replica, Optional.empty(), pending);
       if (!commands.isEmpty()) {

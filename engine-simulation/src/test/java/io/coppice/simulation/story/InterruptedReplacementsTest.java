@@ -6,6 +6,7 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.sim.Fault;
+import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.fixtures.Sweep;
 import io.coppice.simulation.SimReplica;
 import java.io.IOException;
@@ -115,6 +116,32 @@ class InterruptedReplacementsTest extends TwoReplicas {
     insert(a, 6);
     a.start();
     assertThat(rows(a)).containsExactly(1, 2, 5, 6);
+  }
+
+  /** Regression: the old rows came back, and a restore set the acknowledged ones aside. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theNewRowsStayIfZooKeeperIsLostBeforeTheOldOnesAreDeleted(boolean initiator) {
+    SimReplica victim = initiator ? a : b;
+    b.sql("SYSTEM STOP REPLICATION QUEUES t");
+    victim
+        .ensemble()
+        .beforeNext(
+            SimEnsemble.touching("/parts/0_0_0_0"), () -> world.keeper().setAvailable(false));
+    a.sql(REPLACE);
+    b.sql("SYSTEM START REPLICATION QUEUES t");
+    seconds(3);
+    assertThat(rows(victim)).isEqualTo(NEW);
+    a.stop();
+    b.stop();
+    victim.start();
+    assertThat(rows(victim)).isEqualTo(NEW);
+    world.loseZnodes();
+    world.keeper().setAvailable(true);
+    seconds(60);
+    victim.sql("SYSTEM RESTORE REPLICA t");
+    assertThat(rows(victim)).isEqualTo(NEW);
+    assertThat(detached(victim)).containsExactly("ignored_0_0_0_0", "ignored_0_1_1_0");
   }
 
   @Test

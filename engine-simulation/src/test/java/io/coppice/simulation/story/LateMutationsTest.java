@@ -62,6 +62,25 @@ class LateMutationsTest extends TwoReplicas {
     assertThat(world.keeper().children(SCHEMAS)).isEmpty();
   }
 
+  /** Regression: by the newest default, the conversion seemed to have overtaken the UPDATE. */
+  @Test
+  void aLaterDefaultHoldsUpNoMutation() {
+    create();
+    a.sql("ALTER TABLE t ADD COLUMN w UInt64");
+    a.sql("INSERT INTO t VALUES (0, 1, 10, 7)");
+    world.settle();
+    b.stop();
+    a.sql("SYSTEM STOP MERGES t");
+    a.sql("ALTER TABLE t UPDATE w = 1 WHERE 1 SETTINGS mutations_sync = 0");
+    a.sql("ALTER TABLE t MODIFY COLUMN v Int64 SETTINGS alter_sync = 0");
+    a.sql("SYSTEM START MERGES t");
+    a.sql("ALTER TABLE t MODIFY COLUMN w DEFAULT v");
+    a.stop();
+    b.start();
+    seconds(60);
+    assertThat(b.sql("SELECT w FROM t")).containsExactly("1");
+  }
+
   @Test
   void aDefinitionThatIsNotKeptIsCaught() {
     List<String> expected = miss(ZONE);

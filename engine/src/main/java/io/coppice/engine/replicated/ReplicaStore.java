@@ -63,6 +63,7 @@ import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.MutationList;
+import io.coppice.replicated.replica.FormerSchema;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.LookupDigests;
 import io.coppice.replicated.replica.PartForms;
@@ -450,9 +451,13 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
-  public boolean overtakes(Command command, List<Command> earlier) {
-    return RowRules.takesName(table.definition(), command, earlier)
-        || RowRules.retypes(table.definition(), name -> Optional.empty(), command, earlier);
+  public boolean overtakes(Optional<FormerSchema> former, Command command, List<Command> earlier) {
+    TableDefinition definition =
+        former
+            .map(one -> table.definition(one.schema().appliedTo(create())))
+            .orElseGet(table::definition);
+    return RowRules.takesName(definition, command, earlier)
+        || RowRules.retypes(definition, name -> Optional.empty(), command, earlier);
   }
 
   @Override
