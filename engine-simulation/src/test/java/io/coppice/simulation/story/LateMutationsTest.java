@@ -2,8 +2,11 @@ package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.error.ErrorCode;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -79,6 +82,28 @@ class LateMutationsTest extends TwoReplicas {
     b.start();
     seconds(60);
     assertThat(b.sql("SELECT w FROM t")).containsExactly("1");
+  }
+
+  /** Regression: the restore ran the DELETE on the new column, and lost a row. */
+  @ParameterizedTest
+  @ValueSource(strings = {"DROP COLUMN v; ADD COLUMN v Int32 DEFAULT 10", "MODIFY COLUMN v Date"})
+  void aBackupTakesNoOvertakenMutation(String later, @TempDir Path directory) {
+    create();
+    a.sql("INSERT INTO t VALUES (0, 1, 10), (0, 2, 20)");
+    world.settle();
+    b.sql("SYSTEM STOP MERGES t");
+    for (String command : ("DELETE WHERE toString(v) = '10'; " + later).split("; ", -1)) {
+      a.sql("ALTER TABLE t " + command + " SETTINGS mutations_sync = 1");
+    }
+    seconds(10);
+    String place = "File('%s')".formatted(directory.toString().replace('\\', '/'));
+    refused(ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP, () -> b.sql("BACKUP TABLE t TO " + place));
+    b.sql("SYSTEM START MERGES t");
+    world.settle();
+    b.sql("BACKUP TABLE t TO " + place);
+    b.sql("TRUNCATE TABLE t");
+    b.sql("RESTORE TABLE t FROM " + place);
+    endsWith(2);
   }
 
   @Test

@@ -5,6 +5,7 @@ import io.coppice.backup.run.PendingMutation;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
@@ -20,6 +21,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.replicated.log.MutationEntry;
+import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.table.MutationStatus;
 import java.io.Closeable;
@@ -45,6 +47,7 @@ final class TableSnapshot implements Closeable {
   private final List<Part> parts;
   private final SortedMap<Long, PendingMutation> mutations = new TreeMap<>();
   private final Map<Long, Mutations.Mutation> ofPlainTable = new HashMap<>();
+  private final Map<String, MutationEntry> ofReplica = new TreeMap<>();
   private final List<String> copies = new ArrayList<>();
 
   /**
@@ -102,6 +105,7 @@ final class TableSnapshot implements Closeable {
     for (MutationStatus status :
         ReplicatedStorage.from(storage).map(one -> one.protocol().mutations()).orElse(List.of())) {
       MutationEntry entry = status.entry();
+      ofReplica.put(status.id(), entry);
       note(
           Long.parseLong(status.id()),
           entry.blockNumbers(),
@@ -158,6 +162,7 @@ final class TableSnapshot implements Closeable {
   BackupSource.TableCopy copy(String replicaOf) throws IOException {
     Map<PartName, Disk> files = new LinkedHashMap<>();
     for (Part part : parts) {
+      refuseOvertaken(part);
       List<Alter.Command> changes =
           present.changes(part).stream().filter(SchemaHistory::keeps).toList();
       String directory = changes.isEmpty() ? part.name().text() : rewrite(part, changes);
@@ -173,6 +178,33 @@ final class TableSnapshot implements Closeable {
         mutations.values().stream()
             .filter(mutation -> files.keySet().stream().anyMatch(part -> awaits(mutation, part)))
             .toList());
+  }
+
+  /** A restore runs mutations on the copy, which has followed the later ALTERs already. */
+  private void refuseOvertaken(Part part) {
+    List<Alter.Command> earlier = new ArrayList<>();
+    for (MutationEntry mutation : ofReplica.values()) {
+      if (!MutationList.awaits(mutation, part.name())) {
+        continue;
+      }
+      List<Alter.Command> commands = mutation.parsedCommands().orElse(List.of());
+      for (Alter.Command command : commands) {
+        if (RowRules.takesName(present.definition(), command, earlier)
+            || RowRules.retypes(
+                present.definition(),
+                name -> Optional.ofNullable(part.loaded().orElseThrow().columns().get(name)),
+                command,
+                earlier)) {
+          throw EngineException.of(
+              ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
+              "can't back up table %s: %s has overtaken a mutation that uses the column; wait for system.mutations, or back up replica %s",
+              table.name().text(),
+              command.text(),
+              mutation.sourceReplica());
+        }
+      }
+      earlier.addAll(commands);
+    }
   }
 
   private boolean awaits(PendingMutation mutation, PartName part) {
