@@ -158,7 +158,9 @@ public final class Engine implements AutoCloseable {
       databases = new DatabaseStatements(resources, registry, waiting);
       tables = new TableStatements(resources, registry, waiting);
       writes = new WriteStatements(resources, registry, waiting);
-      transactions = new Transactions(registry.context(), registry.snapshots(), waiting::flush);
+      transactions =
+          new Transactions(
+              registry.context(), registry.snapshots(), waiting::flush, () -> access().state());
       housekeeping = new Housekeeping(resources, registry, transactions);
       reconfiguration = new Reconfiguration(resources, registry);
       backups = new Backups(new EngineBackupHost(this, resources, registry));

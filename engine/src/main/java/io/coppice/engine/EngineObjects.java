@@ -11,6 +11,7 @@ import io.coppice.engine.ddl.TableRegistry;
 import io.coppice.engine.ddl.Workloads;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.IoAction;
+import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.view.PlannedLookup;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.expression.call.AddedFunctions;
@@ -193,6 +194,19 @@ public final class EngineObjects {
         (name, join) -> {
           Storage table = lookups.find(name(name, database), join);
           return new Found(() -> lookups.shape(table), () -> lookups.rows(table));
+        });
+  }
+
+  /** As {@link #in}, with the Join tables of a snapshot, which must stay open meanwhile. */
+  public StoredObjects withJoinsOf(EngineSnapshot snapshot, String database) {
+    return scope(
+        Optional.empty(),
+        (name, join) -> {
+          if (!join) {
+            return in(database).lookup(name, false);
+          }
+          TableVersion table = Lookups.find(snapshot.catalog(), name(name, database), true);
+          return lookup(table, () -> lookups.rows(table, snapshot));
         });
   }
 

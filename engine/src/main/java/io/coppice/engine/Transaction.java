@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.base.time.TimeSource;
+import io.coppice.engine.access.AccessState;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
@@ -49,6 +50,10 @@ public final class Transaction implements AutoCloseable {
   private final Transactions owner;
   private final long id;
   private final Optional<String> user;
+
+  /** The grants and policies just before its first snapshot, if it has a user. */
+  private final Optional<AccessState> access;
+
   private final Duration maxIdle;
   private final Map<String, Literal> settings;
   private final TimeSource time;
@@ -72,6 +77,7 @@ public final class Transaction implements AutoCloseable {
     this.owner = owner;
     this.id = id;
     this.user = user;
+    this.access = user.map(any -> owner.access());
     this.settings = settings;
     this.maxIdle = ChangeKeys.COPPICE_TRANSACTION_IDLE_TIMEOUT.in(settings);
     this.time = owner.context().resources().config().time();
@@ -325,6 +331,17 @@ public final class Transaction implements AutoCloseable {
   @Internal
   public CatalogVersion catalog() {
     return writes.catalog();
+  }
+
+  /**
+   * Refuses a name that was redefined since the snapshot, if grants or policies have changed too.
+   * They may be meant only for its new definition. That does not fail the transaction.
+   */
+  @Internal
+  public void requireRightsApply(TableName name) {
+    if (access.filter(begun -> !begun.equals(owner.access())).isPresent()) {
+      writes.requireSameEntry(name);
+    }
   }
 
   /** What a statement sees that begins now. The caller closes it. */

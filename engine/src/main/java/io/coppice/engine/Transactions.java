@@ -3,6 +3,7 @@ package io.coppice.engine;
 import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.access.AccessState;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.view.StorageContext;
 import io.coppice.language.expression.Literal;
@@ -17,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** The open transactions of an engine. Thread-safe. */
 @Internal
@@ -24,6 +26,7 @@ public final class Transactions {
   private final StorageContext context;
   private final SnapshotSource snapshots;
   private final Consumer<Predicate<TableName>> flushing;
+  private final Supplier<AccessState> access;
   private final AtomicLong lastId = new AtomicLong();
   private final Set<Transaction> open = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
@@ -42,7 +45,11 @@ public final class Transactions {
   }
 
   public Transactions(
-      StorageContext context, SnapshotSource snapshots, Consumer<Predicate<TableName>> flushing) {
+      StorageContext context,
+      SnapshotSource snapshots,
+      Consumer<Predicate<TableName>> flushing,
+      Supplier<AccessState> access) {
+    this.access = access;
     this.flushing = flushing;
     this.context = context;
     this.snapshots = snapshots;
@@ -50,6 +57,10 @@ public final class Transactions {
 
   StorageContext context() {
     return context;
+  }
+
+  AccessState access() {
+    return access.get();
   }
 
   SnapshotSource snapshots() {

@@ -46,6 +46,7 @@ public final class ObjectCalls {
                 () -> EngineObjects.name(new ShardAccess(context).text(first), context.database()));
     Context.requireLookup(context.access(), name, call.name().startsWith("join"));
     if (!loads) {
+      ReadGuard.requireRightsApplyInTransaction(context, name);
       return objects.bound(call, name);
     }
     if (!loaded.containsKey(name)) {

@@ -114,6 +114,7 @@ final class ObjectRelations {
     TableVersion view = found.orElseThrow();
     List<String> path = context.accessPath(view.name());
     context.access().require(Privilege.SELECT, path);
+    ReadGuard.requireRestrictionsApply(context, view.name());
     context.access().unfiltered("a view with parameters can't apply it").rowFilter(path);
     if (context.access().isUnfiltered()) {
       throw context.access().deniedAll("a view with parameters in a stored or forwarded query");

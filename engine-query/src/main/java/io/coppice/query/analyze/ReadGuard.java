@@ -94,6 +94,12 @@ final class ReadGuard {
     if (!context.access().readsAll()) {
       context.snapshot().get().requireRestrictionsApply(name);
     }
+    requireRightsApplyInTransaction(context, name);
+  }
+
+  /** It holds with all rights too, because those may be a view's that was granted after BEGIN. */
+  static void requireRightsApplyInTransaction(Context context, TableName name) {
+    context.snapshot().transaction().ifPresent(open -> open.requireRightsApply(name));
   }
 
   /** A DELETE takes rows from those who may only read. A plain view leaves that to its tables. */
@@ -121,6 +127,7 @@ final class ReadGuard {
       Relation relation,
       Analysis analysis) {
     if (context.access().readsAll()) {
+      requireRightsApplyInTransaction(context, name);
       return relation;
     }
     List<String> path = context.accessPath(name);

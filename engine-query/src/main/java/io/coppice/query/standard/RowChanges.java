@@ -28,6 +28,7 @@ import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDependencies;
+import io.coppice.query.context.StatementSnapshot;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -261,12 +262,18 @@ final class RowChanges {
                 binding
                     .context()
                     .find(table.name())
-                    .filter(
-                        one ->
-                            one.storage() instanceof AbstractMergeTreeStorage stored
-                                && UnstoredColumns.isLacking(stored.state(), name))
+                    .filter(one -> isLacking(one, name))
                     .isPresent())
         .map(name -> new CreateTable.Assignment(name, Expression.Identifier.of(name)));
+  }
+
+  /** A transaction changes the parts that it sees, which may not be the table's present ones. */
+  private boolean isLacking(TableVersion table, String column) {
+    StatementSnapshot snapshot = binding.context().snapshot();
+    return table.storage() instanceof AbstractMergeTreeStorage stored
+        && (snapshot.transaction().isPresent()
+            ? UnstoredColumns.isLacking(snapshot.get().parts(table), column)
+            : UnstoredColumns.isLacking(stored.state(), column));
   }
 
   /** Replaces the MATERIALIZED and ALIAS columns that follow some changed ones by their values. */

@@ -75,6 +75,28 @@ class TransactionsTest {
     assertThat(run(own, ALL)).isEqualTo(BEFORE);
   }
 
+  /** The UPDATE asked the table's present parts whether they store the column, and d became 8. */
+  @Test
+  void aStandardUpdateKeepsADefaultThatOnlyThePartsOfTheTransactionLack() throws IOException {
+    run(own, "ALTER TABLE t ADD COLUMN d Int32 DEFAULT v + 1; CREATE TABLE u AS t");
+    run(own, "SET standard_sql = 1; BEGIN; ALTER TABLE u REPLACE PARTITION 1 FROM t");
+    run(other, "OPTIMIZE TABLE t FINAL");
+    run(own, "UPDATE t SET v = 7; UPDATE u SET v = 7; COMMIT");
+    assertThat(run(other, "SELECT DISTINCT v, d FROM t")).isEqualTo("7\t1");
+    assertThat(run(other, "SELECT DISTINCT v, d FROM u")).isEqualTo("7\t1");
+  }
+
+  /** They read its present rows, and so changed other rows than a query had found. */
+  @Test
+  void changesReadAJoinTableInTheSnapshot() throws IOException {
+    run(own, "CREATE TABLE j (k Int32, v Int32) ENGINE = Join(ANY, LEFT, k)");
+    run(own, "INSERT INTO j VALUES (1, 4); BEGIN");
+    run(other, "INSERT INTO j VALUES (2, 5), (3, 6)");
+    run(own, "UPDATE t SET v = joinGet('j', 'v', k); DELETE FROM t WHERE joinGet('j', 'v', k) = 6");
+    assertThat(run(own, "COMMIT; " + ALL)).isEqualTo("[104,200,300]");
+    assertThat(run(other, "SELECT sum(joinGet('j', 'v', k)) FROM t")).isEqualTo("15");
+  }
+
   @Test
   void aMergeSinceTheSnapshotIsRepeatedAtTheCommit() throws IOException {
     run(own, "BEGIN; UPDATE t SET v = 7 WHERE k = 1");

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * Lets all parts of a mutation see the same rows of a dictionary or a Join table: those that its
@@ -33,10 +34,17 @@ import java.util.function.Predicate;
  */
 public final class MutationLookups {
   private final TableState table;
+  private final Supplier<StoredObjects> objects;
   private final Map<String, Held> scopes = new ConcurrentHashMap<>();
 
   public MutationLookups(TableState table) {
+    this(table, table::objects);
+  }
+
+  /** Takes the rows from other objects than the present ones. */
+  public MutationLookups(TableState table, Supplier<StoredObjects> objects) {
     this.table = table;
+    this.objects = objects;
   }
 
   /**
@@ -65,6 +73,7 @@ public final class MutationLookups {
                                 name,
                                 new Scope(
                                     table,
+                                    objects.get(),
                                     mutation,
                                     scopes.computeIfAbsent(mutation, any -> new Held(awaited)),
                                     arbiter)))
@@ -109,13 +118,18 @@ public final class MutationLookups {
     }
   }
 
-  private record Scope(TableState table, String mutation, Held held, LookupDigests.Arbiter arbiter)
+  private record Scope(
+      TableState table,
+      StoredObjects objects,
+      String mutation,
+      Held held,
+      LookupDigests.Arbiter arbiter)
       implements StoredObjects {
     @Override
     public Lookup lookup(String name, boolean join) {
       Loaded rows = held.loaded.get(name);
       if (rows == null) {
-        Lookup live = table.objects().lookup(name, join);
+        Lookup live = objects.lookup(name, join);
         Loaded fresh = new Loaded(live.shape(), live.rows(), new AtomicBoolean());
         rows = held.loaded.computeIfAbsent(name, any -> fresh);
       }
@@ -150,7 +164,7 @@ public final class MutationLookups {
 
     @Override
     public Optional<Expression.Lambda> function(String name) {
-      return table.objects().function(name);
+      return objects.function(name);
     }
   }
 }

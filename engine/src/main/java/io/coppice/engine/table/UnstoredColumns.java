@@ -227,8 +227,13 @@ public final class UnstoredColumns {
   /** Whether a part of a table does not store a column. */
   public static boolean isLacking(TableState table, String column) {
     try (HeldTable rows = table.publisher().hold(true)) {
-      return !lacking(rows, column).isEmpty();
+      return isLacking(rows, column);
     }
+  }
+
+  /** Whether one of some held parts does not store a column. */
+  public static boolean isLacking(HeldTable rows, String column) {
+    return !lacking(rows, column).isEmpty();
   }
 
   /** Whether a row that does not store a column reads as if an insert had filled it. */

@@ -21,6 +21,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.expression.Aliases;
+import io.coppice.parts.expression.StoredObjects;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
@@ -177,10 +178,11 @@ final class TableWrites {
   }
 
   /** Runs a DELETE or UPDATE, and returns how many rows its condition has found. */
-  long mutate(Alter.Command given, boolean deletes) throws IOException {
+  long mutate(Alter.Command given, boolean deletes, StoredObjects objects) throws IOException {
     storage.checkRows(schema.definition(), List.of(given));
     List<Alter.Command> commands =
-        new MutationLookups(table).bound("", part -> true, (key, digest) -> digest, List.of(given));
+        new MutationLookups(table, () -> objects)
+            .bound("", part -> true, (key, digest) -> digest, List.of(given));
     Expression condition = ChangedRows.where(commands.get(0));
     Predicate<PartName> meant =
         TableMutations.partition(given).map(this::meant).orElse(any -> true);

@@ -10,6 +10,7 @@ import io.coppice.engine.insert.PositionStore;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.UniqueKey;
@@ -230,6 +231,17 @@ public final class WriteSet {
     }
   }
 
+  /** Throws unless a name still has the table and the definition that it has in the snapshot. */
+  public void requireSameEntry(TableName name) {
+    if (!snapshots
+        .catalog()
+        .find(name)
+        .map(TableVersion::entry)
+        .equals(catalog.find(name).map(TableVersion::entry))) {
+      throw TransactionErrors.redefined(name);
+    }
+  }
+
   private static List<TableEntry> entries(Routes routes, TableVersion table) {
     return routes.reached(table).stream().map(TableVersion::entry).toList();
   }
@@ -287,7 +299,8 @@ public final class WriteSet {
         new MutationSettings(table.definition(), settings, context.resources().config().time());
     long found = 0;
     writes.table.begin();
-    try {
+    // A transaction writes to no Join table.
+    try (EngineSnapshot joins = snapshots.open(version, any -> Optional.empty())) {
       for (Alter.Command command : commands) {
         if (command instanceof Alter.DropPartition drop) {
           writes.drop(drop.partition());
@@ -301,7 +314,9 @@ public final class WriteSet {
         } else {
           found +=
               writes.mutate(
-                  session.pinned(command), marksDeleted || command instanceof Alter.Delete);
+                  session.pinned(command),
+                  marksDeleted || command instanceof Alter.Delete,
+                  context.objects().withJoinsOf(joins, name.database().orElseThrow()));
         }
       }
     } finally {
