@@ -72,6 +72,9 @@ public final class Recovery {
   /** Whether the table lacks rows that readers may have seen. */
   private boolean lacksRows;
 
+  /** What the queue of a lost replica led to, before cloning replaced it. */
+  private final List<PartName> awaitedBefore = new ArrayList<>();
+
   /** A recovery that takes ZooKeeper's state for the newest. */
   public Recovery(Tenure tenure) {
     this(tenure, Optional.empty());
@@ -105,7 +108,12 @@ public final class Recovery {
     registry.load(tenure);
     boolean lost = tenure.require(Read.data(replica.own().lost())).text().equals("1");
     if (lost) {
-      markDropped();
+      List<QueueEntry> former =
+          Znodes.data(tenure.session(), replica.own().queue()).values().stream()
+              .map(node -> new QueueEntry("", node.text()))
+              .toList();
+      former.forEach(entry -> awaitedBefore.addAll(entry.produces()));
+      markDropped(former);
     }
     List<Peer> others = lost ? tenure.others() : List.of();
     Optional<Peer> model = lost ? imitate(others) : Optional.empty();
@@ -207,11 +215,8 @@ public final class Recovery {
   }
 
   /** Notes which parts a drop had begun to delete, before cloning replaces its entry. */
-  private void markDropped() throws IOException {
-    List<PartName> ranges =
-        Znodes.data(tenure.session(), replica.own().queue()).values().stream()
-            .flatMap(node -> new QueueEntry("", node.text()).drops().stream())
-            .toList();
+  private void markDropped(List<QueueEntry> former) throws IOException {
+    List<PartName> ranges = former.stream().flatMap(entry -> entry.drops().stream()).toList();
     for (PartName part : unexpected()) {
       if (ranges.stream().anyMatch(range -> VirtualParts.holds(range, part))) {
         AtomicFile.write(
@@ -279,6 +284,7 @@ public final class Recovery {
     for (PartName part : unexpected) {
       if (VirtualParts.blocks(part) > 1
           && awaited.holding(part).isEmpty()
+          && !awaitedBefore.contains(part)
           && !dropped(part)
           && !hasSources(part)) {
         strange.add(part);

@@ -2,6 +2,9 @@ package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.Fault;
+import io.coppice.coordination.sim.SimEnsemble;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -55,6 +58,29 @@ class LaggingBarriersTest extends TwoReplicas {
     b.crash();
     b.start();
     endsWith(2, 3);
+  }
+
+  /** Regression: the replica took that part for another table's, and stayed read-only. */
+  @Test
+  void aLostReplicaKnowsTheDroppedPartThatItWasFetching() {
+    a.sql(table("t"));
+    insert(a, 1);
+    insert(a, 2);
+    a.sql("OPTIMIZE TABLE t FINAL");
+    seconds(5);
+    a.sql("SYSTEM STOP REPLICATED SENDS t");
+    b.sql(table("t"));
+    b.ensemble().failNext(Fault.LOSE_REQUEST, SimEnsemble.touching("/b/parts/0_0_1"));
+    b.ensemble().afterNext(SimEnsemble.touching("/b/parts/0_0_1"), b::crash);
+    a.sql("SYSTEM START REPLICATED SENDS t");
+    seconds(100);
+    a.sql("TRUNCATE TABLE t");
+    seconds(5);
+    world.keeper().apply(Op.set("/t/replicas/b/is_lost", "1"));
+    b.start();
+    insert(b, 3);
+    endsWith(3);
+    assertThat(detached(b)).singleElement().asString().startsWith("ignored_0_0_1");
   }
 
   @Test
