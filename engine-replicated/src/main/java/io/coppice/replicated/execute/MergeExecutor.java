@@ -18,7 +18,6 @@ import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueEntry;
-import io.coppice.replicated.replica.FormerSchema;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
@@ -203,34 +202,27 @@ final class MergeExecutor {
     Runnable between = () -> fetches.requireWanted(entry);
     long seconds = entry.entry().createTimeSeconds();
     if (entry.action() instanceof Action.MergeParts merge) {
-      return replica.local().merge(merge, compact(entry.entry()), former(result), seconds, between);
+      return replica
+          .local()
+          .merge(merge, compact(entry.entry()), schema(result, 0), seconds, between);
     }
     PartName source = entry.sources().get(0);
     NavigableMap<Long, MutationEntry> pending = tenure.log().mutations().pending(source);
     Collection<MutationEntry> due = pending.headMap(result.mutation(), true).values();
     List<Command> commands = UnfinishedMutations.commands(replica, Optional.of(tenure), due);
-    LocalTable.SchemaChoice schema =
-        (ofParts, ofTable) -> {
-          Optional<FormerSchema> former = former(source).between(ofParts, ofTable);
-          int version = former.map(FormerSchema::version).orElse(ofTable);
-          UnfinishedMutations.refuseOvertaken(
-              replica,
-              former,
-              tenure.log().mutations().pending(source).values().stream()
-                  .takeWhile(mutation -> mutation.alterVersion() <= version)
-                  .toList(),
-              due.size());
-          return former;
-        };
-    return replica.local().mutate(source, result, commands, schema, seconds, between);
+    return replica
+        .local()
+        .mutateInTurn(
+            source,
+            result,
+            List.of(new LocalTable.Pass(commands, schema(source, due.size()))),
+            seconds,
+            between);
   }
 
-  private LocalTable.SchemaChoice former(PartName part) {
-    return (ofParts, ofTable) ->
-        ofParts >= ofTable
-            ? Optional.empty()
-            : FormerSchema.of(tenure, part)
-                .filter(one -> ofParts <= one.version() && one.version() < ofTable);
+  private LocalTable.SchemaChoice schema(PartName part, int due) {
+    return UnfinishedMutations.schema(
+        replica, () -> tenure.log().mutations().pending(part).values(), due);
   }
 
   /**

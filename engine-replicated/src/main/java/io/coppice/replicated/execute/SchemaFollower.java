@@ -15,6 +15,7 @@ import io.coppice.parts.set.PartState;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.queue.ReplicationQueue;
 import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.FormerSchema;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
@@ -148,6 +149,7 @@ public final class SchemaFollower {
     }
     if (!same || version > history.version()) {
       tenure.log().pull(); // for the mutations of these ALTERs
+      FormerSchema.download(tenure);
       local.adopt(
           create -> schema.commenting(same ? create : schema.appliedTo(create)),
           history.continued(version, tenure.log().mutations()));

@@ -3,12 +3,16 @@ package io.coppice.replicated.replica;
 import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
-import io.coppice.parts.name.PartName;
-import io.coppice.replicated.queue.MutationList;
+import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.znode.TableSchema;
+import java.io.IOException;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 
 /**
  * A definition that an ALTER has replaced while some replica still had mutations to run. That
@@ -73,25 +77,32 @@ public record FormerSchema(int version, TableSchema schema) {
         instanceof MultiResult.Committed;
   }
 
-  /**
-   * The definition under which a replica has finished the next mutation of a part. A merge before
-   * that mutation keeps to it too.
-   */
-  public static Optional<FormerSchema> of(Tenure tenure, PartName part) {
-    return tenure.log().mutations().entries().entrySet().stream()
-        .filter(mutation -> MutationList.awaits(mutation.getValue(), part))
-        .findFirst()
-        .flatMap(
-            next ->
-                names(tenure).stream()
-                    .filter(name -> name.covers(next.getKey()))
-                    .min(Comparator.comparingInt(Name::version)))
-        .flatMap(
-            name ->
-                tenure
-                    .session()
-                    .get(name.path(tenure))
-                    .map(node -> parse(name.version(), node.text())));
+  /** Copies those that this replica needs to its disk, before it takes a later definition. */
+  public static void download(Tenure tenure) {
+    NavigableMap<String, MutationEntry> unfinished = new TreeMap<>(tenure.log().unfinished());
+    if (unfinished.isEmpty()) {
+      return;
+    }
+    Map<FormerSchema, Collection<MutationEntry>> needed = new LinkedHashMap<>();
+    for (Name name : names(tenure)) {
+      if (name.covers(unfinished.firstKey())) {
+        tenure
+            .session()
+            .get(name.path(tenure))
+            .ifPresent(
+                node ->
+                    needed.put(
+                        parse(name.version(), node.text()),
+                        unfinished.headMap(name.lastMutation(), true).values()));
+      }
+    }
+    try {
+      if (!needed.isEmpty()) {
+        FormerSchemasFile.write(tenure.replica().local().directory(), needed);
+      }
+    } catch (IOException e) {
+      throw tenure.replica().typed(e);
+    }
   }
 
   private static FormerSchema parse(int version, String text) {
@@ -105,6 +116,7 @@ public record FormerSchema(int version, TableSchema schema) {
     Read listing = Read.children(tenure.paths().of(NODE));
     return Znodes.names(tenure.session().read(List.of(listing)).get(0)).stream()
         .map(Name::parse)
+        .sorted(Comparator.comparingInt(Name::version).thenComparing(Name::lastMutation))
         .toList();
   }
 }

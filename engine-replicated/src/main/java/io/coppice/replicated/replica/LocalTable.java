@@ -175,16 +175,19 @@ public interface LocalTable {
       PartName source, PartName result, List<Command> commands, long atSeconds, Runnable between)
       throws IOException;
 
-  /** The same under a chosen definition. */
-  default String mutate(
-      PartName source,
-      PartName result,
-      List<Command> commands,
-      SchemaChoice schema,
-      long atSeconds,
-      Runnable between)
+  /** Commands that run under one definition. */
+  record Pass(List<Command> commands, SchemaChoice schema) {}
+
+  /** As {@link #mutate}, where each pass takes the result of the one before. */
+  default String mutateInTurn(
+      PartName source, PartName result, List<Pass> passes, long atSeconds, Runnable between)
       throws IOException {
-    return mutate(source, result, commands, atSeconds, between);
+    return mutate(
+        source,
+        result,
+        passes.stream().flatMap(pass -> pass.commands().stream()).toList(),
+        atSeconds,
+        between);
   }
 
   /** Throws if the table's settings forbid new parts. */

@@ -102,7 +102,10 @@ public record Replacement(PartName range, List<PartName> oldParts, List<PartName
 
   private boolean isUntouched(Disk directory, PartSet parts) throws IOException {
     for (PartName part : oldParts) {
-      if (parts.covering(part).isEmpty()
+      boolean broken =
+          parts.loadReport().broken().stream().anyMatch(one -> one.part().equals(part))
+              || directory.exists("detached/broken-on-start_" + part);
+      if ((parts.covering(part).isEmpty() && !broken)
           || directory.exists(part + "/" + PartRegistry.DROPPED_MARK)) {
         return false;
       }

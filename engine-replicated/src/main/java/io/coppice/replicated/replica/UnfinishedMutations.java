@@ -59,9 +59,13 @@ public final class UnfinishedMutations {
                 now.values().stream()
                     .map(MutationEntry::text)
                     .collect(Collectors.joining(END, HEAD + END, END))));
-      } else if (directory.exists(FILE)) {
-        directory.delete(FILE);
-        directory.syncDirectory("");
+      } else {
+        for (String file : List.of(FILE, FormerSchemasFile.NAME)) {
+          if (directory.exists(file)) {
+            directory.delete(file);
+            directory.syncDirectory("");
+          }
+        }
       }
       stored = Optional.of(Set.copyOf(now.keySet()));
     } catch (IOException | EngineException e) {
@@ -85,6 +89,33 @@ public final class UnfinishedMutations {
   }
 
   /**
+   * Chooses the definition for a part's next mutation. A merge before it keeps to that too.
+   *
+   * @param pending tells the mutations that the part awaits, in order
+   * @param due how many of them are to run
+   */
+  public static LocalTable.SchemaChoice schema(
+      Replica replica, Supplier<Collection<MutationEntry>> pending, int due) {
+    return (ofParts, ofTable) -> {
+      Collection<MutationEntry> awaited = pending.get();
+      Optional<FormerSchema> former =
+          awaited.stream()
+              .findFirst()
+              .flatMap(next -> FormerSchemasFile.find(replica.local().directory(), next))
+              .filter(one -> ofParts <= one.version() && one.version() < ofTable);
+      int version = former.map(FormerSchema::version).orElse(ofTable);
+      if (due > 0) {
+        refuseOvertaken(
+            replica,
+            former,
+            awaited.stream().takeWhile(one -> one.alterVersion() <= version).toList(),
+            due);
+      }
+      return former;
+    };
+  }
+
+  /**
    * Refuses to run mutations that a later ALTER has overtaken, where no {@link FormerSchema} is
    * known. They would use other columns or types. The replica that accepted the ALTER has their
    * results.
@@ -94,7 +125,7 @@ public final class UnfinishedMutations {
    * @param due how many of them are to run
    * @throws EngineException NO_REPLICA_HAS_PART
    */
-  public static void refuseOvertaken(
+  private static void refuseOvertaken(
       Replica replica, Optional<FormerSchema> former, List<MutationEntry> pending, int due) {
     List<Alter.Command> earlier = new ArrayList<>();
     int parsed = 0;

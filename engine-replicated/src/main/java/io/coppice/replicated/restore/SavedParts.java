@@ -6,13 +6,14 @@ import io.coppice.base.disk.SecondNames;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.setting.ChangeKeys;
-import io.coppice.language.statement.Alter;
 import io.coppice.parts.format.MetadataVersionFile;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.MutationList;
+import io.coppice.replicated.replica.FormerSchemasFile;
+import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.Replacement;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.SetAsideParts;
@@ -34,6 +35,8 @@ import java.util.TreeSet;
 final class SavedParts {
   private static final String DIRECTORY = "restore_replica";
   private static final String DETACHED = "detached";
+  private static final LocalTable.Pass TO_PRESENT =
+      new LocalTable.Pass(List.of(), LocalTable.SchemaChoice.PRESENT);
 
   private final Replica replica;
   private final Disk disk;
@@ -75,7 +78,7 @@ final class SavedParts {
             kept);
       } else if (!saveMutated(name, forced, between)) {
         if (replica.local().outOfShape(part)) {
-          saveRewritten(name, List.of(), replica.nowSeconds(), between);
+          saveRewritten(name, List.of(TO_PRESENT), replica.nowSeconds(), between);
         } else {
           SecondNames.ofDirectory(disk, name.text(), path(name));
         }
@@ -92,13 +95,12 @@ final class SavedParts {
           UnfinishedMutations.read(disk).stream()
               .filter(mutation -> MutationList.awaits(mutation, part))
               .toList();
-      UnfinishedMutations.refuseOvertaken(replica, Optional.empty(), pending, pending.size());
-      List<Alter.Command> commands =
-          UnfinishedMutations.commands(replica, Optional.empty(), pending);
-      if (!commands.isEmpty()) {
-        saveRewritten(part, commands, pending.get(pending.size() - 1).createTimeSeconds(), between);
+      List<LocalTable.Pass> passes = passes(pending);
+      if (passes.size() == 1 && passes.get(0).commands().isEmpty()) {
+        return false;
       }
-      return !commands.isEmpty();
+      saveRewritten(part, passes, pending.get(pending.size() - 1).createTimeSeconds(), between);
+      return true;
     } catch (EngineException e) {
       between.run();
       if (e.code().kind() == ErrorCode.Kind.WEATHER) {
@@ -118,10 +120,28 @@ final class SavedParts {
     }
   }
 
+  /** A pass for each mutation of a former definition, and one for the present definition. */
+  private List<LocalTable.Pass> passes(List<MutationEntry> pending) {
+    List<LocalTable.Pass> passes = new ArrayList<>();
+    List<MutationEntry> left = pending;
+    while (!left.isEmpty() && FormerSchemasFile.find(disk, left.get(0)).isPresent()) {
+      passes.add(pass(left, 1));
+      left = left.subList(1, left.size());
+    }
+    passes.add(pass(left, left.size()));
+    return passes;
+  }
+
+  private LocalTable.Pass pass(List<MutationEntry> pending, int due) {
+    return new LocalTable.Pass(
+        UnfinishedMutations.commands(replica, Optional.empty(), pending.subList(0, due)),
+        UnfinishedMutations.schema(replica, () -> pending, due));
+  }
+
   private void saveRewritten(
-      PartName part, List<Alter.Command> commands, long atSeconds, Runnable between)
+      PartName part, List<LocalTable.Pass> passes, long atSeconds, Runnable between)
       throws IOException {
-    String written = replica.local().mutate(part, part, commands, atSeconds, between);
+    String written = replica.local().mutateInTurn(part, part, passes, atSeconds, between);
     try {
       SecondNames.ofDirectory(disk, written, path(part));
     } finally {

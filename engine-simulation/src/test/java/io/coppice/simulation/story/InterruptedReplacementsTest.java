@@ -103,6 +103,16 @@ class InterruptedReplacementsTest extends TwoReplicas {
   }
 
   @Test
+  void aBrokenOldPartIsNoSignOfACommit() throws IOException {
+    crashAfterTheCommit();
+    directory(a).delete("0_1_1_0/data.bin");
+    for (int start = 0; start < 2; start++) {
+      a.start();
+      assertThat(rows(a)).containsExactly(1);
+    }
+  }
+
+  @Test
   void aRestoreTakesOneOfTheTwoSets() {
     b.stop();
     crashAfterTheCommit();

@@ -3,11 +3,13 @@ package io.coppice.simulation.story;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.simulation.SimWorld;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica misses mutations and later ALTERs, and has nobody to fetch the results from. */
@@ -38,9 +40,8 @@ class LateMutationsTest extends TwoReplicas {
     return rows;
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
+  static List<String> missed() {
+    return List.of(
         HASH,
         ZONE,
         "merge; " + HASH,
@@ -51,8 +52,47 @@ class LateMutationsTest extends TwoReplicas {
         "ADD COLUMN e Int32 ALIAS x; UPDATE w = e WHERE 1; MODIFY COLUMN e ALIAS v",
         "UPDATE w = v WHERE 1; RENAME COLUMN v TO u, RENAME COLUMN w TO v; UPDATE u = v + 1 WHERE 1",
         "CLEAR COLUMN v; DROP COLUMN v; RENAME COLUMN w TO v",
-        "MODIFY TTL d DELETE WHERE x = 1; REMOVE TTL"
-      })
+        "MODIFY TTL d DELETE WHERE x = 1; REMOVE TTL");
+  }
+
+  @ParameterizedTest
+  @MethodSource("missed")
+  void aRestoreAndABackupKeepToThatDefinitionToo(String commands, @TempDir Path directory) {
+    List<String> expected = miss(commands);
+    world.keeper().setAvailable(false);
+    b.start();
+    b.sql("SYSTEM STOP MERGES t");
+    world.keeper().setAvailable(true);
+    seconds(60);
+    String place = "File('%s')".formatted(directory.toString().replace('\\', '/'));
+    refused(ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP, () -> b.sql("BACKUP TABLE t TO " + place));
+    b.crash();
+    world.loseZnodes();
+    b.start();
+    b.sql("SYSTEM RESTORE REPLICA t");
+    assertThat(b.sql(ROWS)).isEqualTo(expected);
+  }
+
+  @Test
+  void aBackupWaitsForSuchAMutation(@TempDir Path directory) {
+    List<String> expected = miss(ZONE);
+    world.keeper().setAvailable(false);
+    b.start();
+    b.sql("SYSTEM STOP REPLICATION QUEUES t");
+    world.keeper().setAvailable(true);
+    seconds(60);
+    String place = "File('%s')".formatted(directory.toString().replace('\\', '/'));
+    SimWorld.Task<?> backup = world.begin(() -> b.sql("BACKUP TABLE t TO " + place));
+    seconds(2);
+    b.sql("SYSTEM START REPLICATION QUEUES t");
+    backup.join();
+    b.sql("TRUNCATE TABLE t");
+    b.sql("RESTORE TABLE t FROM " + place);
+    assertThat(b.sql(ROWS)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @MethodSource("missed")
   void aMutationRunsUnderTheDefinitionOfItsTime(String commands) {
     List<String> expected = miss(commands);
     b.start();

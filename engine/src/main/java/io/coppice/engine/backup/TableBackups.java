@@ -128,6 +128,14 @@ record TableBackups(
             restoring.add(table.name());
           }
           ReplicaWaits.sync(replica.protocol(), replicaWait.get());
+          if (replica.protocol().mutations().stream().anyMatch(one -> !one.toDo().isEmpty())) {
+            replica.protocol().alters().follow();
+            replica
+                .protocol()
+                .alters()
+                .finish(
+                    one -> TableSnapshot.needsFormerSchema(table.state(), one), replicaWait.get());
+          }
         }
         table.writePatches();
       } catch (EngineException e) {

@@ -391,7 +391,7 @@ final class ReplicaStore implements LocalTable {
       Runnable between)
       throws IOException {
     try (PartSnapshot held = hold(merge.sources())) {
-      ReplicaSchema shape = chosen(schema, held);
+      ReplicaSchema shape = chosen(schema, held.loadedParts());
       List<String> distinct =
           merge.deduplicate() && merge.deduplicateBy().isEmpty()
               ? shape.definition().storedColumns().stream().map(ColumnDefinition::name).toList()
@@ -433,10 +433,10 @@ final class ReplicaStore implements LocalTable {
     }
   }
 
-  private ReplicaSchema chosen(SchemaChoice choice, PartSnapshot sources) throws IOException {
+  private ReplicaSchema chosen(SchemaChoice choice, List<LoadedPart> sources) throws IOException {
     ReplicaSchema present = table.present().shape();
     int ofParts = 0;
-    for (LoadedPart part : sources.loadedParts()) {
+    for (LoadedPart part : sources) {
       ofParts = Math.max(ofParts, part.metadataVersion());
     }
     return choice
@@ -479,55 +479,75 @@ final class ReplicaStore implements LocalTable {
   public String mutate(
       PartName source, PartName result, List<Command> commands, long atSeconds, Runnable between)
       throws IOException {
-    return mutate(source, result, commands, SchemaChoice.PRESENT, atSeconds, between);
+    return mutateInTurn(
+        source, result, List.of(new Pass(commands, SchemaChoice.PRESENT)), atSeconds, between);
   }
 
   @Override
-  public String mutate(
-      PartName source,
+  public String mutateInTurn(
+      PartName source, PartName result, List<Pass> passes, long atSeconds, Runnable between)
+      throws IOException {
+    String interim = "tmp_pass_" + result;
+    try (PartSnapshot held = hold(List.of(source))) {
+      MutationTask.Source from = new MutationTask.Source(held.loadedParts().get(0), source.text());
+      String written = mutateOnce(held, from, result, passes.get(0), atSeconds, between);
+      for (Pass pass : passes.subList(1, passes.size())) {
+        try {
+          directory().rename(written, interim);
+          from =
+              new MutationTask.Source(parts().open(directory().within(interim), source), interim);
+          written = mutateOnce(held, from, result, pass, atSeconds, between);
+        } finally {
+          Cleanup.run("delete " + interim, () -> directory().deleteRecursively(interim));
+        }
+      }
+      lookups.release(source);
+      return written;
+    }
+  }
+
+  private String mutateOnce(
+      PartSnapshot held,
+      MutationTask.Source from,
       PartName result,
-      List<Command> commands,
-      SchemaChoice schema,
+      Pass pass,
       long atSeconds,
       Runnable between)
       throws IOException {
-    try (PartSnapshot held = hold(List.of(source))) {
-      ReplicaSchema shape = chosen(schema, held);
-      LoadedPart part = held.loadedParts().get(0);
-      List<Command> all = new ArrayList<>(shape.changes(part));
-      commands.stream()
-          .filter(command -> table.concerns(command, source, shape.definition()))
-          .forEach(all::add);
-      requireRoom(MergeKind.REGULAR, held, result);
-      try (TableDisks.Reservation space = table.disks().reserveBeside(held.parts().get(0));
-          MutationTask task =
-              MutationTask.of(
-                  new MutationTask.Source(part, source.text()),
-                  result.text(),
-                  all,
-                  forWriting(shape.definition()),
-                  MutationOptions.of(shape.create().settings()),
-                  space.directory(),
-                  surroundings(result, atSeconds).among(storage.state().objects()),
-                  table.backgroundAllocator())) {
-        run(
-            MergeKind.REGULAR,
-            held,
-            result,
-            () ->
-                new MergeTask.Progress(
-                    task.progress().rowsRead(),
-                    task.progress().rowsWritten(),
-                    task.progress().share(),
-                    false,
-                    task.usage()),
-            () -> {
-              between.run();
-              return task.advance();
-            });
-        lookups.release(source);
-        return stamped(task.take(), shape);
-      }
+    PartName source = held.parts().get(0).name();
+    ReplicaSchema shape = chosen(pass.schema(), List.of(from.part()));
+    List<Command> all = new ArrayList<>(shape.changes(from.part()));
+    pass.commands().stream()
+        .filter(command -> table.concerns(command, source, shape.definition()))
+        .forEach(all::add);
+    requireRoom(MergeKind.REGULAR, held, result);
+    try (TableDisks.Reservation space = table.disks().reserveBeside(held.parts().get(0));
+        MutationTask task =
+            MutationTask.of(
+                from,
+                result.text(),
+                all,
+                forWriting(shape.definition()),
+                MutationOptions.of(shape.create().settings()),
+                space.directory(),
+                surroundings(result, atSeconds).among(storage.state().objects()),
+                table.backgroundAllocator())) {
+      run(
+          MergeKind.REGULAR,
+          held,
+          result,
+          () ->
+              new MergeTask.Progress(
+                  task.progress().rowsRead(),
+                  task.progress().rowsWritten(),
+                  task.progress().share(),
+                  false,
+                  task.usage()),
+          () -> {
+            between.run();
+            return task.advance();
+          });
+      return stamped(task.take(), shape);
     }
   }
 
