@@ -5,13 +5,14 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.ddl.FunctionRewrites;
 import io.coppice.engine.ddl.TableRegistry;
 import io.coppice.engine.ddl.Workloads;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.IoAction;
-import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.view.PlannedLookup;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.expression.call.AddedFunctions;
@@ -42,8 +43,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
@@ -197,17 +200,37 @@ public final class EngineObjects {
         });
   }
 
-  /** As {@link #in}, with the Join tables of a snapshot, which must stay open meanwhile. */
-  public StoredObjects withJoinsOf(EngineSnapshot snapshot, String database) {
-    return scope(
-        Optional.empty(),
-        (name, join) -> {
-          if (!join) {
-            return in(database).lookup(name, false);
-          }
-          TableVersion table = Lookups.find(snapshot.catalog(), name(name, database), true);
-          return lookup(table, () -> lookups.rows(table, snapshot));
-        });
+  /**
+   * The dictionaries and Join tables of one statement of a transaction, also for the stored
+   * expressions that it computes. Each is loaded once.
+   */
+  public StoredObjects asOf(CatalogVersion catalog, Function<TableVersion, LookupRows> loader) {
+    Map<TableName, LookupRows> loaded = new ConcurrentHashMap<>();
+    return new StoredObjects() {
+      @Override
+      public Lookup lookup(String name, boolean join) {
+        return find(name(name, Catalog.DEFAULT_DATABASE), join);
+      }
+
+      @Override
+      public Lookup lookupBound(StoredObjects bound, String name, boolean join) {
+        return bound
+            .liveDatabase()
+            .map(database -> find(name(name, database), join))
+            .orElseGet(() -> bound.lookup(name, join));
+      }
+
+      private Lookup find(TableName name, boolean join) {
+        TableVersion table = Lookups.find(catalog, name, join);
+        return EngineObjects.this.lookup(
+            table, () -> loaded.computeIfAbsent(name, any -> loader.apply(table)));
+      }
+
+      @Override
+      public Optional<Expression.Lambda> function(String name) {
+        return in(Catalog.DEFAULT_DATABASE).function(name);
+      }
+    };
   }
 
   private record Found(Supplier<LookupShape> shapes, Supplier<LookupRows> loader)

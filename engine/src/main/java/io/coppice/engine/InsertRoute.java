@@ -12,6 +12,7 @@ import io.coppice.engine.table.CheckedDefaults;
 import io.coppice.engine.transaction.InsertScope;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MergeStorage;
+import io.coppice.engine.view.NullStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.StorageContext;
 import io.coppice.engine.view.TableVersion;
@@ -195,6 +196,10 @@ public final class InsertRoute {
 
   /** Begins an insert into the table itself, which feeds no view. */
   public FeedingInsert beginAlone(InsertSettings settings, InsertOptions options) {
+    if (scope.isPresent() && version.storage() instanceof NullStorage table) {
+      return table.insert(
+          version, settings, usual -> usual.among(scope.get().transaction().objects()));
+    }
     return scope.isPresent() && version.storage() instanceof AbstractMergeTreeStorage table
         ? table
             .inserts()

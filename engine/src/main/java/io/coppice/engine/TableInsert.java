@@ -15,6 +15,7 @@ import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.runtime.Cleanup;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.BlockIdentity;
 import io.coppice.parts.sent.SplitClaim;
@@ -86,6 +87,12 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Internal
   public interface Commit {
     Committed run(List<WrittenPart> written, Blocks blocks) throws IOException;
+
+    /** The surroundings of the insert's defaults and constraints. */
+    @Internal
+    default Surroundings surroundings(Surroundings usual) {
+      return usual;
+    }
 
     /**
      * Finishes an insert alone.

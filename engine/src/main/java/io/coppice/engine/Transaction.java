@@ -20,6 +20,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.expression.StoredObjects;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -51,8 +52,8 @@ public final class Transaction implements AutoCloseable {
   private final long id;
   private final Optional<String> user;
 
-  /** The grants and policies just before its first snapshot, if it has a user. */
-  private final Optional<AccessState> access;
+  /** The grants and policies just before its snapshot, if it has a user. */
+  private volatile Optional<AccessState> access;
 
   private final Duration maxIdle;
   private final Map<String, Literal> settings;
@@ -333,21 +334,28 @@ public final class Transaction implements AutoCloseable {
     return writes.catalog();
   }
 
-  /**
-   * Refuses a name that was redefined since the snapshot, if grants or policies have changed too.
-   * They may be meant only for its new definition. That does not fail the transaction.
-   */
+  /** The grants and policies of its snapshot, if it has a user and they have changed since. */
   @Internal
-  public void requireRightsApply(TableName name) {
-    if (access.filter(begun -> !begun.equals(owner.access())).isPresent()) {
-      writes.requireSameEntry(name);
-    }
+  public Optional<AccessState> formerAccess() {
+    return access.filter(begun -> !begun.equals(owner.access()));
+  }
+
+  /** Throws if others have changed a table of its snapshot. That does not fail it. */
+  @Internal
+  public void requireUnchanged(TableVersion table) {
+    writes.requireUnchanged(table);
+  }
+
+  /** What the defaults and constraints of an insert look up. */
+  @Internal
+  public StoredObjects objects() {
+    return owner.context().objects().asOf(catalog(), table -> write(all -> all.rows(table)));
   }
 
   /** What a statement sees that begins now. The caller closes it. */
   @Internal
   public EngineSnapshot snapshot() {
-    return owner.snapshots().open(writes.version(), table -> write(all -> all.hold(table)));
+    return writes.snapshot(table -> write(all -> all.hold(table)));
   }
 
   /** The route of an insert that belongs to it. The name has its database. */
@@ -390,6 +398,7 @@ public final class Transaction implements AutoCloseable {
   public void renew() {
     write(
         old -> {
+          access = user.map(any -> owner.access());
           writes = new WriteSet(owner.context(), owner.snapshots(), id);
           old.close();
           return old;

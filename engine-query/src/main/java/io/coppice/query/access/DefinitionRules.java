@@ -26,6 +26,7 @@ import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.analyze.ReadGuard;
 import io.coppice.query.analyze.StoredQueries;
 import io.coppice.query.context.Context;
 import io.coppice.query.plan.Expressions;
@@ -428,6 +429,7 @@ public final class DefinitionRules {
     if (!expressions.isEmpty()) {
       queries.requireReadable(
           ofColumns ? read : Trees.withoutSource(read), "a mutation would not apply it");
+      ReadGuard.requireRightsApplyInTransaction(context, table);
     }
   }
 
@@ -455,6 +457,7 @@ public final class DefinitionRules {
               .toList());
     } else if (command instanceof Alter.ReplacePartition replace) {
       access.requireWhole(path(replace.from()), "a copy of its parts");
+      ReadGuard.requireRightsApplyInTransaction(context, replace.from());
       if (replace.replace()) {
         access.require(Privilege.named("ALTER DELETE"), path(table));
       }

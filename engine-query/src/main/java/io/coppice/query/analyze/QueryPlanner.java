@@ -422,6 +422,7 @@ public final class QueryPlanner {
       if (full.database().orElseThrow().equals(SystemTables.DATABASE)) {
         Source table = analysis.own(system(full, named.alias()));
         SystemAccess.require(context.access(), full.table());
+        ReadGuard.requireRightsApplyInTransaction(context, full);
         boolean free = SystemAccess.isFree(context.access(), full.table());
         return ReadGuard.around(
             context, context.accessPath(full), List.of(), free, table, analysis);

@@ -2,9 +2,12 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Transaction;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.Restrictions;
 import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.view.DictionaryStorage;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.expression.compile.Hints;
 import io.coppice.expression.compile.SafeCalls;
 import io.coppice.expression.setting.SettingEffects;
@@ -14,6 +17,7 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Aliases;
@@ -24,10 +28,12 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.clause.NullMembers;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Context;
+import io.coppice.query.context.CustomSettings;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.plan.Source;
+import io.coppice.query.shard.Trees;
 import io.coppice.query.source.ColumnSupply;
 import io.coppice.query.source.DeclaredColumns;
 import io.coppice.query.system.BlendedRows;
@@ -41,12 +47,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * The columns of one table that a user may read, and the condition of the row policies. Every table
  * that a FROM names gets a guard, unless all of it may be read.
  */
-final class ReadGuard {
+public final class ReadGuard {
   /** The hidden columns that reveal nothing about the rows. */
   private static final Set<String> HARMLESS =
       Set.of("_table", "_database", Sampling.FACTOR, DistributedSource.SHARD_NUM);
@@ -97,9 +104,54 @@ final class ReadGuard {
     requireRightsApplyInTransaction(context, name);
   }
 
-  /** It holds with all rights too, because those may be a view's that was granted after BEGIN. */
-  static void requireRightsApplyInTransaction(Context context, TableName name) {
-    context.snapshot().transaction().ifPresent(open -> open.requireRightsApply(name));
+  /**
+   * Refuses a read that would combine the rights of one moment with the rows of another. Rights
+   * that came after BEGIN may be meant only for the present table. A policy's subquery reads the
+   * snapshot, while a dictionary or a system table has later rows.
+   */
+  public static void requireRightsApplyInTransaction(Context context, TableName name) {
+    Transaction open = context.snapshot().transaction().orElse(null);
+    if (open == null) {
+      return;
+    }
+    List<String> path = context.accessPath(name);
+    boolean widened =
+        open.formerAccess()
+            .filter(
+                former ->
+                    Stream.of(
+                            context.user(),
+                            context.access().user(),
+                            context.access().policyHolder())
+                        .flatMap(Optional::stream)
+                        .anyMatch(
+                            user ->
+                                user.mayReadMoreThanIn(
+                                    former, path, CustomSettings.of(context.engine())::has)))
+            .isPresent();
+    if (widened) {
+      requireUnchanged(open, context, Trees.all(name));
+    }
+    if (!context.access().readsAll()
+        && context.find(name).map(ReadGuard::keepsOwnRows).orElse(true)) {
+      context
+          .access()
+          .rowFilter(path)
+          .ifPresent(
+              policy ->
+                  requireUnchanged(
+                      open,
+                      context.ofPolicy(name.in(context.database())),
+                      Trees.withoutSource(Trees.of(List.of(policy), name))));
+    }
+  }
+
+  private static boolean keepsOwnRows(TableVersion table) {
+    return table.storage() instanceof DictionaryStorage one && !one.dictionary().direct();
+  }
+
+  private static void requireUnchanged(Transaction open, Context context, Query.Body read) {
+    ExpectedTables.in(open.catalog(), context, Query.of(read)).forEach(open::requireUnchanged);
   }
 
   /** A DELETE takes rows from those who may only read. A plain view leaves that to its tables. */

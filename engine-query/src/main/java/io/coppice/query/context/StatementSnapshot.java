@@ -113,7 +113,7 @@ public final class StatementSnapshot implements AutoCloseable {
   }
 
   /** The catalog of the snapshot, or the present one while none is taken. */
-  CatalogVersion catalog() {
+  public CatalogVersion catalog() {
     return borrowed
         .or(() -> taken)
         .map(EngineSnapshot::catalog)
@@ -129,10 +129,11 @@ public final class StatementSnapshot implements AutoCloseable {
     return loaded.get(table.storage());
   }
 
-  /** What a stored expression, such as an ALIAS, looks up; empty while no snapshot is taken. */
+  /** What a stored expression, such as an ALIAS, looks up; empty while it has no snapshot. */
   Optional<StoredObjects.Lookup> lookup(TableName name, boolean join) {
     return borrowed
         .or(() -> taken)
+        .or(() -> transaction.map(any -> get()))
         .map(snapshot -> Lookups.find(snapshot.catalog(), name, join))
         .map(table -> engine.objects().lookup(table, () -> rows(table)));
   }

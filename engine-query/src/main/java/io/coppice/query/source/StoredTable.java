@@ -67,7 +67,8 @@ public interface StoredTable {
     for (MutationInfo mutation :
         table.storage().table().map(one -> one.mutations()).orElse(List.of())) {
       long ofAll = mutation.numbers().getOrDefault("", Long.MIN_VALUE);
-      if (mutation.commands().stream().anyMatch(one -> one.matches("(?s)\\(?(UPDATE|DELETE) .*"))
+      if (ofAll <= held.schema().lastMutation()
+          && mutation.commands().stream().anyMatch(one -> one.matches("(?s)\\(?(UPDATE|DELETE) .*"))
           && held.storedParts().stream()
               .map(part -> part.name())
               .anyMatch(

@@ -121,7 +121,7 @@ final class Binding {
     context.inputs().keySet().stream()
         .filter(name -> !ofSession.contains(name))
         .forEach(ofSession::add);
-    return Names.table(context.engine(), context.database(), ofSession, written);
+    return Names.table(context.snapshot().catalog(), context.database(), ofSession, written);
   }
 
   /** Translates one level of an expression, within the limits on depth and size. */

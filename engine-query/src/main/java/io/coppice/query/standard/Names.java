@@ -2,7 +2,6 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.Engine;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -56,16 +55,15 @@ final class Names {
    * @param ofSession the names of the session's temporary tables and inputs
    */
   static TableName table(
-      Engine engine, String current, Collection<String> ofSession, TableName name) {
+      CatalogVersion catalog, String current, Collection<String> ofSession, TableName name) {
     if (name.database().isEmpty() && !matching(ofSession, one -> one, name.table()).isEmpty()) {
       return TableName.of(spelled(ofSession, name.table()));
     }
-    Optional<String> database = name.database().map(given -> database(engine, given));
+    Optional<String> database = name.database().map(given -> database(catalog, given));
     String in = database.orElse(current);
     if (in.equals(SystemTables.DATABASE)) {
       return new TableName(database, name.table().toLowerCase(Locale.ROOT));
     }
-    CatalogVersion catalog = engine.snapshots().catalog();
     if (catalog.find(TableName.of(in, name.table())).isPresent()) {
       return new TableName(database, name.table());
     }
@@ -78,10 +76,10 @@ final class Names {
     return new TableName(database, spelled(tables, name.table()));
   }
 
-  static String database(Engine engine, String name) {
+  static String database(CatalogVersion catalog, String name) {
     return name.equalsIgnoreCase(SystemTables.DATABASE)
         ? SystemTables.DATABASE
-        : spelled(engine.databases(), name);
+        : spelled(catalog.databases().stream().map(one -> one.name()).toList(), name);
   }
 
   /** The label of a column that has no alias and is not a column itself. */

@@ -71,7 +71,7 @@ public final class StandardStatements {
   public static Statement named(Context context, Statement statement) {
     Binding binding = new Binding(context);
     UnaryOperator<TableName> database =
-        name -> TableName.of(Names.database(context.engine(), name.table()));
+        name -> TableName.of(Names.database(context.snapshot().catalog(), name.table()));
     if (statement instanceof OnCluster on) {
       return new OnCluster(on.cluster(), named(context, on.statement()));
     } else if (statement instanceof Insert s) {
@@ -85,7 +85,7 @@ public final class StandardStatements {
           s.source(),
           s.partitionBy());
     } else if (statement instanceof UseDatabase use) {
-      return new UseDatabase(Names.database(context.engine(), use.database()));
+      return new UseDatabase(Names.database(context.snapshot().catalog(), use.database()));
     } else if (statement instanceof Drop drop && drop.database()) {
       return drop.of(drop.names().stream().map(database).toList());
     } else if (statement instanceof Exists s) {

@@ -41,7 +41,7 @@ public final class StandardValues {
   /** A table's name as the catalog spells it. */
   public static TableName table(
       Engine engine, String database, List<String> temporary, TableName written) {
-    return Names.table(engine, database, temporary, written);
+    return Names.table(engine.snapshots().catalog(), database, temporary, written);
   }
 
   /** Whether a statement is an INSERT whose rows of VALUES were read as a query. */

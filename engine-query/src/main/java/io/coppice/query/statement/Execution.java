@@ -73,6 +73,7 @@ public record Execution(
             QueryKeys.STANDARD_SQL);
       }
       if (standard) {
+        transaction.join(context, given);
         return runStandard(StandardStatements.named(context, given));
       }
     }

@@ -54,6 +54,13 @@ public final class SessionTransaction {
     autoCommit = on;
   }
 
+  /** Lets a statement that will run in the open transaction find its names there. */
+  void join(Context context, Statement statement) {
+    context
+        .snapshot()
+        .in(open().filter(any -> role(statement) == Role.READ || role(statement) == Role.WRITE));
+  }
+
   boolean commitsEachStatement() {
     return autoCommit && open().isEmpty();
   }

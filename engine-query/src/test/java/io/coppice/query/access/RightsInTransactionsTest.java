@@ -53,6 +53,54 @@ class RightsInTransactionsTest {
     db.fails(ErrorCode.SERIALIZATION_ERROR, ann, "SELECT k FROM d.v");
   }
 
+  /** The user got rows that were removed before they could be read. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "SELECT 1 | GRANT SELECT ON d.t TO ann | SELECT * FROM d.t",
+        "SELECT 1 | GRANT ALL ON *.* TO ann | SELECT * FROM d.t",
+        "SELECT 1 | GRANT ALL ON *.* TO ann | DELETE FROM d.t WHERE throwIf(k = 3)",
+        "GRANT SELECT(k) ON d.t TO ann | GRANT SELECT(tenant) ON d.t TO ann | SELECT * FROM d.t",
+        "CREATE ROLE r; GRANT SELECT ON d.t TO r | GRANT r TO ann | SELECT * FROM merge('d', '^t')",
+        "GRANT SELECT ON d.t TO ann; CREATE ROW POLICY p ON d.t USING k < 3 TO ann | DROP ROW POLICY p ON d.t | SELECT * FROM d.t",
+        "GRANT SELECT ON d.t TO ann; ALTER USER ann SETTINGS SQL_k = 1 CONST; CREATE ROW POLICY p ON d.t USING k = getSetting('SQL_k') TO ann | ALTER USER ann SETTINGS SQL_k = 3 CONST | SELECT * FROM d.t",
+        "CREATE VIEW d.v SQL SECURITY NONE AS SELECT * FROM d.t | GRANT SELECT ON d.v TO ann | SELECT * FROM d.v",
+        "CREATE VIEW own.v DEFINER = bob AS SELECT * FROM d.t | GRANT SELECT ON d.t TO bob | SELECT * FROM own.v",
+        "CREATE DICTIONARY d.x (k UInt64, tenant String) PRIMARY KEY k SOURCE(CLICKHOUSE(DB 'd' TABLE 't')) LAYOUT(DIRECT()) | GRANT dictGet ON d.x TO ann | SELECT dictGet('d.x', 'tenant', 3)",
+        "CREATE TABLE own.t AS d.t | GRANT SELECT ON d.t TO ann | ALTER TABLE own.t REPLACE PARTITION 'hidden' FROM d.t"
+      })
+  void aLaterRightDoesNotOpenRemovedRows(String before, String right, String read) {
+    db.admin("INSERT INTO d.t VALUES (4, 'hidden'); " + before);
+    db.run(ann, "BEGIN");
+    db.admin("DELETE FROM d.t WHERE k = 3; " + right);
+    db.fails(ErrorCode.SERIALIZATION_ERROR, ann, read);
+    db.run(ann, "ROLLBACK; BEGIN; " + read.replace("throwIf", ""));
+  }
+
+  /** The policy's table was that of BEGIN, and opened rows that came after the revocation. */
+  @Test
+  void aFormerEntryOfAPolicysTableOpensNoLaterRowsOfADictionary() {
+    db.admin(
+        "CREATE DICTIONARY own.x (k UInt64, tenant String) PRIMARY KEY k SOURCE(CLICKHOUSE(DB 'd' TABLE 't')) LAYOUT(HASHED()) LIFETIME(0)");
+    db.admin("CREATE TABLE d.allowed ORDER BY tenant AS SELECT 'a' AS tenant");
+    db.admin("CREATE ROW POLICY p ON own.x USING tenant IN (SELECT * FROM d.allowed) TO ann");
+    assertThat(db.run(ann, "BEGIN; SELECT k FROM own.x")).isEqualTo("1");
+    db.admin("TRUNCATE d.allowed; INSERT INTO d.t VALUES (9, 'a'); SYSTEM RELOAD DICTIONARY own.x");
+    db.fails(ErrorCode.SERIALIZATION_ERROR, ann, "SELECT k FROM own.x");
+  }
+
+  /** Any change of any user's rights refused the read. */
+  @Test
+  void rightsThatOpenNothingMoreStopNoRead() {
+    db.run(ann, "BEGIN");
+    db.admin("GRANT SELECT ON d.t TO ann");
+    db.run(ann, "CREATE TABLE own.renewing (k Int8) ORDER BY k");
+    db.admin("ALTER TABLE d.t ADD COLUMN more Int8; DELETE FROM d.t WHERE k = 3");
+    db.admin("GRANT SELECT ON d.t TO bob; GRANT SELECT ON d.u TO ann; GRANT INSERT ON d.t TO ann");
+    assertThat(db.run(ann, "SELECT sum(k) FROM d.t")).isEqualTo("6");
+  }
+
   @Test
   void aGrantAloneOrDdlAloneStopsNoRead() {
     db.run(ann, "BEGIN");

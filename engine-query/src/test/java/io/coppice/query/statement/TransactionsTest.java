@@ -97,6 +97,67 @@ class TransactionsTest {
     assertThat(run(other, "SELECT sum(joinGet('j', 'v', k)) FROM t")).isEqualTo("15");
   }
 
+  /** They read the present rows of the Join table. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "INSERT INTO u (k) VALUES (2); SELECT max(d + m) FROM u",
+        "INSERT INTO u (k, d) VALUES (2, DEFAULT); SELECT max(d) FROM u",
+        "INSERT INTO n (k) VALUES (2); SELECT max(v) FROM t",
+        "UPDATE u SET k = 2 WHERE 1; SELECT max(m) FROM u",
+        "UPDATE t SET v = a WHERE 1; SELECT max(v) FROM t",
+        "UPDATE t SET v = late WHERE 1; SELECT max(v) FROM t",
+        "DELETE FROM t WHERE a = 5; SELECT 3 - count() FROM t"
+      })
+  void storedExpressionsReadAJoinTableInTheSnapshot(String statements) throws IOException {
+    run(
+        own,
+        """
+        CREATE TABLE j (k Int32, v Int32) ENGINE = Join(ANY, LEFT, k); \
+        CREATE TABLE u (k Int32, d Int32 DEFAULT @, m Int32 MATERIALIZED @) ORDER BY tuple(); \
+        ALTER TABLE t ADD COLUMN a Int32 ALIAS @, ADD COLUMN late Int32 DEFAULT @; \
+        CREATE TABLE n (k Int32, v Int32 DEFAULT @) ENGINE = Null; \
+        CREATE MATERIALIZED VIEW feed TO t AS SELECT k, v FROM n; \
+        INSERT INTO u (k) VALUES (1); BEGIN"""
+            .replace("@", "joinGet('j', 'v', k)"));
+    run(other, "INSERT INTO j VALUES (2, 5)");
+    assertThat(run(own, statements)).isEqualTo("0");
+  }
+
+  /** A query read it in the snapshot, and an UPDATE in the present. */
+  @Test
+  void aDirectDictionaryHasTheRowsThatTheStatementBeganWith() throws IOException {
+    run(
+        own,
+        "CREATE DICTIONARY x (k UInt64, v Int32) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 't')) LAYOUT(DIRECT())");
+    run(own, "BEGIN; INSERT INTO t VALUES (4, 1)");
+    run(other, "INSERT INTO t VALUES (5, 20)");
+    String value = "dictGet('x', 'v', 4) + dictGet('x', 'v', 5) + dictGet('x', 'v', 2)";
+    assertThat(run(own, "SELECT " + value)).isEqualTo("1");
+    assertThat(run(other, "SELECT " + value)).isEqualTo("20");
+    run(own, "UPDATE t SET v = " + value + " WHERE 1; COMMIT");
+    assertThat(run(own, ALL)).isEqualTo("[101,201,301,401,520]");
+  }
+
+  /** The present catalog had only the other spelling, so the DELETE emptied another table. */
+  @Test
+  void standardNamesAreThoseOfTheSnapshot() throws IOException {
+    run(own, "CREATE TABLE T AS t; SET standard_sql = 1; BEGIN");
+    run(other, "RENAME TABLE T TO u");
+    fails("DELETE FROM T", ErrorCode.SERIALIZATION_ERROR);
+    run(own, "ROLLBACK; BEGIN");
+    run(other, "CREATE TABLE T AS t");
+    assertThat(run(own, "SELECT count(*) FROM T")).isEqualTo("3");
+  }
+
+  /** The read was refused for a mutation that its snapshot must not have. */
+  @Test
+  void aLaterMutationNeedNotBeAppliedOnTheFly() throws IOException {
+    run(own, "SET apply_mutations_on_fly = 1; BEGIN");
+    run(other, "ALTER TABLE t UPDATE v = 1 WHERE 1 SETTINGS mutations_sync = 1");
+    assertThat(run(own, ALL)).isEqualTo(BEFORE);
+  }
+
   @Test
   void aMergeSinceTheSnapshotIsRepeatedAtTheCommit() throws IOException {
     run(own, "BEGIN; UPDATE t SET v = 7 WHERE k = 1");

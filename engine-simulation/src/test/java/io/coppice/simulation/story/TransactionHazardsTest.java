@@ -606,6 +606,47 @@ class TransactionHazardsTest extends TwoTables {
     allShow(5, 5);
   }
 
+  /** The replica had the confirmed part by then, and the snapshot answered without it. */
+  @Test
+  void aConsistentReadChecksTheSnapshot() {
+    String count = "SELECT count() FROM t SETTINGS select_sequential_consistency = 1";
+    b.sql("SYSTEM STOP FETCHES u");
+    commit(a, 1);
+    seconds(5);
+    try (SimClient reader = b.connect()) {
+      reader.sql("BEGIN");
+      b.sql("SYSTEM START FETCHES u");
+      allShow(1, 1);
+      refused(ErrorCode.REPLICA_IS_NOT_IN_QUORUM, () -> reader.sql(count));
+      reader.sql("ROLLBACK");
+      reader.sql("BEGIN");
+      List<String> first = reader.sql(count);
+      commit(b, 2);
+      assertThat(reader.sql(count)).isEqualTo(first).doesNotContain("0");
+    }
+  }
+
+  /** Its own part had the name of another replica's part that awaited its quorum. */
+  @Test
+  void aConsistentReadHasTheRowsOfItsTransaction() {
+    commit(a, List.of("INSERT INTO t VALUES (0, 1, 0)"));
+    allShow(1, 0);
+    world.everywhere("SYSTEM STOP FETCHES t");
+    refused(
+        ErrorCode.UNKNOWN_STATUS_OF_INSERT,
+        () ->
+            a.sql(
+                "INSERT INTO t SETTINGS insert_quorum = 2, insert_quorum_timeout = 1000 VALUES (0, 10, 0)"));
+    try (SimClient writer = b.connect()) {
+      writer.sql("BEGIN");
+      writer.sql("INSERT INTO t VALUES (0, 100, 0)");
+      assertThat(writer.sql("SELECT count() FROM t SETTINGS select_sequential_consistency = 1"))
+          .containsExactly("2");
+    }
+    world.everywhere("SYSTEM START FETCHES t");
+    allShow(11, 0);
+  }
+
   @Test
   void aRetryThatItsFirstAttemptOvertakesIsAConflict() {
     List<String> inserts =

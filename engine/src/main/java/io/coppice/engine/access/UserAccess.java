@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -288,6 +289,34 @@ public final class UserAccess {
           "%s or a column of it was renamed while the statement ran; run it again",
           String.join(".", table));
     }
+  }
+
+  /**
+   * Whether the user may read something of a table that was hidden at an earlier moment.
+   *
+   * @param custom tells the settings that a policy or a view can read
+   */
+  public boolean mayReadMoreThanIn(
+      AccessState earlier, List<String> table, Predicate<String> custom) {
+    UserAccess then =
+        earlier
+            .access(
+                user.id(),
+                Optional.of(currentRoles.stream().map(Entity::id).collect(Collectors.toSet())))
+            .orElse(null);
+    if (then == null) {
+      return true;
+    }
+    Rights gained = rights.at(table).minus(then.rights.at(table));
+    // ALTER DELETE lets a user read the rows that are marked as deleted.
+    return Stream.of(Privilege.SELECT, Privilege.DICT_GET, Privilege.named("ALTER DELETE"))
+            .anyMatch(one -> gained.hasAny(one.bits(table.size()), List.of()))
+        || then.mayHaveUnknownPolicy(table)
+        || !hiddenInnerTables.containsAll(then.hiddenInnerTables)
+        || (then.rowFilter(table).isPresent() && !then.rowFilter(table).equals(rowFilter(table)))
+        || then.settings.keySet().stream()
+            .filter(custom)
+            .anyMatch(name -> !then.settings.get(name).equals(settings.get(name)));
   }
 
   static boolean isTrue(Expression condition) {

@@ -106,12 +106,19 @@ public final class InsertPipeline {
       Function<String, TableInsert.Commit> commit,
       Runnable release) {
     String temporary = table.temporary();
+    TableInsert.Commit last = commit.apply(temporary);
     return new TableInsert(
         table.directory(),
         temporary,
-        commit.apply(temporary),
+        last,
         target.builder(
-            in -> builder(present.definition(), in, window, settings, Surroundings.on(time)),
+            in ->
+                builder(
+                    present.definition(),
+                    in,
+                    window,
+                    settings,
+                    last.surroundings(Surroundings.on(time))),
             temporary),
         release,
         statistics,

@@ -12,16 +12,19 @@ import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
 import io.coppice.replicated.plan.MoveWatch;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -38,10 +41,11 @@ public final class EngineSnapshot implements AutoCloseable {
   private final boolean withHidden;
   private final QuorumChecks quorums;
   private final Map<ReplicatedTable, MoveWatch.Mark> moveMarks;
-  private final Map<Table, Predicate<PartName>> confirmed = new ConcurrentHashMap<>();
   private volatile boolean tooOld;
 
-  /** Set before the snapshot is used. */
+  // These three are set before the snapshot is used.
+  private Map<Table, Predicate<PartName>> confirmed = new ConcurrentHashMap<>();
+  private boolean ofTransaction;
   private Function<TableVersion, Optional<HeldTable>> uncommitted = table -> Optional.empty();
 
   @GuardedBy("this")
@@ -70,6 +74,14 @@ public final class EngineSnapshot implements AutoCloseable {
 
   void seeing(Function<TableVersion, Optional<HeldTable>> own) {
     uncommitted = own;
+    ofTransaction = true;
+  }
+
+  /** The same moment and quorums for another statement of a transaction. The caller closes it. */
+  public EngineSnapshot ofNextStatement(Function<TableVersion, Optional<HeldTable>> own) {
+    EngineSnapshot next = snapshots.open(version, own);
+    next.confirmed = confirmed;
+    return next;
   }
 
   public CatalogVersion catalog() {
@@ -85,7 +97,8 @@ public final class EngineSnapshot implements AutoCloseable {
     if (quorums.awaitAnnounced(table.entry().uuid())) {
       tooOld = true;
     }
-    if (consistent && replicated(table).filter(quorums::check).isPresent()) {
+    // A transaction cannot take a later moment, so its check compares the versions.
+    if (consistent && !ofTransaction && replicated(table).filter(quorums::check).isPresent()) {
       tooOld = true;
     }
     try {
@@ -182,8 +195,18 @@ public final class EngineSnapshot implements AutoCloseable {
             replica ->
                 () -> {
                   readQuorums(replica);
-                  return confirmed.get(replica);
+                  return confirmed.get(replica).or(ownParts(table)::contains);
                 });
+  }
+
+  /** An uncommitted part may have the name of another that awaits its quorum. */
+  private Set<PartName> ownParts(TableVersion table) {
+    return ofTransaction
+        ? parts(table).storedParts().stream()
+            .filter(part -> part.change() < 0)
+            .map(Part::name)
+            .collect(Collectors.toSet())
+        : Set.of();
   }
 
   private void readQuorums(Table replica) {

@@ -62,7 +62,7 @@ final class QuorumChecks {
           Optional.of(
               EngineException.of(
                   ErrorCode.REPLICA_IS_NOT_IN_QUORUM,
-                  "table %s has got parts since the statement began, which may have had their quorum before; run the statement again",
+                  "table %s has got parts since the statement or its transaction began, which may have had their quorum before; run that again",
                   table.name().text())));
     }
     if (failures.get(table).isPresent()) {

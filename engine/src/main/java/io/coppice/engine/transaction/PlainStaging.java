@@ -15,6 +15,7 @@ import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.TableVersion;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
@@ -106,6 +107,11 @@ public final class PlainStaging implements TableInsert.Commit {
     all.repeats.note(scope, false, true);
     added.gather(builder);
     return true;
+  }
+
+  @Override
+  public Surroundings surroundings(Surroundings usual) {
+    return usual.among(scope.transaction().objects());
   }
 
   @Override

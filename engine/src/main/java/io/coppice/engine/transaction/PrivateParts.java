@@ -114,7 +114,8 @@ final class PrivateParts {
       LoadedPart read,
       List<Alter.Command> commands,
       boolean matches,
-      Map<String, Literal> settings)
+      Map<String, Literal> settings,
+      Surroundings surroundings)
       throws IOException {
     String written;
     try (TableDisks.Reservation space =
@@ -127,7 +128,7 @@ final class PrivateParts {
                 schema.definition(),
                 MutationOptions.of(settings),
                 space.directory(),
-                surroundings(),
+                surroundings,
                 table.allocator())) {
       task.copyingFrames();
       if (matches) {

@@ -15,6 +15,7 @@ import io.coppice.engine.insert.ReplicaIds;
 import io.coppice.engine.replicated.ReplicaWaits;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.view.TableVersion;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.BlockSizes;
 import io.coppice.parts.write.PartBuilder;
@@ -61,6 +62,11 @@ public final class ReplicaStaging implements TableInsert.Commit {
     this.asked = settings.replicated();
     this.temporary = temporary;
     this.alone = storage.commit(temporary, table.present().orElseThrow(), settings);
+  }
+
+  @Override
+  public Surroundings surroundings(Surroundings usual) {
+    return usual.among(scope.transaction().objects());
   }
 
   @Override

@@ -22,6 +22,7 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.expression.Aliases;
 import io.coppice.parts.expression.StoredObjects;
+import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.scan.LoadedPart;
@@ -187,7 +188,8 @@ final class TableWrites {
     Predicate<PartName> meant =
         TableMutations.partition(given).map(this::meant).orElse(any -> true);
     requireMutated(meant);
-    Map<String, Long> found = count(meant, condition);
+    Surroundings surroundings = files.surroundings().among(objects);
+    Map<String, Long> found = count(meant, condition, surroundings);
     boolean random = Effects.variesByEvaluation(Aliases.expand(schema.definition(), condition));
     rewrite(
         random ? meant : name -> found.containsKey(name.text()),
@@ -195,8 +197,8 @@ final class TableWrites {
           if (deletes && !random && found.get(part.name().text()) == rows(part)) {
             return Optional.empty();
           }
-          Part whole = asRead(part);
-          Part result = files.mutate(whole, read(whole), commands, !random, settings);
+          Part whole = asRead(part, surroundings);
+          Part result = files.mutate(whole, read(whole), commands, !random, settings, surroundings);
           files.discard(whole);
           return Optional.of(result);
         });
@@ -204,16 +206,25 @@ final class TableWrites {
   }
 
   /** The rows that pass a condition, by the names of their parts. */
-  private Map<String, Long> count(Predicate<PartName> meant, Expression condition)
+  private Map<String, Long> count(
+      Predicate<PartName> meant, Expression condition, Surroundings surroundings)
       throws IOException {
     Map<String, Long> counts = new HashMap<>();
     try (HeldTable now = hold()) {
       if (schema.definition().columns().stream()
           .noneMatch(column -> column.name().equals("_part"))) {
-        count(now.scan(meant).columns("_part"), condition, TableWrites::partOf, counts);
+        count(
+            now.scan(meant).in(surroundings).columns("_part"),
+            condition,
+            TableWrites::partOf,
+            counts);
       } else { // the table's own column hides the virtual one
         for (PartName part : now.storedParts().stream().map(Part::name).filter(meant).toList()) {
-          count(now.scan(part::equals).columns(), condition, any -> part.text(), counts);
+          count(
+              now.scan(part::equals).in(surroundings).columns(),
+              condition,
+              any -> part.text(),
+              counts);
         }
       }
     }
@@ -227,11 +238,7 @@ final class TableWrites {
       Map<String, Long> counts)
       throws IOException {
     try (BatchStream rows =
-        scan.usingColumnCache(false)
-            .in(files.surroundings())
-            .where(condition)
-            .asWritten(true)
-            .open(table.allocator())) {
+        scan.usingColumnCache(false).where(condition).asWritten(true).open(table.allocator())) {
       while (rows.next()) {
         Cancellation.current().check();
         VectorSchemaRoot batch = rows.batch(); // all of one part
@@ -272,7 +279,7 @@ final class TableWrites {
   }
 
   /** The part itself, or a private one into which its patches are written. */
-  private Part asRead(Part part) throws IOException {
+  private Part asRead(Part part, Surroundings surroundings) throws IOException {
     if (!schema.changes(part).isEmpty()) {
       storage.mutating().finishChanges();
       throw conflict(
@@ -280,7 +287,7 @@ final class TableWrites {
     }
     return Patches.of(part.name(), patches, Long.MAX_VALUE).isEmpty()
         ? part
-        : files.mutate(part, read(part), List.of(), false, settings());
+        : files.mutate(part, read(part), List.of(), false, settings(), surroundings);
   }
 
   /** Runs REPLACE PARTITION. */
@@ -293,7 +300,7 @@ final class TableWrites {
     try (HeldTable source = from.hold()) {
       for (Part part : source.storedParts()) {
         if (!part.name().patch() && rows(part) > 0 && meant.test(part.name())) {
-          Part whole = from.asRead(part);
+          Part whole = from.asRead(part, from.files.surroundings());
           copies.add(files.copy(from.files, whole, added.numbered(part.name())));
           if (!whole.equals(part)) {
             from.files.discard(whole);

@@ -1,12 +1,15 @@
 package io.coppice.engine.transaction;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.IoFailures;
+import io.coppice.engine.EngineObjects;
 import io.coppice.engine.InsertRoute;
 import io.coppice.engine.SmallEngines;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.insert.PositionStore;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.snapshot.CatalogVersion;
@@ -16,6 +19,7 @@ import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.ManagedStorage;
+import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.NullStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.StorageContext;
@@ -31,6 +35,7 @@ import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UpdateRows;
+import io.coppice.parts.expression.LookupRows;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,6 +45,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
 
 /**
  * The snapshot of a transaction, and all that it has written. Confined to one thread at a time, but
@@ -50,6 +56,9 @@ public final class WriteSet {
   private final SnapshotSource snapshots;
   private final VersionStore.Version version;
   private final CatalogVersion catalog;
+
+  /** It holds no rows. The statements share its checks of quorums. */
+  private final EngineSnapshot begun;
 
   /** In the order in which statements take the locks of tables. */
   private final Map<UUID, TableWrites> tables = new ConcurrentSkipListMap<>();
@@ -72,6 +81,7 @@ public final class WriteSet {
     this.snapshots = snapshots;
     this.version = context.resources().versions().pin();
     this.catalog = snapshots.catalogIn(version);
+    this.begun = snapshots.open(version, any -> Optional.empty());
     this.replicas = new ReplicatedWrites(context, version, id);
   }
 
@@ -231,14 +241,42 @@ public final class WriteSet {
     }
   }
 
-  /** Throws unless a name still has the table and the definition that it has in the snapshot. */
-  public void requireSameEntry(TableName name) {
+  /** Throws unless a table still has the name, the definition and the rows of the snapshot. */
+  public void requireUnchanged(TableVersion table) {
     if (!snapshots
-        .catalog()
-        .find(name)
-        .map(TableVersion::entry)
-        .equals(catalog.find(name).map(TableVersion::entry))) {
-      throw TransactionErrors.redefined(name);
+            .catalog()
+            .find(table.name())
+            .map(TableVersion::entry)
+            .equals(Optional.of(table.entry()))
+        || (table.storage() instanceof AbstractMergeTreeStorage parts
+            && !parts.state().publisher().isCurrent(version))
+        || (table.storage() instanceof MemoryStorage memory && !memory.isCurrent(version))) {
+      throw TransactionErrors.conflict(
+          table.name(),
+          "it has changed after the transaction began, and the user's access may not hold for its former state");
+    }
+  }
+
+  /** What a statement sees, given a way to {@link #hold}. The caller closes it. */
+  public EngineSnapshot snapshot(Function<TableVersion, Optional<HeldTable>> holding) {
+    return begun.ofNextStatement(holding);
+  }
+
+  private EngineSnapshot snapshot() {
+    return snapshot(
+        table -> {
+          try {
+            return hold(table);
+          } catch (IOException e) {
+            throw IoFailures.ofWrite("write the parts of a transaction", e);
+          }
+        });
+  }
+
+  /** The rows of a dictionary or a Join table, as a query of the transaction gets them. */
+  public LookupRows rows(TableVersion table) {
+    try (EngineSnapshot now = snapshot()) {
+      return context.objects().lookups().rows(table, now);
     }
   }
 
@@ -299,8 +337,7 @@ public final class WriteSet {
         new MutationSettings(table.definition(), settings, context.resources().config().time());
     long found = 0;
     writes.table.begin();
-    // A transaction writes to no Join table.
-    try (EngineSnapshot joins = snapshots.open(version, any -> Optional.empty())) {
+    try {
       for (Alter.Command command : commands) {
         if (command instanceof Alter.DropPartition drop) {
           writes.drop(drop.partition());
@@ -312,11 +349,15 @@ public final class WriteSet {
               copy.partition(),
               ChangeKeys.ALLOW_REPLACE_PARTITION_FROM_EMPTY_SOURCE.in(settings));
         } else {
-          found +=
-              writes.mutate(
-                  session.pinned(command),
-                  marksDeleted || command instanceof Alter.Delete,
-                  context.objects().withJoinsOf(joins, name.database().orElseThrow()));
+          try (EngineSnapshot before = snapshot()) {
+            before.parts(table); // a DIRECT dictionary must not see it half changed
+            EngineObjects objects = context.objects();
+            found +=
+                writes.mutate(
+                    session.pinned(command),
+                    marksDeleted || command instanceof Alter.Delete,
+                    objects.asOf(catalog, one -> objects.lookups().rows(one, before)));
+          }
         }
       }
     } finally {

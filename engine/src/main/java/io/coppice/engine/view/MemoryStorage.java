@@ -52,6 +52,11 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
     return hold(context.resources().versions().current(), false).orElseThrow();
   }
 
+  /** Whether the rows have not changed since a version. */
+  public boolean isCurrent(VersionStore.Version version) {
+    return version.get(contents).equals(contents.latest());
+  }
+
   /** Holds the rows of a version; empty if a later TRUNCATE has freed them. */
   public Optional<Snapshot> hold(VersionStore.Version version, boolean withHidden) {
     requireOpen();

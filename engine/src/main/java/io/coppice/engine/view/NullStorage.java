@@ -9,6 +9,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.write.Workers;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** A table with {@code ENGINE = Null}: only its materialized views get its rows. Thread-safe. */
@@ -20,11 +21,17 @@ public final class NullStorage extends PartlessStorage {
   @Override
   public FeedingInsert insertAlone(
       TableVersion version, InsertSettings settings, InsertOptions options) {
+    return insert(version, settings, usual -> usual);
+  }
+
+  /** Begins an insert whose defaults and constraints have other surroundings. */
+  public FeedingInsert insert(
+      TableVersion version, InsertSettings settings, UnaryOperator<Surroundings> surroundings) {
     requireWritable();
     return new PartlessInsert(
         version.definition(),
         settings,
-        Surroundings.on(context.resources().config().time()).atThisMoment(),
+        surroundings.apply(Surroundings.on(context.resources().config().time()).atThisMoment()),
         context.resources().allocator()) {
       @Override
       public void take(VectorSchemaRoot block) {}
