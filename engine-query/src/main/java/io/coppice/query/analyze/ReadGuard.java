@@ -1,5 +1,6 @@
 package io.coppice.query.analyze;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Transaction;
@@ -106,8 +107,8 @@ public final class ReadGuard {
 
   /**
    * Refuses a read that would combine the rights of one moment with the rows of another. Rights
-   * that came after BEGIN may be meant only for the present table. A policy's subquery reads the
-   * snapshot, while a dictionary or a system table has later rows.
+   * that came after BEGIN may be meant only for the present table. Views and policies' tables are
+   * of the snapshot, while a dictionary or a system table has later rows.
    */
   public static void requireRightsApplyInTransaction(Context context, TableName name) {
     Transaction open = context.snapshot().transaction().orElse(null);
@@ -129,29 +130,50 @@ public final class ReadGuard {
                                 user.mayReadMoreThanIn(
                                     former, path, CustomSettings.of(context.engine())::has)))
             .isPresent();
-    if (widened) {
-      requireUnchanged(open, context, Trees.all(name));
+    List<TableVersion> ofPolicy =
+        context.access().readsAll()
+            ? List.of()
+            : context
+                .access()
+                .rowFilter(path)
+                .map(policy -> Trees.withoutSource(Trees.of(List.of(policy), name)))
+                .map(
+                    read ->
+                        ExpectedTables.in(
+                            open.catalog(),
+                            context.ofPolicy(name.in(context.database())),
+                            Query.of(read)))
+                .orElse(List.of());
+    if (widened || ofPolicy.stream().anyMatch(one -> isReloaded(open, context, one))) {
+      ExpectedTables.in(open.catalog(), context, Query.of(Trees.all(name)))
+          .forEach(open::requireUnchanged);
     }
-    if (!context.access().readsAll()
-        && context.find(name).map(ReadGuard::keepsOwnRows).orElse(true)) {
-      context
-          .access()
-          .rowFilter(path)
-          .ifPresent(
-              policy ->
-                  requireUnchanged(
-                      open,
-                      context.ofPolicy(name.in(context.database())),
-                      Trees.withoutSource(Trees.of(List.of(policy), name))));
+    if (context.find(name).map(ReadGuard::keepsOwnRows).orElse(true)) {
+      ofPolicy.forEach(open::requireUnchanged);
+      if (context.user().filter(user -> !user.permissions().readsAll()).isPresent()) {
+        context
+            .scope()
+            .within()
+            .forEach(view -> context.find(view).ifPresent(open::requireUnchanged));
+      }
     }
+  }
+
+  private static boolean isReloaded(Transaction open, Context context, TableVersion table) {
+    if (!keepsOwnRows(table)) {
+      return false;
+    }
+    try {
+      context.snapshot().rows(table); // the policy gets these rows
+    } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
+      return true; // the policy reports it, without what the user may not read
+    }
+    return open.isLoadedSinceSnapshot(table);
   }
 
   private static boolean keepsOwnRows(TableVersion table) {
     return table.storage() instanceof DictionaryStorage one && !one.dictionary().direct();
-  }
-
-  private static void requireUnchanged(Transaction open, Context context, Query.Body read) {
-    ExpectedTables.in(open.catalog(), context, Query.of(read)).forEach(open::requireUnchanged);
   }
 
   /** A DELETE takes rows from those who may only read. A plain view leaves that to its tables. */

@@ -90,6 +90,21 @@ class RightsInTransactionsTest {
     db.fails(ErrorCode.SERIALIZATION_ERROR, ann, "SELECT k FROM own.x");
   }
 
+  /** A former view showed its later rows, and through a policy those opened removed rows. */
+  @Test
+  void aReloadedDictionaryOpensNothing() {
+    db.admin(
+        "CREATE DICTIONARY d.x (k UInt64, tenant String) PRIMARY KEY k SOURCE(CLICKHOUSE(DB 'd' TABLE 't')) LAYOUT(HASHED()) LIFETIME(0)");
+    String view = "CREATE OR REPLACE VIEW own.v SQL SECURITY NONE AS SELECT k FROM d.x";
+    db.admin(view + "; CREATE TABLE own.s ORDER BY k AS SELECT toUInt64(9) AS k");
+    db.admin("CREATE ROW POLICY p ON own.s USING dictHas('d.x', k) TO ann");
+    assertThat(db.run(ann, "BEGIN; SELECT * FROM own.v; SELECT * FROM own.s")).isEmpty();
+    db.admin(view + " WHERE k = 1; TRUNCATE own.s");
+    db.admin("INSERT INTO d.t VALUES (9, 'a'); SYSTEM RELOAD DICTIONARY d.x");
+    db.fails(ErrorCode.SERIALIZATION_ERROR, ann, "SELECT * FROM own.v");
+    db.fails(ErrorCode.SERIALIZATION_ERROR, ann, "SELECT * FROM own.s");
+  }
+
   /** Any change of any user's rights refused the read. */
   @Test
   void rightsThatOpenNothingMoreStopNoRead() {

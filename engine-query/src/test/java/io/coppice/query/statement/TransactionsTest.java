@@ -156,6 +156,9 @@ class TransactionsTest {
     run(own, "SET apply_mutations_on_fly = 1; BEGIN");
     run(other, "ALTER TABLE t UPDATE v = 1 WHERE 1 SETTINGS mutations_sync = 1");
     assertThat(run(own, ALL)).isEqualTo(BEFORE);
+    run(other, "ALTER TABLE t UPDATE v = 2 WHERE 1 SETTINGS mutations_sync = 0");
+    fails("COMMIT; " + ALL, ErrorCode.NOT_IMPLEMENTED);
+    fails("BEGIN; " + ALL, ErrorCode.NOT_IMPLEMENTED);
   }
 
   @Test

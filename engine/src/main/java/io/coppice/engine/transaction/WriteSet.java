@@ -56,6 +56,7 @@ public final class WriteSet {
   private final SnapshotSource snapshots;
   private final VersionStore.Version version;
   private final CatalogVersion catalog;
+  private final long begunMillis;
 
   /** It holds no rows. The statements share its checks of quorums. */
   private final EngineSnapshot begun;
@@ -79,6 +80,7 @@ public final class WriteSet {
   public WriteSet(StorageContext context, SnapshotSource snapshots, long id) {
     this.context = context;
     this.snapshots = snapshots;
+    this.begunMillis = context.resources().config().time().wallMillis();
     this.version = context.resources().versions().pin();
     this.catalog = snapshots.catalogIn(version);
     this.begun = snapshots.open(version, any -> Optional.empty());
@@ -255,6 +257,10 @@ public final class WriteSet {
           table.name(),
           "it has changed after the transaction began, and the user's access may not hold for its former state");
     }
+  }
+
+  public boolean isLoadedSinceSnapshot(TableVersion dictionary) {
+    return context.objects().lookups().status(dictionary.storage()).loadedMillis() >= begunMillis;
   }
 
   /** What a statement sees, given a way to {@link #hold}. The caller closes it. */
