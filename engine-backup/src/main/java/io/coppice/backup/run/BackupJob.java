@@ -16,6 +16,7 @@ import io.coppice.language.statement.BackupLocation;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -108,10 +109,34 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
     }
   }
 
-  private BackupPlan plan(List<FileList> lists) {
+  private void requireWholeTransactions(BackupPlan plan, BackupSource.Snapshot snapshot) {
+    for (Map.Entry<String, List<String>> table : snapshot.partners().entrySet()) {
+      for (String partner : table.getValue()) {
+        if (plan.separates(table.getKey(), partner)) {
+          String risk =
+              "the backup may have only a part of a transaction, because it takes %s and %s from different replicas"
+                  .formatted(table.getKey(), partner);
+          if (!operation.settings().allowIncomplete()) {
+            throw EngineException.of(
+                ErrorCode.CANNOT_BACKUP_TABLE,
+                "%s; give all replicas both tables and this release, choose one with replica_num, or set %s = 1",
+                risk,
+                BackupSettings.ALLOW_INCOMPLETE);
+          }
+          operation.warn(risk);
+          return;
+        }
+      }
+    }
+  }
+
+  private BackupPlan plan(List<FileList> lists, boolean byHost) {
     BackupPlan plan =
         new BackupPlan(
-            lists, operation.settings().deduplicate(), operation.settings().checksumPrefixLength());
+            lists,
+            operation.settings().deduplicate(),
+            operation.settings().checksumPrefixLength(),
+            byHost);
     if (plan.entries().isEmpty()) {
       throw new EngineException(ErrorCode.BACKUP_IS_EMPTY, "the statement selects nothing");
     }
@@ -136,7 +161,7 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
           new SnapshotAgreement(operation, source, Optional.empty()).take(throughViews)) {
         Listed listed = list(snapshot, "", output);
         base = listed.base();
-        plan = plan(List.of(listed.files().list()));
+        plan = plan(List.of(listed.files().list()), true);
         output.expect(operation.state().plannedBytes());
         output.keepOnFailure();
         if (output.isResumed()) {
@@ -226,7 +251,8 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
         }
         FileStore shared = output.shared().orElseThrow();
         FileListExchange exchange = new FileListExchange(sync, shared);
-        BackupPlan plan = plan(exchange.readAll(operation.transfer()));
+        BackupPlan plan =
+            plan(exchange.readAll(operation.transfer()), Preparation.plansByHost(sync));
         output.keepOnFailure();
         requireOneBase(sync, sync.votes(WRITING), base.map(Manifest.Base::uuid));
         Preparation.warnings(sync).forEach(operation::warn);
@@ -289,7 +315,8 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
         output.requireLocked();
         exchange.publish(listed.files().list());
         List<FileList> lists = exchange.readAll(operation.transfer());
-        BackupPlan plan = plan(lists);
+        BackupPlan plan = plan(lists, Preparation.plansByHost(sync));
+        requireWholeTransactions(plan, snapshot);
         for (BackupPlan.Range range :
             electing ? plan.ranges(lists) : plan.rangesOf(sync.index(), lists)) {
           if (!electing

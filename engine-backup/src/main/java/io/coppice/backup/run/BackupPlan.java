@@ -7,11 +7,14 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * The manifest's entries, and which of them are stored. Every host computes the same plan from the
@@ -29,6 +32,9 @@ final class BackupPlan {
   private final List<FileInfo> entries = new ArrayList<>();
   private final List<FileInfo> stored = new ArrayList<>();
 
+  /** The host that stands for each replicated table, by {@link FileList.Group#replicaOf}. */
+  private final SortedMap<String, FileList> sources = new TreeMap<>();
+
   /**
    * What is stored of a file. Equal files with different parts in the base store different tails.
    */
@@ -42,22 +48,32 @@ final class BackupPlan {
   record Range(int index, BitSet holders, List<FileInfo> files) {}
 
   BackupPlan(List<FileList> hosts, boolean deduplicate) {
-    this(hosts, deduplicate, OptionalLong.empty());
+    this(hosts, deduplicate, OptionalLong.empty(), true);
   }
 
   /**
    * @param prefixLength given if whole files are stored under their checksums
+   * @param byHost false to choose a replica for each table alone, as releases up to 0.4 do
    */
-  BackupPlan(List<FileList> hosts, boolean deduplicate, OptionalLong prefixLength) {
+  BackupPlan(List<FileList> hosts, boolean deduplicate, OptionalLong prefixLength, boolean byHost) {
     List<FileList.Group> groups = hosts.stream().flatMap(host -> host.groups().stream()).toList();
     Map<String, FileList.Group> chosen = new HashMap<>();
-    hosts.stream()
-        .map(host -> host.groups().stream().filter(one -> !one.replicaOf().isEmpty()).toList())
-        .sorted(
-            Comparator.comparingInt((List<FileList.Group> own) -> -own.size())
-                .thenComparingLong(own -> own.stream().mapToLong(one -> one.files().size()).sum()))
-        .flatMap(List::stream)
-        .forEach(group -> chosen.putIfAbsent(group.replicaOf(), group));
+    List<FileList> ranked = new ArrayList<>(hosts);
+    if (byHost) {
+      ranked.sort(
+          Comparator.comparingInt((FileList host) -> -replicas(host).size())
+              .thenComparingLong(
+                  host -> replicas(host).stream().mapToLong(one -> one.files().size()).sum()));
+    }
+    for (FileList host : ranked) {
+      for (FileList.Group group : replicas(host)) {
+        FileList.Group best = chosen.get(group.replicaOf());
+        if (best == null || (!byHost && group.files().size() < best.files().size())) {
+          chosen.put(group.replicaOf(), group);
+          sources.put(group.replicaOf(), host);
+        }
+      }
+    }
     for (FileList.Group group : groups) {
       list(group.replicaOf().isEmpty() ? group : chosen.get(group.replicaOf()), group.directory());
     }
@@ -86,6 +102,21 @@ final class BackupPlan {
         }
       }
     }
+  }
+
+  private static List<FileList.Group> replicas(FileList host) {
+    return host.groups().stream().filter(one -> !one.replicaOf().isEmpty()).toList();
+  }
+
+  /** Whether it takes the replicated tables of two places from different hosts. */
+  boolean separates(String one, String other) {
+    return sourcesOf(one).stream()
+        .anyMatch(host -> !sourcesOf(other).stream().allMatch(host::equals));
+  }
+
+  /** In a key, a space and the selected partitions follow the place. */
+  private Collection<FileList> sourcesOf(String place) {
+    return sources.subMap(place, place + "!").values();
   }
 
   private void list(FileList.Group group, String directory) {

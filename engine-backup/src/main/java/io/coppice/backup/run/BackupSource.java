@@ -94,6 +94,11 @@ public interface BackupSource {
     /** The schema version of each replicated table, by its place in ZooKeeper. */
     Map<String, Integer> schemaVersions();
 
+    /** For each of these places, those that transactions have written together with it. */
+    default Map<String, List<String>> partners() {
+      return Map.of();
+    }
+
     CreateDatabase database(String name);
 
     /** The texts of the selected access entities and SQL functions, by the names of their files. */

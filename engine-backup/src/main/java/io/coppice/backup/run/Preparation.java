@@ -10,9 +10,9 @@ import java.util.stream.IntStream;
 
 /**
  * The stage of a cluster's BACKUP in which the hosts send their spools. A host's vote has the keys
- * {@code rounds}, {@code views}, {@code unsent} and {@code writing}. A host of release 60fa973e
- * votes nothing and knows no further stages, so with such a host there are none. One of ba281d02
- * lacks {@code writing}.
+ * {@code rounds}, {@code views}, {@code unsent}, {@code writing} and {@code plan}. A host of
+ * release 60fa973e votes nothing and knows no further stages, so with such a host there are none.
+ * One of ba281d02 lacks {@code writing}, and those up to 0.4 lack {@code plan}.
  */
 final class Preparation {
   private static final String STAGE = "preparing";
@@ -24,6 +24,9 @@ final class Preparation {
   private static final String WRITING = "writing";
 
   private static final String WRITING_VERSION = "1";
+
+  /** With this key, a host can let one replica stand for all its tables. */
+  private static final String PLAN = "plan";
 
   private Preparation() {}
 
@@ -41,6 +44,8 @@ final class Preparation {
                     String.valueOf(routes.throughViews() && operation.settings().withData()),
                     WRITING,
                     WRITING_VERSION,
+                    PLAN,
+                    "1",
                     UNSENT,
                     String.join("; ", send(operation, source)))));
     if (!allNew(votes)) {
@@ -66,6 +71,12 @@ final class Preparation {
                 !Votes.parse(votes.get(host)).apply(WRITING).equals(Optional.of(WRITING_VERSION)))
         .mapToObj(sync::describe)
         .findFirst();
+  }
+
+  /** Waits for the stage, and tells which {@link BackupPlan} all hosts can compute. */
+  static boolean plansByHost(StageSync sync) {
+    List<String> votes = sync.votes(STAGE);
+    return values(votes, PLAN).size() == votes.size();
   }
 
   private static boolean allNew(List<String> votes) {

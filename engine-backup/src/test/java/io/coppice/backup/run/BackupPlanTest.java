@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -73,6 +74,20 @@ class BackupPlanTest {
     assertThat(
             plan.ranges(hosts).stream().map(one -> one.holders() + " " + one.files().get(0).name()))
         .containsExactly("{1} r1/all_0_1_1/f", "{0, 1} r1/all_2_2_0/f");
+  }
+
+  @Test
+  void besideAnEarlierReleaseEachTableComesFromItsSmallestReplica() {
+    FileList.Group extra = new FileList.Group("x", "/extra", List.of());
+    FileList.Group unmerged = replica("r1", "all_0_0_0=1", "all_1_1_0=2").groups().get(0);
+    List<FileList> hosts =
+        List.of(new FileList(List.of(unmerged, extra)), replica("r2", "all_0_1_1=3"));
+
+    BackupPlan earlier = new BackupPlan(hosts, true, OptionalLong.empty(), false);
+
+    assertThat(earlier.stored().stream().map(FileInfo::name)).containsExactly("r1/all_0_1_1/f");
+    assertThat(earlier.separates("/table", "/extra")).isTrue();
+    assertThat(new BackupPlan(hosts, true).separates("/table", "/extra")).isFalse();
   }
 
   @Test

@@ -279,6 +279,31 @@ class DeduplicatedTransactionsTest {
     assertThat(rows("steps")).isEqualTo("[-6,1,2,3]");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "TRUNCATE TABLE s",
+        "ALTER TABLE s DROP PARTITION 0",
+        "BEGIN; TRUNCATE TABLE s; COMMIT",
+        "ALTER TABLE s MOVE PARTITION 0 TO TABLE e",
+        "INSERT INTO e VALUES (0, 9); ALTER TABLE s REPLACE PARTITION 0 FROM e"
+      })
+  void aMergeToNothingKeepsItsIdsUntilADrop(String drop) throws IOException {
+    run(
+        "CREATE TABLE s (k Int32, v Int32) ENGINE = SummingMergeTree PARTITION BY k ORDER BY k SETTINGS non_replicated_deduplication_window = 100");
+    run("CREATE TABLE e AS s; CREATE MATERIALIZED VIEW steps ORDER BY k AS SELECT v AS k FROM s");
+    String up = "INSERT INTO s VALUES (0, 1)";
+    run(up, "INSERT INTO s VALUES (0, -1)", "OPTIMIZE TABLE s FINAL");
+    run("ALTER TABLE s DROP PARTITION 1", up);
+    restart();
+    run(up, "BEGIN", up, "COMMIT", "INSERT INTO s VALUES (1, 5)");
+    assertThat(rows("steps")).isEqualTo("[-1,1,5]");
+    run(drop);
+    restart();
+    run(up);
+    assertThat(rows("steps")).isEqualTo("[-1,1,1,5]");
+  }
+
   /** An id moves from a dropped part to a new one, so it must be there whatever the outcome. */
   @Test
   void aPowerCutInAReloadLosesNoId() throws IOException {

@@ -11,6 +11,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.engine.ReplicatedDatabases;
+import io.coppice.engine.Replication;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.engine.catalog.Catalog;
@@ -250,6 +251,7 @@ record TableBackups(
     private final Map<TableName, TableCopy> definitions = new HashMap<>();
     private final Map<TableName, TableEntry> owners = new HashMap<>();
     private final Map<TableName, String> places = new HashMap<>();
+    private final Map<String, List<String>> partners = new TreeMap<>();
     private final BackupPositions replicaPositions;
     private final Map<TableName, SortedMap<String, Position>> positions = new HashMap<>();
     private final Map<TableName, String> sourceIds = new HashMap<>();
@@ -359,8 +361,21 @@ record TableBackups(
         taking.run();
       }
       if (storage instanceof ReplicatedStorage replica) {
-        places.put(
-            item.name(), resources.replication().orElseThrow().place(storage.state().entry()).id());
+        Replication.Place place =
+            resources.replication().orElseThrow().place(storage.state().entry());
+        places.put(item.name(), place.id());
+        if (withData) {
+          partners.put(
+              place.id(),
+              replica.transactions().stream()
+                  .flatMap(member -> member.partners().stream())
+                  .map(
+                      path ->
+                          new Replication.Place(
+                                  place.ensembleName(), place.ensemble(), new TablePaths(path))
+                              .id())
+                  .toList());
+        }
         if (synced.filter(all -> !all.containsKey(replica)).isPresent()) {
           unsynced = Optional.of("table " + item.name().text() + " has just appeared");
         }
@@ -471,6 +486,11 @@ record TableBackups(
     @Override
     public Map<SystemTable, Map<String, String>> systemFiles() {
       return systemFiles;
+    }
+
+    @Override
+    public Map<String, List<String>> partners() {
+      return partners;
     }
 
     @Override

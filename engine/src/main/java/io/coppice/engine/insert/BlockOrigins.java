@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.table.TableState;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.NavigableMap;
@@ -13,6 +14,7 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Tells apart the parts of a plain table that have had one name. Block numbers begin again in a new
@@ -45,7 +47,12 @@ public final class BlockOrigins {
   public BlockOrigins(TableState table) {
     this.table = table;
     this.firstBlock =
-        table.partSet().parts().stream().mapToLong(part -> part.name().maxBlock()).max().orElse(0)
+        Stream.concat(
+                    table.partSet().parts().stream().map(Part::name),
+                    table.cancelled().all().stream())
+                .mapToLong(PartName::maxBlock)
+                .max()
+                .orElse(0)
             + 1;
   }
 

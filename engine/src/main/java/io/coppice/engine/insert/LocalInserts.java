@@ -16,6 +16,7 @@ import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
+import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.producer.PositionChange;
@@ -49,6 +50,9 @@ public final class LocalInserts {
   /** The {@link PartSet#lastDrop} whose ids are forgotten. */
   private volatile long followedDrop;
 
+  /** How many cancelled parts were left when the needless ones were last removed. */
+  private volatile int keptCancelled;
+
   /**
    * @param afterCommit runs after each attempt to commit
    */
@@ -65,6 +69,21 @@ public final class LocalInserts {
     this.parts = table.partSet();
     this.afterCommit = afterCommit;
     this.deduplication = new DeduplicationLog(table.disks().home(), remembered());
+    if (!table.readOnly()) {
+      table.cancelled().load();
+      // Such a merge was not committed, or a later one has covered it.
+      table
+          .cancelled()
+          .remove(
+              name ->
+                  parts.activeIn(name.partition()).stream()
+                      .anyMatch(part -> hasRows(part) && !part.name().disjoint(name)));
+      table.cancelled().all().forEach(name -> table.skipBlocksUpTo(name.maxBlock()));
+    }
+  }
+
+  private static boolean hasRows(Part part) {
+    return part.loaded().orElseThrow().rowCount() > 0;
   }
 
   public AddedChecks addedChecks() {
@@ -299,10 +318,8 @@ public final class LocalInserts {
           () ->
               deduplication.forget(
                   name ->
-                      parts
-                          .covering(name)
-                          .filter(part -> part.loaded().orElseThrow().rowCount() > 0)
-                          .isEmpty()));
+                      parts.covering(name).filter(LocalInserts::hasRows).isEmpty()
+                          && !table.cancelled().covers(name)));
       table.skipBlocksUpTo(deduplication.lastUnsavedBlock());
       followedDrop = lastDrop;
     } finally {
@@ -313,10 +330,12 @@ public final class LocalInserts {
   /** Makes it durable that blocks were forgotten, before a merge can cover their numbers. */
   public void saveForgotten() throws IOException {
     followDrops();
-    if (deduplication.hasUnsaved()) {
+    if (deduplication.hasUnsaved() || table.cancelled().all().size() > 2 * keptCancelled) {
       idsLock.lock();
       try {
         deduplication.save();
+        table.cancelled().remove(name -> !deduplication.hasBlockOf(name));
+        keptCancelled = table.cancelled().all().size();
       } finally {
         idsLock.unlock();
       }

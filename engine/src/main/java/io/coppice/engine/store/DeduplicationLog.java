@@ -41,7 +41,8 @@ import java.util.stream.Collectors;
  * <p>Adjacent records with the same claim {@code together} leave the window with the last of them.
  *
  * <p>A record is durable before its part is. When a table is opened, records of parts that are not
- * there are taken back: the power went between the two, or the part was dropped.
+ * there are taken back: the power went between the two, or the part was dropped. Those of {@link
+ * CancelledParts} stay.
  *
  * <p>Guarded by its owner's lock.
  */
@@ -269,6 +270,11 @@ public final class DeduplicationLog implements AutoCloseable {
   public void window(long blocks) {
     window = blocks;
     trim();
+  }
+
+  /** Whether it remembers a block within a part. */
+  public boolean hasBlockOf(PartName part) {
+    return !records.values().stream().map(Entry::part).allMatch(part::disjoint);
   }
 
   /** The part that holds a block, if it is remembered. */

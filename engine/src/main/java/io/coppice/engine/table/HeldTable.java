@@ -60,6 +60,11 @@ public final class HeldTable implements AutoCloseable {
    * a step when it is released.
    */
   public HeldTable with(List<Part> others, Runnable released) {
+    return with(others, released, false);
+  }
+
+  /** The same, for parts that may lack rows which the transaction has inserted. */
+  public HeldTable with(List<Part> others, Runnable released, boolean lacking) {
     Runnable own = use();
     return new HeldTable(
         table,
@@ -70,7 +75,7 @@ public final class HeldTable implements AutoCloseable {
           own.run();
         },
         restoring,
-        behind);
+        behind || lacking);
   }
 
   /** The same rows, also if they may lack a part of a transaction. It is not to be closed. */
@@ -93,7 +98,7 @@ public final class HeldTable implements AutoCloseable {
   static EngineException behind(TableState table) {
     return EngineException.of(
         ErrorCode.ALL_REPLICAS_ARE_STALE,
-        "can't read table %s: this replica is catching up, and may have only a part of a transaction; wait with SYSTEM SYNC REPLICA, ask another replica, or set %s = 1. After SYSTEM RESTORE REPLICA, restore the tables that were written together with it too",
+        "can't read table %s: this replica is catching up, and may have only a part of a transaction; wait with SYSTEM SYNC REPLICA, ask another replica, or set %s = 1. An open transaction must then begin again. After SYSTEM RESTORE REPLICA, restore the tables that were written together with it too",
         table.name().text(),
         ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
   }

@@ -318,7 +318,11 @@ public final class PartitionCommands {
 
   /** Takes all rows out of a table. */
   public void truncate(TableState table) throws IOException {
-    table.exclusively(() -> drop(table, withRows(table, name -> true), false));
+    table.exclusively(
+        () -> {
+          table.cancelled().remove(name -> true);
+          drop(table, withRows(table, name -> true), false);
+        });
   }
 
   private void drop(TableState table, List<Part> parts, boolean detach) throws IOException {
@@ -539,6 +543,14 @@ public final class PartitionCommands {
           for (PartitionId partition : partitions) {
             chosen.addAll(named(table, partition, detach));
           }
+          for (PartitionId partition : partitions) {
+            table
+                .cancelled()
+                .remove(
+                    partition instanceof PartitionId.Part named
+                        ? Predicate.not(partName(table, named.name())::disjoint)
+                        : meant(table, partition));
+          }
           drop(table, List.copyOf(chosen), detach);
         });
   }
@@ -674,6 +686,7 @@ public final class PartitionCommands {
     change(
         List.of(table),
         change -> {
+          table.cancelled().remove(name -> replaced.test(name.partition()));
           for (Part part : withRows(table, name -> replaced.test(name.partition()))) {
             change.drop(table, part);
           }
@@ -780,6 +793,7 @@ public final class PartitionCommands {
               change -> {
                 if (replace.replace()) {
                   table.nextBlock(); // which ClickHouse gives to the range that it drops
+                  table.cancelled().remove(meant(table, replace.partition()));
                   for (Part part : chosen(table, Optional.of(replace.partition()))) {
                     change.drop(table, part);
                   }
@@ -828,6 +842,7 @@ public final class PartitionCommands {
                 for (Part part : source) {
                   change.copy(table, part, to);
                 }
+                table.cancelled().remove(meant(table, move.partition()));
                 for (Part part : source) {
                   change.drop(table, part);
                 }

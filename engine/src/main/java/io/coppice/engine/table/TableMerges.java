@@ -577,6 +577,11 @@ public final class TableMerges {
               .count();
       Check.invariant(
           covered <= run.sources().size(), "%s covers parts that it was not made of", name);
+      if (table.cancelsRows()
+          && table.cancelled().isNeeded()
+          && table.partSet().open(table.directory().within(written), name).rowCount() == 0) {
+        table.cancelled().add(name);
+      }
       partLog.merged(run.info(time.monotonicNanos()));
       table.partSet().addUnchanged(written, name, run.unchangedSources());
     } finally {

@@ -13,6 +13,7 @@ import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
+import io.coppice.engine.store.CancelledParts;
 import io.coppice.engine.store.CommittingParts;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Mutations.Mutation;
@@ -73,6 +74,7 @@ public final class TableState {
   private final TablePublisher publisher;
   private final CommittingParts arriving = new CommittingParts();
   private final AtomicLong lastBlock = new AtomicLong();
+  private final CancelledParts cancelled;
 
   private final List<DroppedParts> dropLists = new CopyOnWriteArrayList<>();
   private final List<Runnable> onRetire = new CopyOnWriteArrayList<>();
@@ -206,6 +208,7 @@ public final class TableState {
     this.mutations =
         Mutations.read(disks.listed(), (command, part) -> concerns(command, part, definition()));
     this.ownRestores = new RestoreFile(directory);
+    this.cancelled = new CancelledParts(disks.home());
     lastBlock.set(mutations.last());
     for (Part part : parts.parts()) {
       long block = Math.max(part.name().maxBlock(), part.name().mutation());
@@ -425,6 +428,18 @@ public final class TableState {
 
   public long nextBlock() {
     return lastBlock.incrementAndGet();
+  }
+
+  public CancelledParts cancelled() {
+    return cancelled;
+  }
+
+  /** Whether a merge may fold rows to nothing. */
+  public boolean cancelsRows() {
+    return switch (definition().kind()) {
+      case SUMMING, COLLAPSING, VERSIONED_COLLAPSING -> true;
+      default -> false;
+    };
   }
 
   /** Makes later block numbers greater than this one. */

@@ -110,7 +110,7 @@ final class AddedIds {
     }
   }
 
-  private boolean counts(PartName part) {
+  boolean counts(PartName part) {
     return dropped.covering(part).isEmpty()
         && (droppedPartitions.stream().noneMatch(one -> one.test(part)) || writes.isLater(part));
   }

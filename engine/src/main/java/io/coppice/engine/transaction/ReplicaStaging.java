@@ -174,7 +174,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
               writes.claim(blocks.allClaims(), claims);
               for (int i = 0; i < known.size(); i++) {
                 if (!known.get(i).isEmpty()) {
-                  writes.noteDuplicate(own.get(i), asked);
+                  writes.noteDuplicate(own.get(i), known.get(i).values(), asked);
                 }
                 known.set(i, orStaged(known.get(i), writes, own.get(i)));
               }
@@ -241,14 +241,6 @@ public final class ReplicaStaging implements TableInsert.Commit {
     return new TableInsert.Committed(parts, holders.holders(), 0, holders.holdersById());
   }
 
-  /** Whether gathered inserts may be folded to nothing, which leaves no part for their ids. */
-  private boolean cancelsRows() {
-    return switch (table.definition().kind()) {
-      case SUMMING, COLLAPSING, VERSIONED_COLLAPSING -> true;
-      default -> false;
-    };
-  }
-
   /** Gathers a small insert with others, if it needs no id that comes from its own files. */
   @Override
   public InsertResult finishWithIds(
@@ -258,9 +250,11 @@ public final class ReplicaStaging implements TableInsert.Commit {
         scope
             .transaction()
             .write(all -> all.replica(table).added.gatherable(builder, settings.folding()));
+    // Gathered inserts that are folded to nothing would leave no part for their ids.
     if (partition.isEmpty()
         || (ids.isPresent()
-            && (cancelsRows() || !DedupIds.unifiedSuffices(replica, asked.version())))) {
+            && (storage.state().cancelsRows()
+                || !DedupIds.unifiedSuffices(replica, asked.version())))) {
       return apart.run();
     }
     DedupIds.Ids own =
@@ -278,7 +272,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
               boolean fresh = orStaged(known, writes, own).isEmpty();
               noteRepeats(all, session, !known.isEmpty(), fresh);
               if (!known.isEmpty()) {
-                writes.noteDuplicate(own, asked);
+                writes.noteDuplicate(own, known.values(), asked);
               }
               writes.ask(asked);
               if (!fresh) {

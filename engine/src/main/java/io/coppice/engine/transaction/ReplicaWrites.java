@@ -6,8 +6,10 @@ import io.coppice.base.hash.SipHash;
 import io.coppice.coordination.Coordinator;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.table.HeldTable;
+import io.coppice.engine.table.TableContents;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.VersionStore;
+import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.insert.BlockNote;
@@ -23,6 +25,7 @@ import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -44,6 +47,7 @@ final class ReplicaWrites {
   final StagedPositions positions;
 
   private final HeldTable held;
+  private final TableContents snapshot;
   private final long transaction;
   private final Map<String, SplitClaim> splits = new HashMap<>();
   private final List<ClaimZnodes> claims = new ArrayList<>();
@@ -53,6 +57,9 @@ final class ReplicaWrites {
 
   private ReplicatedInsert asked = ReplicatedInsert.DEFAULT;
   private long aliases;
+
+  /** Whether deduplication has dropped rows that the snapshot may lack. */
+  private volatile boolean lacksRepeated;
 
   /**
    * @param transaction its number among those of the engine
@@ -73,7 +80,9 @@ final class ReplicaWrites {
     this.ids = new StagedIds(replica().paths());
     this.files = PrivateParts.after(storage, schema, held.storedParts());
     this.added = new AddedRows(storage, schema, files);
-    this.positions = new StagedPositions(storage.positions(), table.name().text());
+    this.snapshot = table.publisher().contentsIn(version);
+    this.positions =
+        new StagedPositions(storage.positions(), table.name().text(), this::noteRepeat);
   }
 
   Replica replica() {
@@ -134,8 +143,40 @@ final class ReplicaWrites {
   }
 
   /** Notes a part that the table has already, and the quorum that its insert has waited for. */
-  void noteDuplicate(DedupIds.Ids found, ReplicatedInsert waited) {
+  void noteDuplicate(DedupIds.Ids found, Collection<String> texts, ReplicatedInsert waited) {
     duplicates.computeIfAbsent(waited, any -> new ArrayList<>()).add(found);
+    for (PartName part : Replica.partNames(texts.stream().map(BlockNote::partIn).toList())) {
+      if (held.storedParts().stream().map(Part::name).allMatch(part::disjoint)) {
+        lacksRepeated = true;
+      }
+    }
+  }
+
+  /** A position names no parts, so any that has come since the snapshot may have its rows. */
+  private void noteRepeat(StagedPositions.Repeat repeat) {
+    boolean fetched =
+        Optional.ofNullable(storage.positions().held().get(repeat.key()))
+            .filter(position -> position.isKnown() && position.next() >= repeat.next())
+            .isPresent();
+    if (repeat.next() > 0
+        && !(fetched && table.partSet().active().stream().allMatch(this::isOfSnapshot))) {
+      lacksRepeated = true;
+    }
+  }
+
+  /** Whether the snapshot has a part, or each of its blocks. */
+  private boolean isOfSnapshot(Part part) {
+    return snapshot.hasRowsOf(part)
+        || blockCount(part.name())
+            == held.storedParts().stream()
+                .map(Part::name)
+                .filter(part.name()::covers)
+                .mapToLong(ReplicaWrites::blockCount)
+                .sum();
+  }
+
+  private static long blockCount(PartName part) {
+    return part.maxBlock() - part.minBlock() + 1;
   }
 
   /** Waits until the rows that the table had already have the quorum of the whole transaction. */
@@ -179,7 +220,7 @@ final class ReplicaWrites {
     List<Part> all = new ArrayList<>(added.parts());
     all.addAll(held.storedParts());
     all.sort(Comparator.comparing(Part::name));
-    return held.with(all, files.read());
+    return held.with(all, files.read(), lacksRepeated);
   }
 
   /** Writes all that the commit needs; empty if there is nothing to commit. */

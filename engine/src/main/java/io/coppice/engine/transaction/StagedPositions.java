@@ -25,13 +25,15 @@ import java.util.function.Predicate;
 final class StagedPositions implements PositionStore {
   private final PositionStore stored;
   private final String table;
+  private final Consumer<Repeat> onRepeat;
   private final Map<String, PositionChange> changes = new ConcurrentSkipListMap<>();
   private final Set<Repeat> repeats = new CopyOnWriteArraySet<>();
 
   /** An insert that has repeated rows of a producer, and the quorum that it has waited for. */
   record Repeat(String key, long next, ReplicatedInsert asked) {}
 
-  StagedPositions(PositionStore stored, String table) {
+  StagedPositions(PositionStore stored, String table, Consumer<Repeat> onRepeat) {
+    this.onRepeat = onRepeat;
     this.stored = stored;
     this.table = table;
   }
@@ -50,7 +52,10 @@ final class StagedPositions implements PositionStore {
     PositionChange staged = changes.get(key);
     long storedNext = staged == null ? next : staged.before().map(Position::next).orElse(0L);
     stored.awaitQuorum(key, storedNext, settings);
-    repeats.add(new Repeat(key, storedNext, settings.replicated()));
+    Repeat repeat = new Repeat(key, storedNext, settings.replicated());
+    if (repeats.add(repeat)) {
+      onRepeat.accept(repeat);
+    }
   }
 
   /** Only staged positions are trusted, because an old one would fail the whole transaction. */

@@ -1,0 +1,92 @@
+package io.coppice.simulation.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.simulation.SimClient;
+import io.coppice.simulation.SimReplica;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Backups and retries of transactions beside a replica that lacks their rows. */
+class LaggingTransactionsTest {
+  private final BackupWorld cluster = new BackupWorld(1, new SimDisk(1), session -> session, 2);
+  private final SimReplica ahead = cluster.first();
+  private final SimReplica lagging = cluster.last();
+
+  @BeforeEach
+  void createTables() {
+    create(ahead, "t", "u");
+    create(lagging, "t", "x", "y");
+    lagging.sql("SYSTEM STOP FETCHES");
+  }
+
+  @AfterEach
+  void close() {
+    cluster.close();
+  }
+
+  private static void create(SimReplica machine, String... tables) {
+    for (String table : tables) {
+      machine.sql(
+          "CREATE TABLE %s (k Int32) ENGINE = ReplicatedMergeTree('/%s', '{replica}') ORDER BY k"
+              .formatted(table, table));
+    }
+  }
+
+  private static void commit(SimReplica machine, String... statements) {
+    try (SimClient client = machine.connect()) {
+      client.sql("BEGIN");
+      List.of(statements).forEach(client::sql);
+      client.sql("COMMIT");
+    }
+  }
+
+  @Test
+  void aBackupDoesNotTakeOneTransactionFromTwoReplicas() {
+    String backup =
+        "BACKUP DATABASE default ON CLUSTER grid TO Disk('b', '%s') SETTINGS coppice_wait_for_rows = 0%s";
+    ahead.sql(backup.formatted("before", ""));
+    commit(ahead, "INSERT INTO t VALUES (1)", "INSERT INTO u VALUES (1)");
+    assertThatThrownBy(() -> ahead.sql(backup.formatted("torn", "")))
+        .hasMessageContaining("a part of a transaction");
+    assertThat(ahead.sql(backup.formatted("forced", ", coppice_allow_incomplete = 1")).get(0))
+        .contains("a part of a transaction");
+    ahead.sql(backup.formatted("one", ", replica_num = 1"));
+    ahead.sql("RESTORE DATABASE default AS r FROM Disk('b', 'one')");
+    assertThat(ahead.sql("SELECT * FROM r.t, r.u")).containsExactly("1\t1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "insert_deduplication_token = 'a'",
+        "coppice_producer = 'p', coppice_producer_sequence = 0"
+      })
+  void aRetryComputesNothingFromASnapshotWithoutItsRows(String name) {
+    String insert = "INSERT INTO t SETTINGS " + name + " VALUES (7)";
+    String total = "INSERT INTO x SETTINGS insert_deduplication_token = 'b' SELECT count() FROM t";
+    commit(ahead, insert);
+    commit(
+        lagging, insert, insert, "SELECT * FROM t SETTINGS coppice_allow_partial_transactions = 1");
+    assertThatThrownBy(() -> commit(lagging, insert, total)).hasMessageContaining("begin again");
+    try (SimClient early = lagging.connect()) {
+      early.sql("BEGIN");
+      lagging.sql("SYSTEM START FETCHES");
+      lagging.sql("SYSTEM SYNC REPLICA t");
+      early.sql(insert);
+      assertThatThrownBy(() -> early.sql(total)).hasMessageContaining("begin again");
+    }
+    try (SimClient late = lagging.connect()) {
+      late.sql("BEGIN");
+      lagging.sql("OPTIMIZE TABLE t FINAL");
+      List.of(insert, total, "COMMIT").forEach(late::sql);
+    }
+    assertThat(lagging.sql("SELECT k FROM x")).containsExactly("1");
+  }
+}
