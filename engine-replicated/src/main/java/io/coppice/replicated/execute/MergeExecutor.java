@@ -215,8 +215,7 @@ final class MergeExecutor {
         .mutateInTurn(
             source,
             result,
-            List.of(new LocalTable.Pass(commands, schema(source, due.size()))),
-            seconds,
+            List.of(new LocalTable.Pass(commands, schema(source, due.size()), seconds)),
             between);
   }
 

@@ -48,7 +48,7 @@ public record FormerSchema(int version, TableSchema schema) {
    */
   public boolean keep(Tenure tenure) {
     String finished = tenure.log().mutationPointer();
-    if (finished.isEmpty() || tenure.replica().shared().isPresent()) {
+    if (finished.isEmpty()) {
       return true;
     }
     String everywhere =

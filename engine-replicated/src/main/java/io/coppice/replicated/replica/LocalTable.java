@@ -175,18 +175,17 @@ public interface LocalTable {
       PartName source, PartName result, List<Command> commands, long atSeconds, Runnable between)
       throws IOException;
 
-  /** Commands that run under one definition. */
-  record Pass(List<Command> commands, SchemaChoice schema) {}
+  /** Commands that run under one definition, and the time by which its TTL goes. */
+  record Pass(List<Command> commands, SchemaChoice schema, long atSeconds) {}
 
   /** As {@link #mutate}, where each pass takes the result of the one before. */
-  default String mutateInTurn(
-      PartName source, PartName result, List<Pass> passes, long atSeconds, Runnable between)
+  default String mutateInTurn(PartName source, PartName result, List<Pass> passes, Runnable between)
       throws IOException {
     return mutate(
         source,
         result,
         passes.stream().flatMap(pass -> pass.commands().stream()).toList(),
-        atSeconds,
+        passes.get(passes.size() - 1).atSeconds(),
         between);
   }
 

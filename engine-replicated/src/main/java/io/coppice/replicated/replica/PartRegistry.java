@@ -234,11 +234,12 @@ public final class PartRegistry {
     for (Replacement one : found) {
       if (one.newParts().stream().anyMatch(registered::contains)) {
         committed.add(one);
-        if (one.newParts().stream().anyMatch(local.parts()::isActive)) {
-          uncounted.addAll(one.dropped(local.parts()));
-        }
-      } else {
+      }
+      // A ZooKeeper that was restored from a copy may lack a commit that the file has.
+      if (!committed.contains(one) && !one.isCommitted()) {
         uncounted.addAll(one.newParts());
+      } else if (one.newParts().stream().anyMatch(local.parts()::isActive)) {
+        uncounted.addAll(one.dropped(local.parts()));
       }
     }
     local.conceal(uncounted);

@@ -35,8 +35,6 @@ import java.util.TreeSet;
 final class SavedParts {
   private static final String DIRECTORY = "restore_replica";
   private static final String DETACHED = "detached";
-  private static final LocalTable.Pass TO_PRESENT =
-      new LocalTable.Pass(List.of(), LocalTable.SchemaChoice.PRESENT);
 
   private final Replica replica;
   private final Disk disk;
@@ -78,7 +76,7 @@ final class SavedParts {
             kept);
       } else if (!saveMutated(name, forced, between)) {
         if (replica.local().outOfShape(part)) {
-          saveRewritten(name, List.of(TO_PRESENT), replica.nowSeconds(), between);
+          saveRewritten(name, passes(List.of()), between);
         } else {
           SecondNames.ofDirectory(disk, name.text(), path(name));
         }
@@ -99,7 +97,7 @@ final class SavedParts {
       if (passes.size() == 1 && passes.get(0).commands().isEmpty()) {
         return false;
       }
-      saveRewritten(part, passes, pending.get(pending.size() - 1).createTimeSeconds(), between);
+      saveRewritten(part, passes, between);
       return true;
     } catch (EngineException e) {
       between.run();
@@ -135,13 +133,13 @@ final class SavedParts {
   private LocalTable.Pass pass(List<MutationEntry> pending, int due) {
     return new LocalTable.Pass(
         UnfinishedMutations.commands(replica, Optional.empty(), pending.subList(0, due)),
-        UnfinishedMutations.schema(replica, () -> pending, due));
+        UnfinishedMutations.schema(replica, () -> pending, due),
+        due == 0 ? replica.nowSeconds() : pending.get(due - 1).createTimeSeconds());
   }
 
-  private void saveRewritten(
-      PartName part, List<LocalTable.Pass> passes, long atSeconds, Runnable between)
+  private void saveRewritten(PartName part, List<LocalTable.Pass> passes, Runnable between)
       throws IOException {
-    String written = replica.local().mutateInTurn(part, part, passes, atSeconds, between);
+    String written = replica.local().mutateInTurn(part, part, passes, between);
     try {
       SecondNames.ofDirectory(disk, written, path(part));
     } finally {

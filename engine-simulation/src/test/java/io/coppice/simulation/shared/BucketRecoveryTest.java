@@ -69,6 +69,21 @@ class BucketRecoveryTest {
         "SELECT id FROM sharedLocation('%s', 's3', '%s') ORDER BY id".formatted(location, parts));
   }
 
+  /** Regression: the DELETE ran with the later default, and took all rows. */
+  @Test
+  void aLateReplicaRestoresAMutationUnderTheDefinitionOfItsTime() {
+    b.sql("SYSTEM STOP MERGES t");
+    a.sql("ALTER TABLE t ADD COLUMN e UInt32 DEFAULT id");
+    a.sql("ALTER TABLE t DELETE WHERE e = 1 SETTINGS mutations_sync = 1");
+    a.sql("ALTER TABLE t MODIFY COLUMN e DEFAULT 1");
+    world.run(CLEANUP);
+    a.stop();
+    world.loseZnodes();
+    world.run(CLEANUP);
+    b.sql("SYSTEM RESTORE REPLICA t");
+    assertThat(b.sql("SELECT id FROM t")).containsExactly("2");
+  }
+
   /** The replica that is away keeps merged, mutated and dropped parts in the bucket. */
   @Test
   void aTableIsRecoveredFromTheBucketAlone() {

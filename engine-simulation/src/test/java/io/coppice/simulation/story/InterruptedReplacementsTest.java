@@ -2,12 +2,16 @@ package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.fixtures.Sweep;
+import io.coppice.replicated.health.Watermark;
+import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
 import java.io.IOException;
 import java.util.List;
@@ -152,6 +156,28 @@ class InterruptedReplacementsTest extends TwoReplicas {
     victim.sql("SYSTEM RESTORE REPLICA t");
     assertThat(rows(victim)).isEqualTo(NEW);
     assertThat(detached(victim)).containsExactly("ignored_0_0_0_0", "ignored_0_1_1_0");
+  }
+
+  /** Regression: the partition read as empty. */
+  @Test
+  void anOlderZooKeeperHidesNoCommittedRows() throws IOException {
+    b.stop();
+    ZnodeTree copy = world.keeper().copy();
+    Disk directory = directory(a);
+    byte[] mark = directory.readAll(Watermark.FILE, 1000);
+    try (SimClient reader = a.connect()) {
+      reader.sql("BEGIN TRANSACTION");
+      reader.sql("SELECT x FROM t");
+      a.sql(REPLACE);
+      seconds(5);
+    }
+    seconds(60);
+    a.stop();
+    AtomicFile.write(directory, Watermark.FILE, mark); // it may lag
+    world.restoreZnodes(copy);
+    a.start();
+    seconds(60);
+    assertThat(rows(a)).isEqualTo(NEW);
   }
 
   @Test

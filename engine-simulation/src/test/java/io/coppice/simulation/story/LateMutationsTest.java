@@ -64,13 +64,83 @@ class LateMutationsTest extends TwoReplicas {
     b.sql("SYSTEM STOP MERGES t");
     world.keeper().setAvailable(true);
     seconds(60);
-    String place = "File('%s')".formatted(directory.toString().replace('\\', '/'));
+    String place = place(directory);
     refused(ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP, () -> b.sql("BACKUP TABLE t TO " + place));
     b.crash();
     world.loseZnodes();
     b.start();
     b.sql("SYSTEM RESTORE REPLICA t");
     assertThat(b.sql(ROWS)).isEqualTo(expected);
+  }
+
+  private void fillAndStopMerges(String first) {
+    create();
+    a.sql("ALTER TABLE t ADD COLUMN w UInt64, ADD COLUMN d DateTime('UTC')");
+    alter(first);
+    a.sql("INSERT INTO t VALUES (0, 1, 10, 7, now()), (0, 2, 20, 8, now())");
+    world.settle();
+    b.sql("SYSTEM STOP MERGES t");
+  }
+
+  private void alter(String commands) {
+    for (String command : commands.split("; ", -1)) {
+      a.sql("ALTER TABLE t " + command + " SETTINGS mutations_sync = 1");
+    }
+    seconds(200);
+  }
+
+  /** Regression: a TTL that was removed in time ran at the time of the last mutation. */
+  @Test
+  void aRestoreRunsEachMutationAtItsOwnTime() {
+    fillAndStopMerges("MODIFY TTL d + INTERVAL 1 DAY");
+    alter("MODIFY TTL d + INTERVAL 100 SECOND; REMOVE TTL");
+    alter("UPDATE w = 1 WHERE 1");
+    a.stop();
+    world.loseZnodes();
+    seconds(60);
+    b.sql("SYSTEM RESTORE REPLICA t");
+    assertThat(b.sql("SELECT w FROM t")).containsExactly("1", "1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "UPDATE v = 1 WHERE 1; MODIFY COLUMN w MATERIALIZED v * 2",
+        "UPDATE d = 1 WHERE 1; MODIFY COLUMN w REMOVE TTL",
+        "ADD COLUMN e Int32 DEFAULT x; DELETE WHERE v = 10; MODIFY COLUMN e DEFAULT 5"
+      })
+  void aBackupTakesNoMutationThatWouldWriteOtherValues(String commands, @TempDir Path directory) {
+    fillAndStopMerges("MODIFY COLUMN w UInt64 TTL d + INTERVAL 1 DAY");
+    alter(commands);
+    refused(
+        ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
+        () -> b.sql("BACKUP TABLE t TO " + place(directory)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "DROP COLUMN v; DROP COLUMN w",
+        "RENAME COLUMN v TO y; RENAME COLUMN w TO z",
+        "MODIFY COLUMN v Int64; MODIFY COLUMN w String",
+        "CLEAR COLUMN v; DROP COLUMN w",
+        "DELETE WHERE v = 10; MODIFY COLUMN v CODEC(ZSTD); REMOVE TTL",
+        "UPDATE d = 1 WHERE x = 1; ADD COLUMN m Date MATERIALIZED d"
+      })
+  void anUnrelatedAlterHoldsUpNoBackup(String commands, @TempDir Path directory) {
+    fillAndStopMerges("MODIFY TTL d + INTERVAL 1 DAY");
+    alter(commands);
+    List<String> expected = a.sql(ROWS);
+    b.sql("BACKUP TABLE t TO " + place(directory));
+    b.sql("SYSTEM START MERGES t");
+    b.sql("TRUNCATE TABLE t");
+    b.sql("RESTORE TABLE t FROM " + place(directory));
+    world.settle();
+    assertThat(b.sql(ROWS)).isEqualTo(expected);
+  }
+
+  private static String place(Path directory) {
+    return "File('%s')".formatted(directory.toString().replace('\\', '/'));
   }
 
   @Test
@@ -81,7 +151,7 @@ class LateMutationsTest extends TwoReplicas {
     b.sql("SYSTEM STOP REPLICATION QUEUES t");
     world.keeper().setAvailable(true);
     seconds(60);
-    String place = "File('%s')".formatted(directory.toString().replace('\\', '/'));
+    String place = place(directory);
     SimWorld.Task<?> backup = world.begin(() -> b.sql("BACKUP TABLE t TO " + place));
     seconds(2);
     b.sql("SYSTEM START REPLICATION QUEUES t");
@@ -136,7 +206,7 @@ class LateMutationsTest extends TwoReplicas {
       a.sql("ALTER TABLE t " + command + " SETTINGS mutations_sync = 1");
     }
     seconds(10);
-    String place = "File('%s')".formatted(directory.toString().replace('\\', '/'));
+    String place = place(directory);
     refused(ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP, () -> b.sql("BACKUP TABLE t TO " + place));
     b.sql("SYSTEM START MERGES t");
     world.settle();

@@ -135,7 +135,10 @@ record TableBackups(
                 .protocol()
                 .alters()
                 .finish(
-                    one -> TableSnapshot.needsFormerSchema(table.state(), one), replicaWait.get());
+                    one ->
+                        TableSnapshot.needsFormerSchema(
+                            table.state(), table.state().partSet().active(), one),
+                    replicaWait.get());
           }
         }
         table.writePatches();

@@ -16,18 +16,15 @@ import io.coppice.engine.table.PartCopier;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.language.statement.Alter;
-import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.MutationList;
-import io.coppice.replicated.replica.FormerSchema;
 import io.coppice.replicated.replica.FormerSchemasFile;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.table.MutationStatus;
-import io.coppice.replicated.znode.TableSchema;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -36,7 +33,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -166,8 +162,7 @@ final class TableSnapshot implements Closeable {
   /** The parts as the definition has them. Those that an ALTER has not reached are rewritten. */
   BackupSource.TableCopy copy(String replicaOf) throws IOException {
     for (MutationEntry mutation : ofReplica.values()) {
-      if (parts.stream().anyMatch(part -> MutationList.awaits(mutation, part.name()))
-          && needsFormerSchema(table, mutation)) {
+      if (needsFormerSchema(table, parts, mutation)) {
         throw overtaken("an ALTER", mutation);
       }
     }
@@ -223,25 +218,17 @@ final class TableSnapshot implements Closeable {
   }
 
   /** Whether a replica's mutation could give other rows under the present definition. */
-  static boolean needsFormerSchema(TableState table, MutationEntry mutation) {
-    Optional<FormerSchema> former = FormerSchemasFile.find(table.directory(), mutation);
-    if (former.isEmpty()) {
+  static boolean needsFormerSchema(TableState table, List<Part> parts, MutationEntry mutation) {
+    List<Part> waiting =
+        parts.stream().filter(part -> MutationList.awaits(mutation, part.name())).toList();
+    if (waiting.isEmpty()) {
       return false;
     }
-    CreateTable now = table.create();
-    CreateTable then = former.get().schema().appliedTo(now);
-    Set<String> kept = now.columns().stream().map(TableSchema::meaning).collect(Collectors.toSet());
-    List<Alter.Command> changed =
-        then.columns().stream()
-            .filter(column -> !kept.contains(TableSchema.meaning(column)))
-            .<Alter.Command>map(
-                column -> new Alter.DropElement(Alter.Element.COLUMN, column.name(), true))
-            .toList();
     List<Alter.Command> commands = mutation.parsedCommands().orElse(List.of());
-    return !then.ttl().equals(now.ttl())
-        || (commands.stream().allMatch(RowRules::serves)
-            ? RowRules.affecting(table.definition(then), changed, commands).isPresent()
-            : !changed.isEmpty());
+    return FormerSchemasFile.find(table.directory(), mutation)
+        .map(former -> table.definition(former.schema().appliedTo(table.create())))
+        .filter(then -> MutationInputs.differ(then, table.definition(), commands, waiting))
+        .isPresent();
   }
 
   private boolean awaits(PendingMutation mutation, PartName part) {

@@ -480,23 +480,22 @@ final class ReplicaStore implements LocalTable {
       PartName source, PartName result, List<Command> commands, long atSeconds, Runnable between)
       throws IOException {
     return mutateInTurn(
-        source, result, List.of(new Pass(commands, SchemaChoice.PRESENT)), atSeconds, between);
+        source, result, List.of(new Pass(commands, SchemaChoice.PRESENT, atSeconds)), between);
   }
 
   @Override
-  public String mutateInTurn(
-      PartName source, PartName result, List<Pass> passes, long atSeconds, Runnable between)
+  public String mutateInTurn(PartName source, PartName result, List<Pass> passes, Runnable between)
       throws IOException {
     String interim = "tmp_pass_" + result;
     try (PartSnapshot held = hold(List.of(source))) {
       MutationTask.Source from = new MutationTask.Source(held.loadedParts().get(0), source.text());
-      String written = mutateOnce(held, from, result, passes.get(0), atSeconds, between);
+      String written = mutateOnce(held, from, result, passes.get(0), between);
       for (Pass pass : passes.subList(1, passes.size())) {
         try {
           directory().rename(written, interim);
           from =
               new MutationTask.Source(parts().open(directory().within(interim), source), interim);
-          written = mutateOnce(held, from, result, pass, atSeconds, between);
+          written = mutateOnce(held, from, result, pass, between);
         } finally {
           Cleanup.run("delete " + interim, () -> directory().deleteRecursively(interim));
         }
@@ -507,12 +506,7 @@ final class ReplicaStore implements LocalTable {
   }
 
   private String mutateOnce(
-      PartSnapshot held,
-      MutationTask.Source from,
-      PartName result,
-      Pass pass,
-      long atSeconds,
-      Runnable between)
+      PartSnapshot held, MutationTask.Source from, PartName result, Pass pass, Runnable between)
       throws IOException {
     PartName source = held.parts().get(0).name();
     ReplicaSchema shape = chosen(pass.schema(), List.of(from.part()));
@@ -530,7 +524,7 @@ final class ReplicaStore implements LocalTable {
                 forWriting(shape.definition()),
                 MutationOptions.of(shape.create().settings()),
                 space.directory(),
-                surroundings(result, atSeconds).among(storage.state().objects()),
+                surroundings(result, pass.atSeconds()).among(storage.state().objects()),
                 table.backgroundAllocator())) {
       run(
           MergeKind.REGULAR,

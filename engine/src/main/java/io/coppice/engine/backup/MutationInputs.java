@@ -1,0 +1,91 @@
+package io.coppice.engine.backup;
+
+import io.coppice.engine.alter.RowRules;
+import io.coppice.language.statement.Alter;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The pieces of a definition on which a mutation's rows depend. Immutable.
+ *
+ * @param columns those that it reads or writes
+ * @param ttl the rules that it carries out
+ */
+record MutationInputs(Set<String> columns, List<TableDefinition.TtlRule> ttl) {
+  /** Whether commands could give some parts other rows under a later definition. */
+  static boolean differ(
+      TableDefinition then, TableDefinition now, List<Alter.Command> commands, List<Part> parts) {
+    List<String> unstored =
+        now.storedColumns().stream()
+            .map(ColumnDefinition::name)
+            .filter(name -> then.column(name).isPresent())
+            .filter(
+                name ->
+                    parts.stream()
+                        .flatMap(part -> part.loaded().stream())
+                        .anyMatch(part -> !part.holds(name)))
+            .toList();
+    MutationInputs former = of(then, commands, unstored);
+    MutationInputs present = of(now, commands, unstored);
+    return !former.ttl.equals(present.ttl)
+        || Stream.concat(former.columns.stream(), present.columns.stream())
+            .filter(name -> then.column(name).isPresent())
+            .anyMatch(name -> !meaning(then, name).equals(meaning(now, name)));
+  }
+
+  private static Optional<List<Object>> meaning(TableDefinition table, String column) {
+    return table
+        .column(column)
+        .map(one -> List.of(one.type(), one.defaultKind(), one.expression()));
+  }
+
+  private static MutationInputs of(
+      TableDefinition table, List<Alter.Command> commands, List<String> unstored) {
+    TableDependencies dependencies = TableDependencies.of(table);
+    Set<String> used = new HashSet<>();
+    Set<String> written = new HashSet<>();
+    for (Alter.Command command : commands) {
+      RowRules.collect(command, used);
+      if (command instanceof Alter.Update update) {
+        update.assignments().forEach(assignment -> written.add(assignment.column()));
+      } else if (command instanceof Alter.MaterializeElement materialize) {
+        written.add(materialize.name());
+      } else if (command instanceof Alter.ClearElement clear) {
+        written.addAll(dependencies.columnsNamed(clear.name()));
+      } else if (command instanceof Alter.ModifyColumn modify) {
+        used.add(modify.column().name());
+      }
+    }
+    dependencies.materializedFrom(written).forEach(column -> written.add(column.name()));
+    used.addAll(written);
+    boolean expires =
+        commands.stream().anyMatch(Alter.MaterializeTtl.class::isInstance)
+            || table.ttl().stream()
+                .anyMatch(rule -> !Collections.disjoint(dependencies.ttlInputs(rule), written));
+    List<TableDefinition.TtlRule> ttl = expires ? table.ttl() : List.of();
+    for (TableDefinition.TtlRule rule : ttl) {
+      used.addAll(dependencies.ttlInputs(rule));
+      used.add(rule.column());
+      if (rule.kind() == TableDefinition.TtlKind.GROUP_BY) {
+        table.storedColumns().forEach(column -> used.add(column.name()));
+      }
+    }
+    if (expires || commands.stream().anyMatch(Alter.Delete.class::isInstance)) {
+      used.addAll(unstored); // their defaults are written out
+    }
+    Set<String> owners =
+        used.stream()
+            .map(name -> TableDependencies.owner(name, one -> table.column(one).isPresent()))
+            .collect(Collectors.toSet());
+    return new MutationInputs(dependencies.closure(owners, column -> true), ttl);
+  }
+}
