@@ -6,7 +6,10 @@ import io.coppice.fixtures.Golden;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
+import java.util.StringJoiner;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -25,29 +28,24 @@ class CompatibilityPageTest {
     StringBuilder page =
         new StringBuilder(present.substring(0, present.indexOf(HEADING)) + HEADING);
     page.append(
-        "Written by `CompatibilityPageTest` from parts that real engines wrote (`data-fixtures`). *Read*: the"
-            + " rows are those that the\nengine printed. *Rebuilt*: the inserted rows, built here with the"
-            + " table's settings, give the same files, byte for byte.\nThe tests `GoldenReadTest` and"
-            + " `GoldenRebuildTest` fail when a line of this page is not so.\n"
-            + "*Not compared* is a limit of the first test, not of Coppice. `GoldenMergeTest` repeats several of those merges and compares the bytes.\n");
+        "Real engines wrote these parts (`data-fixtures`). `GoldenReadTest` compares their rows with those that the engine printed.\n"
+            + "`GoldenRebuildTest` builds them from the inserted rows, and compares the bytes. `CompatibilityPageTest` writes the tables.\n"
+            + "*Not compared* is a limit of the first test. `GoldenMergeTest` repeats several of those merges and compares the bytes.\n");
     for (Golden.Engine engine : Golden.Engine.values()) {
       int read = 0;
       int rebuilt = 0;
-      StringBuilder table = new StringBuilder();
+      Map<String, StringJoiner> byOutcome = new LinkedHashMap<>();
       for (Golden golden : Golden.all(engine)) {
         Optional<String> unread = GoldenReadTest.unread(golden);
         String exception = GoldenRebuildTest.EXCEPTIONS.get(golden.name());
         boolean rebuilds = GoldenRebuildTest.rebuilds(golden);
         read += unread.isEmpty() ? 1 : 0;
         rebuilt += rebuilds && exception == null ? 1 : 0;
-        table
-            .append("| `")
-            .append(golden.name())
-            .append("` | ")
-            .append(unread.orElse("yes"))
-            .append(" | ")
-            .append(!rebuilds ? "" : exception == null ? "equal bytes" : "differs: " + exception)
-            .append(" |\n");
+        String bytes = !rebuilds ? "" : exception == null ? "equal bytes" : "differs: " + exception;
+        byOutcome
+            .computeIfAbsent(
+                unread.orElse("yes") + " | " + bytes, any -> new StringJoiner("`, `", "`", "`"))
+            .add(golden.name());
       }
       page.append("\n## ")
           .append(engine.version())
@@ -57,8 +55,9 @@ class CompatibilityPageTest {
           .append(read)
           .append(" read and compared, ")
           .append(rebuilt)
-          .append(" rebuilt to equal bytes.\n\n| golden | read | rebuilt |\n| --- | --- | --- |\n")
-          .append(table);
+          .append(
+              " rebuilt to equal bytes.\n\n| read | rebuilt | goldens |\n| --- | --- | --- |\n");
+      byOutcome.forEach((outcome, names) -> page.append("| " + outcome + " | " + names + " |\n"));
       System.out.printf(
           "%s: %d goldens, %d read, %d rebuilt to equal bytes%n",
           engine.version(), Golden.all(engine).size(), read, rebuilt);

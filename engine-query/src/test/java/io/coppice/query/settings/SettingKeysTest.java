@@ -188,7 +188,9 @@ class SettingKeysTest {
   private static String meaning(SettingKey<?> key) {
     List<String> sentences = new ArrayList<>(List.of(key.description()));
     if (key.has(Trait.OWN)) {
-      sentences.add("It is Coppice's own.");
+      if (!key.name().startsWith("coppice_")) {
+        sentences.add("It is Coppice's own.");
+      }
     } else if (!key.clickHouseDefault().equals(key.defaultText())) {
       sentences.add("ClickHouse's default is " + key.clickHouseDefault() + ".");
     }
