@@ -94,7 +94,7 @@ final class SavedParts {
               .filter(mutation -> MutationList.awaits(mutation, part))
               .toList();
       List<LocalTable.Pass> passes = passes(pending);
-      if (passes.size() == 1 && passes.get(0).commands().isEmpty()) {
+      if (passes.size() == 1) {
         return false;
       }
       saveRewritten(part, passes, between);
@@ -118,15 +118,19 @@ final class SavedParts {
     }
   }
 
-  /** A pass for each mutation of a former definition, and one for the present definition. */
+  /**
+   * A pass for each mutation, and a last one that leads to the present definition. In a common pass
+   * a CLEAR would come before the earlier mutations.
+   */
   private List<LocalTable.Pass> passes(List<MutationEntry> pending) {
     List<LocalTable.Pass> passes = new ArrayList<>();
-    List<MutationEntry> left = pending;
-    while (!left.isEmpty() && FormerSchemasFile.find(disk, left.get(0)).isPresent()) {
-      passes.add(pass(left, 1));
-      left = left.subList(1, left.size());
+    for (int i = 0; i < pending.size(); i++) {
+      LocalTable.Pass pass = pass(pending.subList(i, pending.size()), 1);
+      if (!pass.commands().isEmpty() || FormerSchemasFile.find(disk, pending.get(i)).isPresent()) {
+        passes.add(pass);
+      }
     }
-    passes.add(pass(left, left.size()));
+    passes.add(pass(List.of(), 0));
     return passes;
   }
 

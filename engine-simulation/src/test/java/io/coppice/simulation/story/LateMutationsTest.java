@@ -52,6 +52,8 @@ class LateMutationsTest extends TwoReplicas {
         "ADD COLUMN e Int32 ALIAS x; UPDATE w = e WHERE 1; MODIFY COLUMN e ALIAS v",
         "UPDATE w = v WHERE 1; RENAME COLUMN v TO u, RENAME COLUMN w TO v; UPDATE u = v + 1 WHERE 1",
         "CLEAR COLUMN v; DROP COLUMN v; RENAME COLUMN w TO v",
+        "DELETE WHERE v = 0; CLEAR COLUMN v",
+        "UPDATE w = v WHERE 1; CLEAR COLUMN v",
         "MODIFY TTL d DELETE WHERE x = 1; REMOVE TTL");
   }
 
@@ -107,6 +109,11 @@ class LateMutationsTest extends TwoReplicas {
       strings = {
         "UPDATE v = 1 WHERE 1; MODIFY COLUMN w MATERIALIZED v * 2",
         "UPDATE d = 1 WHERE 1; MODIFY COLUMN w REMOVE TTL",
+        "UPDATE v = 1 WHERE 1; ADD COLUMN e Int32 DEFAULT v; DELETE WHERE x = 1",
+        "UPDATE v = 1 WHERE 1, DELETE WHERE x = 1; ADD COLUMN e Int32 DEFAULT v",
+        "DROP COLUMN v; ADD COLUMN v Int32 DEFAULT x; DELETE WHERE x = 1; MODIFY COLUMN v DEFAULT 5",
+        "MODIFY COLUMN v Date; RENAME COLUMN v TO y; ADD COLUMN v Date; MODIFY COLUMN y String",
+        "ADD COLUMN e Int32 DEFAULT x; APPLY DELETED MASK; MODIFY COLUMN e DEFAULT 5",
         "ADD COLUMN e Int32 DEFAULT x; DELETE WHERE v = 10; MODIFY COLUMN e DEFAULT 5"
       })
   void aBackupTakesNoMutationThatWouldWriteOtherValues(String commands, @TempDir Path directory) {
@@ -143,9 +150,15 @@ class LateMutationsTest extends TwoReplicas {
     return "File('%s')".formatted(directory.toString().replace('\\', '/'));
   }
 
-  @Test
-  void aBackupWaitsForSuchAMutation(@TempDir Path directory) {
-    List<String> expected = miss(ZONE);
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        ZONE,
+        "DELETE WHERE v = 10; DROP COLUMN v; ADD COLUMN v Int32",
+        "DELETE WHERE v = 0; CLEAR COLUMN v"
+      })
+  void aBackupWaitsForSuchAMutation(String commands, @TempDir Path directory) {
+    List<String> expected = miss(commands);
     world.keeper().setAvailable(false);
     b.start();
     b.sql("SYSTEM STOP REPLICATION QUEUES t");
@@ -153,6 +166,8 @@ class LateMutationsTest extends TwoReplicas {
     seconds(60);
     String place = place(directory);
     SimWorld.Task<?> backup = world.begin(() -> b.sql("BACKUP TABLE t TO " + place));
+    seconds(2);
+    b.ensemble().expireSession();
     seconds(2);
     b.sql("SYSTEM START REPLICATION QUEUES t");
     backup.join();

@@ -367,7 +367,8 @@ public final class RowRules {
             && affecting(after.get(), List.of(command), rows).isPresent());
   }
 
-  private static String changed(Command command) {
+  /** The name of what a command renames, drops, clears or modifies; empty for other commands. */
+  public static String changed(Command command) {
     if (command instanceof Alter.RenameColumn rename) {
       return rename.from();
     }

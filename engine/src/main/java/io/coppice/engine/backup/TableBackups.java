@@ -25,6 +25,7 @@ import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.UnfinishedRestore;
+import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MemoryStorage;
@@ -35,12 +36,15 @@ import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.producer.PositionHistory;
 import io.coppice.replicated.producer.PositionKey;
 import io.coppice.replicated.producer.PositionList;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Znodes;
+import io.coppice.replicated.table.MutationStatus;
+import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -130,15 +134,7 @@ record TableBackups(
           }
           ReplicaWaits.sync(replica.protocol(), replicaWait.get());
           if (replica.protocol().mutations().stream().anyMatch(one -> !one.toDo().isEmpty())) {
-            replica.protocol().alters().follow();
-            replica
-                .protocol()
-                .alters()
-                .finish(
-                    one ->
-                        TableSnapshot.needsFormerSchema(
-                            table.state(), table.state().partSet().active(), one),
-                    replicaWait.get());
+            finishMutations(replica.protocol(), table.state(), replicaWait.get());
           }
         }
         table.writePatches();
@@ -172,6 +168,23 @@ record TableBackups(
         throw e;
       }
     }
+  }
+
+  /** Waits for the mutations that a backup cannot take along. */
+  private static void finishMutations(ReplicatedTable replica, TableState table, Duration limit) {
+    ReplicaWaits.repeating(
+        replica,
+        () -> {
+          replica.alters().follow();
+          List<MutationEntry> all =
+              replica.mutations().stream().map(MutationStatus::entry).toList();
+          replica
+              .alters()
+              .finish(
+                  one -> TableSnapshot.mustFinish(table, table.partSet().active(), one, all),
+                  limit);
+          return replica;
+        });
   }
 
   /** The selected tables that a RESTORE has yet to create or to fill. */

@@ -20,6 +20,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.replica.FormerSchemasFile;
@@ -28,6 +29,7 @@ import io.coppice.replicated.table.MutationStatus;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,6 +39,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The definition, parts and pending mutations of a MergeTree table at one moment. */
 final class TableSnapshot implements Closeable {
@@ -162,7 +165,7 @@ final class TableSnapshot implements Closeable {
   /** The parts as the definition has them. Those that an ALTER has not reached are rewritten. */
   BackupSource.TableCopy copy(String replicaOf) throws IOException {
     for (MutationEntry mutation : ofReplica.values()) {
-      if (needsFormerSchema(table, parts, mutation)) {
+      if (mustFinish(table, parts, mutation, ofReplica.values())) {
         throw overtaken("an ALTER", mutation);
       }
     }
@@ -217,18 +220,45 @@ final class TableSnapshot implements Closeable {
         mutation.sourceReplica());
   }
 
-  /** Whether a replica's mutation could give other rows under the present definition. */
-  static boolean needsFormerSchema(TableState table, List<Part> parts, MutationEntry mutation) {
+  /**
+   * Whether a replica's mutation could give other rows in a restore. That runs all mutations in one
+   * pass under the present definition, and clears columns first.
+   *
+   * @param all the replica's mutations, in order
+   */
+  static boolean mustFinish(
+      TableState table, List<Part> parts, MutationEntry mutation, Collection<MutationEntry> all) {
     List<Part> waiting =
         parts.stream().filter(part -> MutationList.awaits(mutation, part.name())).toList();
     if (waiting.isEmpty()) {
       return false;
     }
     List<Alter.Command> commands = mutation.parsedCommands().orElse(List.of());
-    return FormerSchemasFile.find(table.directory(), mutation)
-        .map(former -> table.definition(former.schema().appliedTo(table.create())))
-        .filter(then -> MutationInputs.differ(then, table.definition(), commands, waiting))
-        .isPresent();
+    List<MutationEntry> together =
+        all.stream()
+            .filter(one -> waiting.stream().anyMatch(part -> MutationList.awaits(one, part.name())))
+            .toList();
+    Stream<Alter.Command> later =
+        together.stream()
+            .skip(together.indexOf(mutation) + 1L)
+            // Most need no parsing, which would take quadratic time.
+            .filter(one -> one.alterVersion() >= 0 || one.commands().contains("CLEAR"))
+            .flatMap(one -> one.parsedCommands().orElse(List.of()).stream());
+    boolean aboutRows =
+        commands.stream()
+            .anyMatch(one -> RowRules.serves(one) || one instanceof Alter.MaterializeTtl);
+    TableDefinition now = table.definition();
+    Optional<TableDefinition> then =
+        FormerSchemasFile.find(table.directory(), mutation)
+            .map(former -> table.definition(former.schema().appliedTo(table.create())));
+    if (then.isEmpty()) {
+      return aboutRows
+          && MutationInputs.changedBy(
+              later.filter(Alter.ClearElement.class::isInstance), now, commands, waiting);
+    }
+    return (aboutRows && together.size() > 1)
+        || MutationInputs.changedBy(later, then.get(), commands, waiting)
+        || MutationInputs.differ(then.get(), now, commands, waiting);
   }
 
   private boolean awaits(PendingMutation mutation, PartName part) {
