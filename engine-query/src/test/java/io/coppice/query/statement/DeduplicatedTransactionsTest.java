@@ -35,6 +35,12 @@ class DeduplicatedTransactionsTest {
   private static final String NAMED =
       "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (1), (2), (3)";
 
+  private static final String SUMS =
+      "CREATE TABLE s (k Int32, v Int32) ENGINE = SummingMergeTree ORDER BY k SETTINGS non_replicated_deduplication_window = 100";
+  private static final String UP = "INSERT INTO s VALUES (0, 1)";
+  private static final String DOWN = "INSERT INTO s VALUES (0, -1)";
+  private static final String MERGE = "OPTIMIZE TABLE s FINAL";
+
   private SimDisk sim = new SimDisk(Seeds.seed());
   private FaultyDisk disk;
   private Engine engine;
@@ -302,6 +308,54 @@ class DeduplicatedTransactionsTest {
     restart();
     run(up);
     assertThat(rows("steps")).isEqualTo("[-1,1,1,5]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "DELETE FROM s WHERE v = 1",
+        "ALTER TABLE s DELETE WHERE v = 1 SETTINGS mutations_sync = 1",
+        "ALTER TABLE s MODIFY TTL toDate(k + 5) SETTINGS materialize_ttl_after_modify = 0; OPTIMIZE TABLE s FINAL; ALTER TABLE s REMOVE TTL",
+        "TRUNCATE TABLE s; ALTER TABLE s MODIFY TTL toDate(k + 5); "
+            + UP
+            + "; OPTIMIZE TABLE s FINAL; ALTER TABLE s REMOVE TTL"
+      })
+  void deletedSumsCanBeLoadedAgain(String deletion) throws IOException {
+    run(SUMS, UP, deletion, MERGE);
+    restart();
+    assertThat(run("SELECT sum(v) FROM s")).isEqualTo("0");
+    assertThat(run(UP, "SELECT sum(v) FROM s")).isEqualTo("1");
+  }
+
+  @Test
+  void aFailedCommitKeepsCancelledIds() throws IOException {
+    run(
+        SUMS + "; ALTER TABLE s MODIFY TTL toDate(k + 47000)",
+        UP,
+        DOWN,
+        MERGE,
+        "BEGIN",
+        "TRUNCATE TABLE s",
+        B);
+    Texts.tsv(new Session(engine), engine.allocator(), B);
+    assertThatThrownBy(() -> run("COMMIT")).hasMessageContaining("meanwhile");
+    restart();
+    assertThat(run(UP, "SELECT sum(v) FROM s")).isEqualTo("0");
+  }
+
+  @Test
+  void repeatingALaterInsertConflictsAlsoIfItIsCancelled() throws IOException {
+    run(SUMS + ", old_parts_lifetime = 0", "BEGIN");
+    for (String sql :
+        List.of(
+            UP,
+            DOWN,
+            MERGE,
+            "ALTER TABLE s DROP DETACHED PARTITION ALL SETTINGS allow_drop_detached = 1")) {
+      Texts.tsv(new Session(engine), engine.allocator(), sql);
+    }
+    assertThat(run("SELECT count() FROM system.parts WHERE table = 's' AND active")).isEqualTo("0");
+    assertThatThrownBy(() -> run(UP)).hasMessageContaining("meanwhile");
   }
 
   /** An id moves from a dropped part to a new one, so it must be there whatever the outcome. */

@@ -47,7 +47,7 @@ public final class LocalInserts {
 
   private final DeduplicationLog deduplication;
 
-  /** The {@link PartSet#lastDrop} whose ids are forgotten. */
+  /** The {@link #lastDrop} whose ids are forgotten. */
   private volatile long followedDrop;
 
   /** How many cancelled parts were left when the needless ones were last removed. */
@@ -300,9 +300,13 @@ public final class LocalInserts {
     return new PartName(name.partition(), block, block, name.level(), 0, name.days());
   }
 
+  private long lastDrop() {
+    return parts.lastDrop() + table.cancelled().drops();
+  }
+
   /** A drop is visible before its statement forgets the ids. Others may come in between. */
   private void followDrops() {
-    if (parts.lastDrop() != followedDrop && table.isOpen()) {
+    if (lastDrop() != followedDrop && table.isOpen()) {
       forgetDropped();
     }
   }
@@ -311,7 +315,7 @@ public final class LocalInserts {
   public void forgetDropped() {
     idsLock.lock();
     try {
-      long lastDrop = parts.lastDrop();
+      long lastDrop = lastDrop();
 
       Cleanup.run(
           "write the deduplication log",

@@ -1,11 +1,17 @@
 package io.coppice.engine.store;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.engine.runtime.Cleanup;
+import io.coppice.engine.runtime.IoAction;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -17,7 +23,14 @@ public final class CancelledParts {
   private static final String DIRECTORY = "cancelled-1";
 
   private final Disk table;
-  private final Set<PartName> parts = new HashSet<>();
+
+  /** Each with the last change of the table's parts that has brought rows of it. */
+  private final Map<PartName, Long> parts = new HashMap<>();
+
+  /** Those of drops that may still fail. */
+  private final Set<PartName> leaving = new HashSet<>();
+
+  private final AtomicLong drops = new AtomicLong();
 
   /** Takes the directory that has the table's log. */
   public CancelledParts(Disk table) {
@@ -29,7 +42,7 @@ public final class CancelledParts {
       for (Disk.Entry file : table.list(DIRECTORY)) {
         PartName.tryParse(file.name())
             .or(() -> PartName.tryParseWithDays(file.name()))
-            .ifPresent(parts::add);
+            .ifPresent(part -> parts.put(part, 0L));
       }
     }
   }
@@ -40,28 +53,83 @@ public final class CancelledParts {
   }
 
   public synchronized List<PartName> all() {
-    return List.copyOf(parts);
+    return List.copyOf(parts.keySet());
   }
 
   /** Whether one of them has the rows of an inserted part. */
   public synchronized boolean covers(PartName inserted) {
-    return !parts.stream().allMatch(inserted::disjoint);
+    return !parts.keySet().stream().allMatch(inserted::disjoint);
+  }
+
+  /** A change by which the table had an inserted part; 0 unless one of them has its rows. */
+  public synchronized long changeOf(PartName inserted) {
+    return parts.keySet().stream()
+        .filter(part -> !part.disjoint(inserted))
+        .mapToLong(parts::get)
+        .min()
+        .orElse(0);
+  }
+
+  /** Grows when a drop has taken some. */
+  public long drops() {
+    return drops.get();
   }
 
   /** Durable when this returns. */
-  public synchronized void add(PartName part) throws IOException {
-    parts.add(part); // a failure may leave the file
+  public synchronized void add(PartName part, long change) throws IOException {
+    add(Map.of(part, change));
+  }
+
+  private void add(Map<PartName, Long> more) throws IOException {
+    parts.putAll(more); // a failure may leave the files
     table.createDirectories(DIRECTORY);
-    if (!table.exists(path(part))) {
-      table.create(path(part)).close();
+    for (PartName part : more.keySet()) {
+      if (!table.exists(path(part))) {
+        table.create(path(part)).close();
+      }
     }
     table.syncDirectory(DIRECTORY);
     table.syncDirectory("");
   }
 
-  /** Durable when this returns. It comes before a drop, so that no crash keeps the dropped ids. */
+  /**
+   * Removes some before a drop, so that no crash keeps the dropped ids. They return if it fails.
+   *
+   * @param open whether the table is open; a drop that has closed it may still take effect
+   */
+  public void drop(Predicate<PartName> which, IoAction drop, BooleanSupplier open)
+      throws IOException {
+    Map<PartName, Long> taken = new HashMap<>();
+    boolean done = false;
+    try {
+      synchronized (this) {
+        parts.keySet().stream().filter(which).forEach(part -> taken.put(part, parts.get(part)));
+        leaving.removeIf(which);
+        leaving.addAll(taken.keySet());
+        remove(taken::containsKey);
+      }
+      drop.run();
+      done = true;
+    } finally {
+      if (!taken.isEmpty()) {
+        settle(taken, done || !open.getAsBoolean());
+      }
+    }
+  }
+
+  private synchronized void settle(Map<PartName, Long> taken, boolean dropped) {
+    taken.keySet().retainAll(leaving);
+    leaving.removeAll(taken.keySet());
+    if (dropped) {
+      drops.incrementAndGet();
+    } else {
+      Cleanup.run("keep the ids of cancelled parts", () -> add(taken));
+    }
+  }
+
+  /** Durable when this returns. */
   public synchronized void remove(Predicate<PartName> which) throws IOException {
-    List<PartName> gone = parts.stream().filter(which).toList();
+    List<PartName> gone = parts.keySet().stream().filter(which).toList();
     if (!gone.isEmpty() && table.exists(DIRECTORY)) {
       for (PartName part : gone) {
         table.deleteRecursively(path(part));

@@ -5,11 +5,15 @@ import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.disks.TableDisks;
 import io.coppice.merge.run.MergeTask;
 import io.coppice.merge.select.MergeDecision;
+import io.coppice.parts.format.TtlFile;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** One merge, from the reservation of its source parts until its result is active. */
 final class MergeRun implements BackgroundTask {
@@ -71,6 +75,34 @@ final class MergeRun implements BackgroundTask {
   /** The sources and their patches, unless a user has asked to take rows out. */
   List<Part> unchangedSources() {
     return removesRows ? List.of() : held.parts();
+  }
+
+  long lastChange() {
+    return held.parts().stream().mapToLong(Part::change).max().orElse(0);
+  }
+
+  /** Whether its sources have rows, of which none is deleted or may have expired. */
+  boolean onlyFolds(TableDefinition table, long nowSeconds) {
+    List<LoadedPart> filled =
+        held.parts().stream()
+            .map(part -> part.loaded().orElseThrow())
+            .filter(part -> part.rowCount() > 0)
+            .toList();
+    return !filled.isEmpty()
+        && filled.stream()
+            .noneMatch(
+                part ->
+                    part.masked()
+                        || (!table.ttl().isEmpty()
+                            && part.ttl().map(ttl -> isDue(ttl, nowSeconds)).orElse(true)));
+  }
+
+  private static boolean isDue(TtlFile ttl, long nowSeconds) {
+    return Stream.concat(
+            ttl.table().stream(),
+            ttl.rules().getOrDefault(TtlFile.RuleKind.ROWS_WHERE, List.of()).stream()
+                .map(TtlFile.Rule::times))
+        .anyMatch(times -> times.minSeconds() > 0 && times.minSeconds() <= nowSeconds);
   }
 
   MergeTask task() {

@@ -35,6 +35,7 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.EmptyPart;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -42,6 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -89,6 +91,8 @@ public final class PartitionCommands {
 
   /** Parts that are about to get their names. */
   private final class Change {
+    private UnaryOperator<IoAction> around = UnaryOperator.identity();
+
     private final Map<String, String> renames = new LinkedHashMap<>();
     private final Map<String, String> files = new LinkedHashMap<>();
     private final Map<TableState, List<Part>> staged = new LinkedHashMap<>();
@@ -189,13 +193,24 @@ public final class PartitionCommands {
       renames.put(path(table, clone.path()), path(table, clone.wanted()));
     }
 
-    void carryOut(List<TableState> of) {
+    void dropCancelled(TableState table, Predicate<PartName> which) {
+      around = commit -> () -> table.dropping(which, commit);
+    }
+
+    void carryOut(List<TableState> of) throws IOException {
       boolean done = false;
       try {
-        if (!renames.isEmpty()) {
-          commit(
-              of, renames, files, () -> TablePublisher.together(staged.keySet(), this::activate));
-        }
+        IoAction commit =
+            () -> {
+              if (!renames.isEmpty()) {
+                commit(
+                    of,
+                    renames,
+                    files,
+                    () -> TablePublisher.together(staged.keySet(), this::activate));
+              }
+            };
+        around.apply(commit).run();
         done = true;
       } finally {
         if (!done && of.stream().allMatch(TableState::isOpen)) {
@@ -319,10 +334,8 @@ public final class PartitionCommands {
   /** Takes all rows out of a table. */
   public void truncate(TableState table) throws IOException {
     table.exclusively(
-        () -> {
-          table.cancelled().remove(name -> true);
-          drop(table, withRows(table, name -> true), false);
-        });
+        () ->
+            table.dropping(name -> true, () -> drop(table, withRows(table, name -> true), false)));
   }
 
   private void drop(TableState table, List<Part> parts, boolean detach) throws IOException {
@@ -543,15 +556,16 @@ public final class PartitionCommands {
           for (PartitionId partition : partitions) {
             chosen.addAll(named(table, partition, detach));
           }
+          List<Predicate<PartName>> taken = new ArrayList<>();
           for (PartitionId partition : partitions) {
-            table
-                .cancelled()
-                .remove(
-                    partition instanceof PartitionId.Part named
-                        ? Predicate.not(partName(table, named.name())::disjoint)
-                        : meant(table, partition));
+            taken.add(
+                partition instanceof PartitionId.Part named
+                    ? Predicate.not(partName(table, named.name())::disjoint)
+                    : meant(table, partition));
           }
-          drop(table, List.copyOf(chosen), detach);
+          table.dropping(
+              name -> taken.stream().anyMatch(one -> one.test(name)),
+              () -> drop(table, List.copyOf(chosen), detach));
         });
   }
 
@@ -675,6 +689,14 @@ public final class PartitionCommands {
             names.put(part.getKey(), change.attach(table, part.getValue(), part.getKey()));
           }
           change.files.putAll(receipt.prepare(names));
+          // What is empty goes back to the backup's time, so later inserts may come again.
+          Set<String> filled = new HashSet<>();
+          withRows(table, any -> true).forEach(part -> filled.add(part.name().partition()));
+          Set<String> renewed = new HashSet<>();
+          names.values().forEach(name -> renewed.add(name.partition()));
+          renewed.removeAll(filled);
+          change.dropCancelled(
+              table, name -> filled.isEmpty() || renewed.contains(name.partition()));
         });
   }
 
@@ -686,7 +708,7 @@ public final class PartitionCommands {
     change(
         List.of(table),
         change -> {
-          table.cancelled().remove(name -> replaced.test(name.partition()));
+          change.dropCancelled(table, name -> replaced.test(name.partition()));
           for (Part part : withRows(table, name -> replaced.test(name.partition()))) {
             change.drop(table, part);
           }
@@ -793,7 +815,7 @@ public final class PartitionCommands {
               change -> {
                 if (replace.replace()) {
                   table.nextBlock(); // which ClickHouse gives to the range that it drops
-                  table.cancelled().remove(meant(table, replace.partition()));
+                  change.dropCancelled(table, meant(table, replace.partition()));
                   for (Part part : chosen(table, Optional.of(replace.partition()))) {
                     change.drop(table, part);
                   }
@@ -842,7 +864,7 @@ public final class PartitionCommands {
                 for (Part part : source) {
                   change.copy(table, part, to);
                 }
-                table.cancelled().remove(meant(table, move.partition()));
+                change.dropCancelled(table, meant(table, move.partition()));
                 for (Part part : source) {
                   change.drop(table, part);
                 }

@@ -578,9 +578,10 @@ public final class TableMerges {
       Check.invariant(
           covered <= run.sources().size(), "%s covers parts that it was not made of", name);
       if (table.cancelsRows()
+          && run.onlyFolds(table.definition(), time.wallMillis() / 1000)
           && table.cancelled().isNeeded()
           && table.partSet().open(table.directory().within(written), name).rowCount() == 0) {
-        table.cancelled().add(name);
+        table.cancelled().add(name, run.lastChange());
       }
       partLog.merged(run.info(time.monotonicNanos()));
       table.partSet().addUnchanged(written, name, run.unchangedSources());

@@ -69,7 +69,6 @@ final class TableCommit implements AutoCloseable {
       }
       writes.storage.noteRemoval();
     }
-    table.cancelled().remove(name -> !writes.ids.counts(name));
     for (Part part : added) {
       parts.add(
           new NewPart(

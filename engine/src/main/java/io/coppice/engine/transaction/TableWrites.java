@@ -106,7 +106,11 @@ final class TableWrites {
 
   /** Whether the table has got the part of an insert after the snapshot. */
   boolean isLater(PartName inserted) {
-    return table.partSet().covering(inserted).filter(now -> !snapshot.hasRowsOf(now)).isPresent()
+    return table
+            .partSet()
+            .covering(inserted)
+            .map(now -> !snapshot.hasRowsOf(now))
+            .orElseGet(() -> !snapshot.isNoOlderThan(table.cancelled().changeOf(inserted)))
         && held.storedParts().stream().map(Part::name).allMatch(inserted::disjoint);
   }
 

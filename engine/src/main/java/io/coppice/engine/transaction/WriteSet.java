@@ -12,6 +12,7 @@ import io.coppice.engine.insert.PositionStore;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
+import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.snapshot.SnapshotSource;
@@ -396,7 +397,13 @@ public final class WriteSet {
         prepared.add(commit.prepare());
       }
       routes.values().forEach(context.ddl().gate()::noteCommit);
-      context.jointCommits().commitTransaction(prepared, this::requireSameDefinitions);
+      IoAction all =
+          () -> context.jointCommits().commitTransaction(prepared, this::requireSameDefinitions);
+      for (TableWrites writes : tables.values()) {
+        IoAction rest = all;
+        all = () -> writes.table.dropping(name -> !writes.ids.counts(name), rest);
+      }
+      all.run();
     } finally {
       commits.forEach(TableCommit::close);
     }
