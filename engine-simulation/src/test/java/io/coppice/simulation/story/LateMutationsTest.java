@@ -52,9 +52,33 @@ class LateMutationsTest extends TwoReplicas {
         "ADD COLUMN e Int32 ALIAS x; UPDATE w = e WHERE 1; MODIFY COLUMN e ALIAS v",
         "UPDATE w = v WHERE 1; RENAME COLUMN v TO u, RENAME COLUMN w TO v; UPDATE u = v + 1 WHERE 1",
         "CLEAR COLUMN v; DROP COLUMN v; RENAME COLUMN w TO v",
-        "DELETE WHERE v = 0; CLEAR COLUMN v",
-        "UPDATE w = v WHERE 1; CLEAR COLUMN v",
         "MODIFY TTL d DELETE WHERE x = 1; REMOVE TTL");
+  }
+
+  /** Regression: both kinds of restore cleared the column first. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "DELETE WHERE v = 0; CLEAR COLUMN v",
+        "UPDATE w = v WHERE 1; CLEAR COLUMN v; UPDATE v = w + v WHERE 1; CLEAR COLUMN w"
+      })
+  void aRestoreClearsAColumnInItsTurn(String commands, @TempDir Path directory) {
+    List<String> expected = miss(commands);
+    world.keeper().setAvailable(false);
+    b.start();
+    b.sql("SYSTEM STOP MERGES t");
+    world.keeper().setAvailable(true);
+    seconds(60);
+    String place = "File('%s')".formatted(directory.toString().replace('\\', '/'));
+    b.sql("BACKUP TABLE t TO " + place);
+    b.crash();
+    world.loseZnodes();
+    b.start();
+    b.sql("SYSTEM RESTORE REPLICA t");
+    assertThat(b.sql(ROWS)).isEqualTo(expected);
+    b.sql("TRUNCATE TABLE t");
+    b.sql("RESTORE TABLE t FROM " + place);
+    assertThat(b.sql(ROWS)).isEqualTo(expected);
   }
 
   @ParameterizedTest

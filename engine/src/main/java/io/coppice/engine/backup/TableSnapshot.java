@@ -221,8 +221,8 @@ final class TableSnapshot implements Closeable {
   }
 
   /**
-   * Whether a replica's mutation could give other rows in a restore. That runs all mutations in one
-   * pass under the present definition, and clears columns first.
+   * Whether a replica's mutation could give other rows in a restore. That runs the mutations
+   * together, under the present definition.
    *
    * @param all the replica's mutations, in order
    */
@@ -234,6 +234,13 @@ final class TableSnapshot implements Closeable {
       return false;
     }
     List<Alter.Command> commands = mutation.parsedCommands().orElse(List.of());
+    TableDefinition now = table.definition();
+    Optional<TableDefinition> then =
+        FormerSchemasFile.find(table.directory(), mutation)
+            .map(former -> table.definition(former.schema().appliedTo(table.create())));
+    if (then.isEmpty()) {
+      return false;
+    }
     List<MutationEntry> together =
         all.stream()
             .filter(one -> waiting.stream().anyMatch(part -> MutationList.awaits(one, part.name())))
@@ -247,15 +254,6 @@ final class TableSnapshot implements Closeable {
     boolean aboutRows =
         commands.stream()
             .anyMatch(one -> RowRules.serves(one) || one instanceof Alter.MaterializeTtl);
-    TableDefinition now = table.definition();
-    Optional<TableDefinition> then =
-        FormerSchemasFile.find(table.directory(), mutation)
-            .map(former -> table.definition(former.schema().appliedTo(table.create())));
-    if (then.isEmpty()) {
-      return aboutRows
-          && MutationInputs.changedBy(
-              later.filter(Alter.ClearElement.class::isInstance), now, commands, waiting);
-    }
     return (aboutRows && together.size() > 1)
         || MutationInputs.changedBy(later, then.get(), commands, waiting)
         || MutationInputs.differ(then.get(), now, commands, waiting);

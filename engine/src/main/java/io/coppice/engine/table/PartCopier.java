@@ -8,6 +8,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.Patches;
 import io.coppice.language.statement.Alter;
+import io.coppice.merge.mutate.MutationChain;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.expression.Surroundings;
@@ -16,8 +17,10 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSetSettings;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.replicated.replica.SchemaHistory;
 import java.io.IOException;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -102,22 +105,50 @@ public final class PartCopier {
             name.text(),
             PartSetSettings.of(now).hints(),
             table.allocator());
-    try (MutationTask task =
-        MutationTask.of(
+    Surroundings surroundings =
+        new Surroundings(table.resources().config().time(), new SplittableRandom(), ZoneOffset.UTC)
+            .among(table.objects());
+    MutationOptions options = MutationOptions.of(table.create().settings());
+    try (MutationChain task =
+        new MutationChain(
             new MutationTask.Source(loaded, name.text()),
-            name.text(),
-            changes,
+            steps(name, changes, now),
+            (source, step, result) ->
+                MutationTask.of(
+                    source,
+                    result,
+                    step.commands(),
+                    now,
+                    options,
+                    place,
+                    surroundings,
+                    table.allocator()),
             now,
-            MutationOptions.of(table.create().settings()),
             place,
-            new Surroundings(
-                    table.resources().config().time(), new SplittableRandom(), ZoneOffset.UTC)
-                .among(table.objects()),
             table.allocator())) {
       while (task.advance()) {
         Cancellation.current().check();
       }
       return task.take();
     }
+  }
+
+  /**
+   * A task clears columns first, so a CLEAR after a command about rows begins another. The first
+   * task has all commands that lead to the present columns.
+   */
+  private static List<MutationChain.Step> steps(
+      PartName name, List<Alter.Command> changes, TableDefinition now) {
+    List<MutationChain.Step> steps = new ArrayList<>();
+    int end = changes.size();
+    for (int i = end - 1; i > 0 && !SchemaHistory.keeps(changes.get(i)); i--) {
+      if (changes.get(i) instanceof Alter.ClearElement
+          && !MutationChain.ofRows(changes.subList(0, i), now).isEmpty()) {
+        steps.add(0, new MutationChain.Step(name.text(), List.of(), changes.subList(i, end)));
+        end = i;
+      }
+    }
+    steps.add(0, new MutationChain.Step(name.text(), List.of(), changes.subList(0, end)));
+    return steps;
   }
 }
