@@ -34,6 +34,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
@@ -55,6 +57,7 @@ public final class Lookups {
 
   private final Set<Storage> within = new HashSet<>(); // guarded by loading
   private final Map<Storage, Held> held = new ConcurrentHashMap<>();
+  private final AtomicLong loads = new AtomicLong();
 
   /**
    * How the loads of a dictionary have gone.
@@ -72,8 +75,11 @@ public final class Lookups {
     static final Status NEW = new Status(Optional.empty(), 0, 0, 0, 0, Optional.empty());
   }
 
+  /** The load that last brought other rows. Loads are compared only once somebody has asked. */
+  private record Change(long load, AtomicBoolean asked) {}
+
   /** The version is the list of a Join table's parts. */
-  private record Held(Status status, Object version, Optional<Reserved> memory) {
+  private record Held(Status status, Object version, Optional<Reserved> memory, Change change) {
     void release() {
       memory.ifPresent(Reserved::close);
     }
@@ -134,6 +140,29 @@ public final class Lookups {
   /** How the loads of a dictionary have gone. */
   public Status status(Storage table) {
     return Optional.ofNullable(held.get(table)).map(Held::status).orElse(Status.NEW);
+  }
+
+  /** A number that grows with each load that may bring other rows. */
+  public long loadCount() {
+    return loads.get();
+  }
+
+  /** Whether a dictionary may have other rows than at a {@link #loadCount}. */
+  public boolean hasChangedSince(Storage dictionary, long loadCount) {
+    Held now = held.get(dictionary);
+    if (now == null) {
+      return true;
+    }
+    now.change().asked().set(true);
+    return now.change().load() > loadCount;
+  }
+
+  private Change change(Held before, LookupRows rows) {
+    AtomicBoolean asked = before.change().asked();
+    return asked.get()
+            && before.status().rows().filter(old -> old.digest() == rows.digest()).isPresent()
+        ? before.change()
+        : new Change(loads.incrementAndGet(), asked);
   }
 
   /** The rows for a query that begins now. A DIRECT dictionary is read again. */
@@ -201,7 +230,9 @@ public final class Lookups {
       return ofJoin(table, snapshot);
     }
     if (!isDirect(table.storage()) && isOpen(table)) {
-      return rows(table.storage());
+      LookupRows rows = rows(table.storage());
+      snapshot.laterAccess().ifPresent(access -> access.noteRead(table));
+      return rows;
     }
     lock();
     try {
@@ -287,6 +318,12 @@ public final class Lookups {
     return now.status().rows();
   }
 
+  private Held heldOrNew(Storage table) {
+    return held.getOrDefault(
+        table,
+        new Held(Status.NEW, List.of(), Optional.empty(), new Change(0, new AtomicBoolean())));
+  }
+
   private long millis() {
     return resources.config().time().wallMillis();
   }
@@ -319,13 +356,14 @@ public final class Lookups {
                           0,
                           Optional.empty()),
                       version,
-                      Optional.of(memory))))
+                      Optional.of(memory),
+                      change(heldOrNew(table), rows))))
           .ifPresent(Held::release);
       kept = true;
       return rows;
     } catch (EngineException e) {
       Cancellation.current().check(); // the end of a statement says nothing about the source
-      Held before = held.getOrDefault(table, new Held(Status.NEW, List.of(), Optional.empty()));
+      Held before = heldOrNew(table);
       Status old = before.status();
       held.put(
           table,
@@ -338,7 +376,8 @@ public final class Lookups {
                   old.errorCount() + 1,
                   Optional.of(e.getMessage())),
               before.version(),
-              before.memory()));
+              before.memory(),
+              before.change()));
       throw e.within("loading " + table.name().text());
     } finally {
       if (!kept) {

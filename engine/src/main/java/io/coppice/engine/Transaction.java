@@ -346,12 +346,6 @@ public final class Transaction implements AutoCloseable {
     writes.requireUnchanged(table);
   }
 
-  /** Whether a dictionary may have got its rows after the snapshot. */
-  @Internal
-  public boolean isLoadedSinceSnapshot(TableVersion dictionary) {
-    return writes.isLoadedSinceSnapshot(dictionary);
-  }
-
   /** What the defaults and constraints of an insert look up. */
   @Internal
   public StoredObjects objects() {

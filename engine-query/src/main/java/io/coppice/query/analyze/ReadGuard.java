@@ -1,12 +1,13 @@
 package io.coppice.query.analyze;
 
-import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Transaction;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.Restrictions;
+import io.coppice.engine.access.UserAccess;
 import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.snapshot.LaterAccess;
 import io.coppice.engine.view.DictionaryStorage;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.expression.compile.Hints;
@@ -29,7 +30,6 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.query.clause.NullMembers;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.context.Context;
-import io.coppice.query.context.CustomSettings;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.Relation;
@@ -116,41 +116,49 @@ public final class ReadGuard {
       return;
     }
     List<String> path = context.accessPath(name);
+    Optional<Expression> policy =
+        context.access().readsAll() ? Optional.empty() : context.access().rowFilter(path);
+    Optional<Permissions> restricted =
+        context.user().map(UserAccess::permissions).filter(rights -> !rights.readsAll());
+    boolean filtered =
+        policy.isPresent()
+            || restricted.filter(rights -> isBehindFilter(context, rights)).isPresent();
+    // A filter can ask for roles, settings and system tables, so any change may widen it.
     boolean widened =
         open.formerAccess()
             .filter(
                 former ->
-                    Stream.of(
-                            context.user(),
-                            context.access().user(),
-                            context.access().policyHolder())
-                        .flatMap(Optional::stream)
-                        .anyMatch(
-                            user ->
-                                user.mayReadMoreThanIn(
-                                    former, path, CustomSettings.of(context.engine())::has)))
+                    filtered
+                        || Stream.of(
+                                context.user(),
+                                context.access().user(),
+                                context.access().policyHolder())
+                            .flatMap(Optional::stream)
+                            .anyMatch(user -> user.mayReadMoreThanIn(former, path)))
             .isPresent();
-    List<TableVersion> ofPolicy =
-        context.access().readsAll()
-            ? List.of()
-            : context
-                .access()
-                .rowFilter(path)
-                .map(policy -> Trees.withoutSource(Trees.of(List.of(policy), name)))
-                .map(
-                    read ->
-                        ExpectedTables.in(
-                            open.catalog(),
-                            context.ofPolicy(name.in(context.database())),
-                            Query.of(read)))
-                .orElse(List.of());
-    if (widened || ofPolicy.stream().anyMatch(one -> isReloaded(open, context, one))) {
-      ExpectedTables.in(open.catalog(), context, Query.of(Trees.all(name)))
-          .forEach(open::requireUnchanged);
+    if (filtered || widened) {
+      LaterAccess later = context.snapshot().get().laterAccess().orElseThrow();
+      for (TableVersion table :
+          ExpectedTables.in(open.catalog(), context, Query.of(Trees.all(name)))) {
+        if (keepsOwnRows(table) && !widened) {
+          later.noteFilter(table);
+        } else {
+          later.noteRead(table);
+        }
+      }
+      if (widened) {
+        later.noteLater();
+      }
     }
     if (context.find(name).map(ReadGuard::keepsOwnRows).orElse(true)) {
-      ofPolicy.forEach(open::requireUnchanged);
-      if (context.user().filter(user -> !user.permissions().readsAll()).isPresent()) {
+      if (policy.isPresent()) {
+        ExpectedTables.in(
+                open.catalog(),
+                context.ofPolicy(name.in(context.database())),
+                Query.of(Trees.withoutSource(Trees.of(List.of(policy.get()), name))))
+            .forEach(open::requireUnchanged);
+      }
+      if (restricted.isPresent()) {
         context
             .scope()
             .within()
@@ -159,17 +167,13 @@ public final class ReadGuard {
     }
   }
 
-  private static boolean isReloaded(Transaction open, Context context, TableVersion table) {
-    if (!keepsOwnRows(table)) {
-      return false;
-    }
-    try {
-      context.snapshot().rows(table); // the policy gets these rows
-    } catch (EngineException e) {
-      Heap.rethrowIfFull(e);
-      return true; // the policy reports it, without what the user may not read
-    }
-    return open.isLoadedSinceSnapshot(table);
+  /** Whether a read is that of a policy, or of a view that has its own rights or a policy. */
+  private static boolean isBehindFilter(Context context, Permissions reader) {
+    return context.scope().within().stream()
+        .anyMatch(
+            outer ->
+                context.find(outer).map(ViewQuery::hasOwnRights).orElse(true)
+                    || reader.rowFilter(context.accessPath(outer)).isPresent());
   }
 
   private static boolean keepsOwnRows(TableVersion table) {

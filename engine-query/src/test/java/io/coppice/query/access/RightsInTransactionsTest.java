@@ -66,6 +66,10 @@ class RightsInTransactionsTest {
         "GRANT SELECT ON d.t TO ann; CREATE ROW POLICY p ON d.t USING k < 3 TO ann | DROP ROW POLICY p ON d.t | SELECT * FROM d.t",
         "GRANT SELECT ON d.t TO ann; ALTER USER ann SETTINGS SQL_k = 1 CONST; CREATE ROW POLICY p ON d.t USING k = getSetting('SQL_k') TO ann | ALTER USER ann SETTINGS SQL_k = 3 CONST | SELECT * FROM d.t",
         "CREATE VIEW d.v SQL SECURITY NONE AS SELECT * FROM d.t | GRANT SELECT ON d.v TO ann | SELECT * FROM d.v",
+        "CREATE VIEW d.v SQL SECURITY NONE AS SELECT * FROM merge(concat('d', ''), concat('^', 't')) | GRANT SELECT ON d.v TO ann | SELECT * FROM d.v",
+        "CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT * FROM d.t; CREATE VIEW d.v SQL SECURITY NONE AS SELECT joinGet({j:String}, 'tenant', toUInt32(3)) | DELETE FROM d.j WHERE k = 3; GRANT SELECT ON d.v TO ann | SELECT * FROM d.v(j = 'd.j')",
+        "CREATE ROLE hidden; GRANT SELECT ON d.t TO ann; CREATE ROW POLICY p ON d.t USING has(currentRoles(), tenant) TO ann | GRANT hidden TO ann | SELECT * FROM d.t",
+        "GRANT SELECT ON d.t TO ann; CREATE ROW POLICY p ON d.t USING tenant IN (SELECT name FROM system.roles) TO ann | CREATE ROLE hidden | SELECT * FROM d.t",
         "CREATE VIEW own.v DEFINER = bob AS SELECT * FROM d.t | GRANT SELECT ON d.t TO bob | SELECT * FROM own.v",
         "CREATE DICTIONARY d.x (k UInt64, tenant String) PRIMARY KEY k SOURCE(CLICKHOUSE(DB 'd' TABLE 't')) LAYOUT(DIRECT()) | GRANT dictGet ON d.x TO ann | SELECT dictGet('d.x', 'tenant', 3)",
         "CREATE TABLE own.t AS d.t | GRANT SELECT ON d.t TO ann | ALTER TABLE own.t REPLACE PARTITION 'hidden' FROM d.t"
@@ -103,6 +107,64 @@ class RightsInTransactionsTest {
     db.admin("INSERT INTO d.t VALUES (9, 'a'); SYSTEM RELOAD DICTIONARY d.x");
     db.fails(ErrorCode.SERIALIZATION_ERROR, ann, "SELECT * FROM own.v");
     db.fails(ErrorCode.SERIALIZATION_ERROR, ann, "SELECT * FROM own.s");
+  }
+
+  /** Each showed a row that was deleted before the user could read it. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "VIEW own.v SQL SECURITY NONE AS SELECT k FROM d.t WHERE dictHas('d.x', k) | own.v",
+        "VIEW own.v DEFINER = bob AS SELECT k FROM d.x JOIN d.t USING k | own.v",
+        "VIEW own.v DEFINER = bob AS SELECT k FROM own.s WHERE shown | own.v",
+        "VIEW own.v DEFINER = bob AS SELECT k FROM d.t WHERE dictHas('d.direct', k) | own.v",
+        "ROW POLICY p ON own.s USING shown TO ann | own.s",
+        "ROW POLICY p ON own.s USING dictHas(concat('d.', 'x'), k) TO ann | own.s"
+      })
+  void aLaterEntryOfADictionaryOpensNoRemovedRow(String filter, String table) {
+    createDictionaries();
+    db.admin("GRANT ALL ON *.* TO bob; CREATE " + filter);
+    String read = "SELECT k FROM " + table;
+    assertThat(db.run(ann, read + "; BEGIN; " + read)).isEqualTo("1");
+    db.admin("DELETE FROM d.t WHERE k = 3; DELETE FROM own.s WHERE k = 3");
+    db.admin("INSERT INTO d.allowed VALUES (3); SYSTEM RELOAD DICTIONARY d.x");
+    db.fails(ErrorCode.SERIALIZATION_ERROR, ann, read);
+    assertThat(db.run(ann, "ROLLBACK; BEGIN; " + read)).isEqualTo("1");
+  }
+
+  /** A transaction that outlasted the LIFETIME could never read a busy table. */
+  @Test
+  void aReloadOfTheSameRowsStopsNoRead() {
+    createDictionaries();
+    db.admin("CREATE ROW POLICY p ON own.s USING dictHas('d.x', k) TO ann");
+    db.run(ann, "BEGIN; SELECT k FROM own.s");
+    db.admin("INSERT INTO own.s VALUES (1); SYSTEM RELOAD DICTIONARY d.x");
+    assertThat(db.run(ann, "SELECT k FROM own.s")).isEqualTo("1");
+  }
+
+  @Test
+  void aDictionaryThatHidesNothingStopsNoStatement() {
+    createDictionaries();
+    String query = "SELECT k FROM d.t WHERE dictHas('d.x', k)";
+    db.admin("GRANT ALL ON d.* TO ann; CREATE ROW POLICY p ON d.t USING k > 1 TO ann");
+    db.admin("CREATE MATERIALIZED VIEW d.m ORDER BY k AS " + query.replace("d.t", "own.s"));
+    db.run(ann, "BEGIN");
+    db.admin("INSERT INTO d.t VALUES (3, 'a'); INSERT INTO own.s VALUES (7)");
+    db.admin("INSERT INTO d.allowed VALUES (3); SYSTEM RELOAD DICTIONARY d.x");
+    assertThat(db.run(ann, query)).isEqualTo("3");
+    db.admin("CREATE ROLE other");
+    assertThat(db.run(ann, "INSERT INTO own.s VALUES (3); COMMIT; SELECT k FROM d.m"))
+        .isEqualTo("3");
+  }
+
+  private void createDictionaries() {
+    db.admin("CREATE TABLE d.allowed ORDER BY k AS SELECT toUInt64(1) AS k");
+    String dictionary =
+        "CREATE DICTIONARY d.%s (k UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(DB 'd' TABLE '%s')) %s";
+    db.admin(dictionary.formatted("x", "allowed", "LAYOUT(HASHED()) LIFETIME(1)"));
+    db.admin(dictionary.formatted("direct", "x", "LAYOUT(DIRECT())"));
+    db.admin("CREATE TABLE own.s (k UInt64, shown UInt8 ALIAS dictHas('d.x', k)) ORDER BY k");
+    db.admin("INSERT INTO own.s VALUES (1), (3); SYSTEM RELOAD DICTIONARY d.x");
   }
 
   /** Any change of any user's rights refused the read. */

@@ -25,7 +25,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -291,13 +290,8 @@ public final class UserAccess {
     }
   }
 
-  /**
-   * Whether the user may read something of a table that was hidden at an earlier moment.
-   *
-   * @param custom tells the settings that a policy or a view can read
-   */
-  public boolean mayReadMoreThanIn(
-      AccessState earlier, List<String> table, Predicate<String> custom) {
+  /** Whether the user may read something of a table that was hidden at an earlier moment. */
+  public boolean mayReadMoreThanIn(AccessState earlier, List<String> table) {
     UserAccess then =
         earlier
             .access(
@@ -313,10 +307,7 @@ public final class UserAccess {
             .anyMatch(one -> gained.hasAny(one.bits(table.size()), List.of()))
         || then.mayHaveUnknownPolicy(table)
         || !hiddenInnerTables.containsAll(then.hiddenInnerTables)
-        || (then.rowFilter(table).isPresent() && !then.rowFilter(table).equals(rowFilter(table)))
-        || then.settings.keySet().stream()
-            .filter(custom)
-            .anyMatch(name -> !then.settings.get(name).equals(settings.get(name)));
+        || (then.rowFilter(table).isPresent() && !then.rowFilter(table).equals(rowFilter(table)));
   }
 
   static boolean isTrue(Expression condition) {

@@ -43,7 +43,8 @@ public final class EngineSnapshot implements AutoCloseable {
   private final Map<ReplicatedTable, MoveWatch.Mark> moveMarks;
   private volatile boolean tooOld;
 
-  // These three are set before the snapshot is used.
+  // These four are set before the snapshot is used.
+  private Optional<LaterAccess> laterAccess = Optional.empty();
   private Map<Table, Predicate<PartName>> confirmed = new ConcurrentHashMap<>();
   private boolean ofTransaction;
   private Function<TableVersion, Optional<HeldTable>> uncommitted = table -> Optional.empty();
@@ -78,10 +79,17 @@ public final class EngineSnapshot implements AutoCloseable {
   }
 
   /** The same moment and quorums for another statement of a transaction. The caller closes it. */
-  public EngineSnapshot ofNextStatement(Function<TableVersion, Optional<HeldTable>> own) {
+  public EngineSnapshot ofNextStatement(
+      Function<TableVersion, Optional<HeldTable>> own, LaterAccess access) {
     EngineSnapshot next = snapshots.open(version, own);
     next.confirmed = confirmed;
+    next.laterAccess = Optional.of(access);
     return next;
+  }
+
+  /** Empty outside a transaction. */
+  public Optional<LaterAccess> laterAccess() {
+    return laterAccess;
   }
 
   public CatalogVersion catalog() {

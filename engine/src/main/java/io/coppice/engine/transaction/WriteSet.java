@@ -15,6 +15,7 @@ import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.snapshot.LaterAccess;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.UniqueKey;
@@ -57,7 +58,7 @@ public final class WriteSet {
   private final SnapshotSource snapshots;
   private final VersionStore.Version version;
   private final CatalogVersion catalog;
-  private final long begunMillis;
+  private final long loadCount;
 
   /** It holds no rows. The statements share its checks of quorums. */
   private final EngineSnapshot begun;
@@ -81,7 +82,7 @@ public final class WriteSet {
   public WriteSet(StorageContext context, SnapshotSource snapshots, long id) {
     this.context = context;
     this.snapshots = snapshots;
-    this.begunMillis = context.resources().config().time().wallMillis();
+    this.loadCount = context.objects().lookups().loadCount();
     this.version = context.resources().versions().pin();
     this.catalog = snapshots.catalogIn(version);
     this.begun = snapshots.open(version, any -> Optional.empty());
@@ -260,13 +261,14 @@ public final class WriteSet {
     }
   }
 
-  public boolean isLoadedSinceSnapshot(TableVersion dictionary) {
-    return context.objects().lookups().status(dictionary.storage()).loadedMillis() >= begunMillis;
+  private boolean hasLaterRows(TableVersion dictionary) {
+    return context.objects().lookups().hasChangedSince(dictionary.storage(), loadCount);
   }
 
   /** What a statement sees, given a way to {@link #hold}. The caller closes it. */
   public EngineSnapshot snapshot(Function<TableVersion, Optional<HeldTable>> holding) {
-    return begun.ofNextStatement(holding);
+    return begun.ofNextStatement(
+        holding, new LaterAccess(this::hasLaterRows, this::requireUnchanged));
   }
 
   private EngineSnapshot snapshot() {
