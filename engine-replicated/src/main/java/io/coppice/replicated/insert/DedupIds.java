@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -240,11 +241,7 @@ public final class DedupIds {
   /** Refuses a drop of several partitions before its first commit, if a later one would be. */
   public static void requireForgettable(Tenure tenure, List<String> partitions) {
     if (!DroppedIds.isKnownToAll(tenure.session(), tenure.paths())) {
-      requireEachFits(
-          tenure,
-          partitions.stream()
-              .map(id -> new PartName(id, 0, Long.MAX_VALUE, PartName.MAX_LEVEL))
-              .toList());
+      requireEachFits(tenure, whole(partitions));
     }
   }
 
@@ -399,6 +396,24 @@ public final class DedupIds {
       found.commitInPieces(session);
     }
     throw Znodes.overtaken("forget the deduplication ids of the rows of " + table.root());
+  }
+
+  /**
+   * What deletes the ids that some partitions have now; empty if they have none. It stops where
+   * another drop has come between.
+   */
+  public static Optional<Consumer<Coordinator>> deletionIn(Tenure tenure, List<String> partitions) {
+    if (partitions.isEmpty()) {
+      return Optional.empty();
+    }
+    Found found = findDropped(tenure.session(), origins(tenure, whole(partitions)));
+    return found.changes().isEmpty() ? Optional.empty() : Optional.of(found::commitInPieces);
+  }
+
+  private static List<PartName> whole(List<String> partitions) {
+    return partitions.stream()
+        .map(id -> new PartName(id, 0, Long.MAX_VALUE, PartName.MAX_LEVEL))
+        .toList();
   }
 
   /** Whether an id still names one of these parts. */

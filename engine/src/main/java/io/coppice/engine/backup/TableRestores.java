@@ -597,6 +597,9 @@ record TableRestores(
                       if (wanted.mustBeEmpty() && !resuming) {
                         requireEmpty(storage);
                       }
+                      if (!resuming) {
+                        storage.forgetIdsBeforeRestore(ready.keySet());
+                      }
                     });
           } finally {
             ready.values().forEach(table::deleteTemporary);

@@ -331,6 +331,16 @@ public final class LocalInserts {
     }
   }
 
+  /** Durably forgets all blocks of some partitions. */
+  public void forgetIn(Predicate<String> partitions) throws IOException {
+    idsLock.lock();
+    try {
+      deduplication.forget(name -> partitions.test(name.partition()));
+    } finally {
+      idsLock.unlock();
+    }
+  }
+
   /** Makes it durable that blocks were forgotten, before a merge can cover their numbers. */
   public void saveForgotten() throws IOException {
     followDrops();

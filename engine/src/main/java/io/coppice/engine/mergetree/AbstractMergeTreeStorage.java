@@ -18,6 +18,7 @@ import io.coppice.engine.TableProtection;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.insert.InsertPipeline;
 import io.coppice.engine.insert.PositionStore;
@@ -63,6 +64,7 @@ import io.coppice.parts.table.DeclaredProjections;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,6 +73,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The code that plain and replicated MergeTree tables share: reading, building parts, and the
@@ -139,6 +143,24 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
 
   /** The record of what an unfinished RESTORE has added. */
   public abstract RestoredParts restored(String key);
+
+  /**
+   * Lets inserts come again where a restore goes back to the time of its backup. That is all of a
+   * table without rows, and else those partitions of the restored parts that have none.
+   */
+  public void forgetIdsBeforeRestore(Collection<PartName> restored) throws IOException {
+    if (deduplicationWindow() > 0) {
+      Set<String> coming = restored.stream().map(PartName::partition).collect(Collectors.toSet());
+      forgetIds(
+          () -> {
+            Set<String> filled = reader.partitionsWithRows();
+            return id -> filled.isEmpty() || (coming.contains(id) && !filled.contains(id));
+          });
+    }
+  }
+
+  /** Forgets the deduplication ids of the partitions that a look at the present rows chooses. */
+  protected abstract void forgetIds(CatalogLock.Step<Predicate<String>> choice) throws IOException;
 
   public abstract Optional<String> merge(OptimizeOptions options, Map<String, Literal> settings)
       throws IOException;

@@ -63,6 +63,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /** A MergeTree table that commits every change to its own directory. Thread-safe. */
@@ -573,6 +574,12 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   @Override
   public RestoredParts restored(String key) {
     return new RestoreReceipts(table, partitionCommands, key);
+  }
+
+  /** The caller has the table exclusively. */
+  @Override
+  protected void forgetIds(CatalogLock.Step<Predicate<String>> choice) throws IOException {
+    localInserts.forgetIn(choice.run());
   }
 
   @Override

@@ -101,6 +101,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -1081,6 +1082,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   @Override
   public RestoredParts restored(String key) {
     return new RestoreIds(table, protocol, partitions, key);
+  }
+
+  @Override
+  protected void forgetIds(CatalogLock.Step<Predicate<String>> choice) throws IOException {
+    RestoreIds.forgetInserts(protocol, choice);
   }
 
   @Override

@@ -6,9 +6,11 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Znode;
+import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.TableState;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Znodes;
@@ -19,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -37,6 +40,36 @@ public record RestoreIds(
   /** Whether a restore has begun to fill the table at a path, and has not finished. */
   public static boolean exist(Coordinator session, TablePaths paths, String key) {
     return !session.children(directory(paths, key)).isEmpty();
+  }
+
+  /**
+   * Forgets the ids of inserts in chosen partitions. An insert that comes meanwhile keeps its own.
+   */
+  static void forgetInserts(ReplicatedTable protocol, CatalogLock.Step<Predicate<String>> choice)
+      throws IOException {
+    for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+      Predicate<String> wanted = choice.run();
+      List<String> chosen =
+          ReplicaWaits.repeating(protocol, protocol.partitions()::ids).stream()
+              .filter(wanted)
+              .toList();
+      Optional<Consumer<Coordinator>> deletion =
+          ReplicaWaits.during(protocol, tenure -> DedupIds.deletionIn(tenure, chosen));
+      if (deletion.isEmpty()) {
+        return;
+      }
+      // After the ids were read, so that this replica has their parts.
+      ReplicaWaits.sync(protocol, ReplicaWaits.FETCH_LIMIT);
+      if (chosen.stream().allMatch(choice.run())) {
+        ReplicaWaits.ask(
+            protocol,
+            session -> {
+              deletion.get().accept(session);
+              return session;
+            });
+      }
+    }
+    throw Znodes.overtaken("forget the deduplication ids of deleted rows");
   }
 
   private String directory() {

@@ -35,7 +35,6 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.EmptyPart;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -689,14 +688,6 @@ public final class PartitionCommands {
             names.put(part.getKey(), change.attach(table, part.getValue(), part.getKey()));
           }
           change.files.putAll(receipt.prepare(names));
-          // What is empty goes back to the backup's time, so later inserts may come again.
-          Set<String> filled = new HashSet<>();
-          withRows(table, any -> true).forEach(part -> filled.add(part.name().partition()));
-          Set<String> renewed = new HashSet<>();
-          names.values().forEach(name -> renewed.add(name.partition()));
-          renewed.removeAll(filled);
-          change.dropCancelled(
-              table, name -> filled.isEmpty() || renewed.contains(name.partition()));
         });
   }
 

@@ -18,9 +18,11 @@ import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -93,6 +95,35 @@ public final class SnapshotReader {
       }
       boolean altered = dataVersion != table.publisher().schema().dataVersion();
       return altered ? visibleRowCount() : rowCount(); // an ALTER aborts the scan
+    }
+  }
+
+  /** The partitions whose active parts have a row that no DELETE has masked. */
+  public Set<String> partitionsWithRows() throws IOException {
+    Set<String> filled = new HashSet<>();
+    try (PartSnapshot held = parts.snapshot()) {
+      for (Part part : held.parts()) {
+        if (!part.name().patch()
+            && !filled.contains(part.name().partition())
+            && hasRows(part.loaded().orElseThrow())) {
+          filled.add(part.name().partition());
+        }
+      }
+    }
+    return filled;
+  }
+
+  private boolean hasRows(LoadedPart part) throws IOException {
+    if (!part.masked()) {
+      return part.rowCount() > 0;
+    }
+    try (BatchStream rows = Scan.of(part).columns().open(table.allocator())) {
+      while (rows.next()) {
+        if (rows.batch().getRowCount() > 0) {
+          return true;
+        }
+      }
+      return false;
     }
   }
 
