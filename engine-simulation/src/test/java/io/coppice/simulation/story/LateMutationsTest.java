@@ -170,6 +170,39 @@ class LateMutationsTest extends TwoReplicas {
     assertThat(b.sql(ROWS)).isEqualTo(expected);
   }
 
+  /** Regression: the TTL saw the rows between two CLEARs of one statement, and took them all. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CLEAR COLUMN v, CLEAR COLUMN w",
+        "CLEAR COLUMN v, DELETE WHERE x = 9, CLEAR COLUMN w",
+        "DELETE WHERE w = 0; CLEAR COLUMN v, CLEAR COLUMN w"
+      })
+  void aRestoreClearsColumnsTogether(String commands, @TempDir Path directory) {
+    fillAndStopMerges("ADD COLUMN m Int64 MATERIALIZED v - w; MODIFY TTL d DELETE WHERE m < 0");
+    alter(commands);
+    List<String> expected = a.sql(ROWS);
+    b.sql("BACKUP TABLE t TO " + place(directory));
+    b.sql("TRUNCATE TABLE t");
+    b.sql("RESTORE TABLE t FROM " + place(directory));
+    assertThat(b.sql(ROWS)).hasSize(2).isEqualTo(expected);
+  }
+
+  /** Regression: the restore cleared another column, or none. */
+  @ParameterizedTest
+  @ValueSource(strings = {"RENAME COLUMN v TO y", "DROP COLUMN v; RENAME COLUMN w TO v"})
+  void aPlainTablesBackupTakesNoOvertakenClear(String later, @TempDir Path directory) {
+    a.sql("CREATE TABLE u (x Int32, v Int32, w Int32) ENGINE = MergeTree ORDER BY x");
+    a.sql("INSERT INTO u VALUES (1, 10, 7)");
+    a.sql("SYSTEM STOP MERGES u");
+    for (String command : ("CLEAR COLUMN v; " + later).split("; ", -1)) {
+      a.sql("ALTER TABLE u " + command + " SETTINGS alter_sync = 0, mutations_sync = 0");
+    }
+    refused(
+        ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
+        () -> a.sql("BACKUP TABLE u TO " + place(directory)));
+  }
+
   private static String place(Path directory) {
     return "File('%s')".formatted(directory.toString().replace('\\', '/'));
   }

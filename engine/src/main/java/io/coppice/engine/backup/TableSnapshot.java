@@ -191,6 +191,16 @@ final class TableSnapshot implements Closeable {
 
   /** A restore runs mutations on the copy, which has followed the later ALTERs already. */
   private void refuseOvertaken(Part part) {
+    List<Alter.Command> changes = present.changes(part);
+    for (int i = 1; i < changes.size(); i++) {
+      if (RowRules.renamesCleared(List.of(changes.get(i)), changes.subList(0, i))) {
+        throw EngineException.of(
+            ErrorCode.INCONSISTENT_METADATA_FOR_BACKUP,
+            "can't back up table %s: %s has overtaken an unfinished CLEAR COLUMN; wait for system.mutations",
+            table.name().text(),
+            changes.get(i).text());
+      }
+    }
     List<Alter.Command> earlier = new ArrayList<>();
     for (MutationEntry mutation : ofReplica.values()) {
       if (!MutationList.awaits(mutation, part.name())) {

@@ -5,6 +5,7 @@ import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.Patches;
 import io.coppice.language.statement.Alter;
@@ -134,16 +135,20 @@ public final class PartCopier {
   }
 
   /**
-   * A task clears columns first, so a CLEAR after a command about rows begins another. The first
-   * task has all commands that lead to the present columns.
+   * A task clears columns first, so a CLEAR of what an earlier command uses begins another.
+   * Adjacent CLEARs stay together: a TTL must not see the rows halfway through a statement. The
+   * first task has all commands that lead to the present columns.
    */
   private static List<MutationChain.Step> steps(
       PartName name, List<Alter.Command> changes, TableDefinition now) {
     List<MutationChain.Step> steps = new ArrayList<>();
     int end = changes.size();
     for (int i = end - 1; i > 0 && !SchemaHistory.keeps(changes.get(i)); i--) {
+      List<Alter.Command> earlier = changes.subList(0, i);
       if (changes.get(i) instanceof Alter.ClearElement
-          && !MutationChain.ofRows(changes.subList(0, i), now).isEmpty()) {
+          && !(changes.get(i - 1) instanceof Alter.ClearElement)
+          && (earlier.stream().anyMatch(Alter.MaterializeTtl.class::isInstance)
+              || RowRules.affecting(now, changes.subList(i, end), earlier).isPresent())) {
         steps.add(0, new MutationChain.Step(name.text(), List.of(), changes.subList(i, end)));
         end = i;
       }
