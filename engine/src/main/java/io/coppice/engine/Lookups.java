@@ -26,7 +26,6 @@ import io.coppice.parts.expression.LookupShape;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,10 +51,13 @@ public final class Lookups {
   private final TableRegistry tables;
   private final EngineResources resources;
 
-  /** One load runs at a time, so dictionaries that read each other cannot wait for each other. */
+  /**
+   * One shared load runs at a time, so dictionaries that read each other cannot wait for each
+   * other.
+   */
   private final ReentrantLock loading = new ReentrantLock();
 
-  private final Set<Storage> within = new HashSet<>(); // guarded by loading
+  private final Set<Map.Entry<Thread, Storage>> within = ConcurrentHashMap.newKeySet();
   private final Map<Storage, Held> held = new ConcurrentHashMap<>();
   private final AtomicLong loads = new AtomicLong();
 
@@ -80,6 +82,10 @@ public final class Lookups {
 
   /** The version is the list of a Join table's parts. */
   private record Held(Status status, Object version, Optional<Reserved> memory, Change change) {
+    static Held empty() {
+      return new Held(Status.NEW, List.of(), Optional.empty(), new Change(0, new AtomicBoolean()));
+    }
+
     void release() {
       memory.ifPresent(Reserved::close);
     }
@@ -234,6 +240,10 @@ public final class Lookups {
       snapshot.laterAccess().ifPresent(access -> access.noteRead(table));
       return rows;
     }
+    if (snapshot.laterAccess().isPresent()) {
+      // Its reads take the transaction's lock, whose holder may wait for the lock of loads.
+      return load(table, List.of(), Optional.of(snapshot));
+    }
     lock();
     try {
       return load(table, List.of(), Optional.of(snapshot));
@@ -318,12 +328,6 @@ public final class Lookups {
     return now.status().rows();
   }
 
-  private Held heldOrNew(Storage table) {
-    return held.getOrDefault(
-        table,
-        new Held(Status.NEW, List.of(), Optional.empty(), new Change(0, new AtomicBoolean())));
-  }
-
   private long millis() {
     return resources.config().time().wallMillis();
   }
@@ -334,7 +338,8 @@ public final class Lookups {
 
   private LookupRows load(TableVersion defined, Object version, Optional<EngineSnapshot> snapshot) {
     Storage table = defined.storage();
-    if (!within.add(table)) {
+    Map.Entry<Thread, Storage> running = Map.entry(Thread.currentThread(), table);
+    if (!within.add(running)) {
       throw EngineException.of(
           ErrorCode.INFINITE_LOOP, "dictionary %s reads itself", table.name().text());
     }
@@ -357,33 +362,35 @@ public final class Lookups {
                           Optional.empty()),
                       version,
                       Optional.of(memory),
-                      change(heldOrNew(table), rows))))
+                      change(held.getOrDefault(table, Held.empty()), rows))))
           .ifPresent(Held::release);
       kept = true;
       return rows;
     } catch (EngineException e) {
       Cancellation.current().check(); // the end of a statement says nothing about the source
-      Held before = heldOrNew(table);
-      Status old = before.status();
-      held.put(
+      held.compute(
           table,
-          new Held(
-              new Status(
-                  old.rows(),
-                  start,
-                  old.loadedMillis(),
-                  millis() - start,
-                  old.errorCount() + 1,
-                  Optional.of(e.getMessage())),
-              before.version(),
-              before.memory(),
-              before.change()));
+          (any, known) -> {
+            Held before = Optional.ofNullable(known).orElseGet(Held::empty);
+            Status old = before.status();
+            return new Held(
+                new Status(
+                    old.rows(),
+                    start,
+                    old.loadedMillis(),
+                    millis() - start,
+                    old.errorCount() + 1,
+                    Optional.of(e.getMessage())),
+                before.version(),
+                before.memory(),
+                before.change());
+          });
       throw e.within("loading " + table.name().text());
     } finally {
       if (!kept) {
         memory.close();
       }
-      within.remove(table);
+      within.remove(running);
       releaseUnused();
     }
   }

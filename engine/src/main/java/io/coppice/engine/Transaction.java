@@ -18,6 +18,7 @@ import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.Tables;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.statement.CreateFunction;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.StoredObjects;
@@ -55,6 +56,9 @@ public final class Transaction implements AutoCloseable {
   /** The grants and policies just before its snapshot, if it has a user. */
   private volatile Optional<AccessState> access;
 
+  /** The SQL functions of that moment, which policies can call. */
+  private volatile List<CreateFunction> functions;
+
   private final Duration maxIdle;
   private final Map<String, Literal> settings;
   private final TimeSource time;
@@ -79,12 +83,13 @@ public final class Transaction implements AutoCloseable {
     this.id = id;
     this.user = user;
     this.access = user.map(any -> owner.access());
+    this.functions = owner.context().objects().functions();
     this.settings = settings;
     this.maxIdle = ChangeKeys.COPPICE_TRANSACTION_IDLE_TIMEOUT.in(settings);
     this.time = owner.context().resources().config().time();
     this.begunNanos = time.monotonicNanos();
     this.usedNanos = begunNanos;
-    this.writes = new WriteSet(owner.context(), owner.snapshots(), id);
+    this.writes = new WriteSet(owner.context(), owner.snapshots(), id, user.isPresent());
   }
 
   /** Whether it is neither committed nor closed. One that has failed stays open until then. */
@@ -334,10 +339,16 @@ public final class Transaction implements AutoCloseable {
     return writes.catalog();
   }
 
-  /** The grants and policies of its snapshot, if it has a user and they have changed since. */
+  /**
+   * The grants and policies of its snapshot, if it has a user and they or the SQL functions have
+   * changed since.
+   */
   @Internal
   public Optional<AccessState> formerAccess() {
-    return access.filter(begun -> !begun.equals(owner.access()));
+    return access.filter(
+        begun ->
+            !begun.equals(owner.access())
+                || !functions.equals(owner.context().objects().functions()));
   }
 
   /** Throws if others have changed a table of its snapshot. That does not fail it. */
@@ -399,7 +410,8 @@ public final class Transaction implements AutoCloseable {
     write(
         old -> {
           access = user.map(any -> owner.access());
-          writes = new WriteSet(owner.context(), owner.snapshots(), id);
+          functions = owner.context().objects().functions();
+          writes = new WriteSet(owner.context(), owner.snapshots(), id, user.isPresent());
           old.close();
           return old;
         });

@@ -113,6 +113,11 @@ public final class ReadGuard {
   public static void requireRightsApplyInTransaction(Context context, TableName name) {
     Transaction open = context.snapshot().transaction().orElse(null);
     if (open == null) {
+      // A DIRECT dictionary reads with its own rights, as a definer's view does.
+      context
+          .snapshot()
+          .borrowedAccess()
+          .ifPresent(later -> noteTables(later, context, name, false));
       return;
     }
     List<String> path = context.accessPath(name);
@@ -122,7 +127,10 @@ public final class ReadGuard {
         context.user().map(UserAccess::permissions).filter(rights -> !rights.readsAll());
     boolean filtered =
         policy.isPresent()
-            || restricted.filter(rights -> isBehindFilter(context, rights)).isPresent();
+            || restricted
+                .filter(
+                    rights -> isBehindFilter(context, rights) || mayBeMasked(context, rights, name))
+                .isPresent();
     // A filter can ask for roles, settings and system tables, so any change may widen it.
     boolean widened =
         open.formerAccess()
@@ -137,18 +145,7 @@ public final class ReadGuard {
                             .anyMatch(user -> user.mayReadMoreThanIn(former, path)))
             .isPresent();
     if (filtered || widened) {
-      LaterAccess later = context.snapshot().get().laterAccess().orElseThrow();
-      for (TableVersion table :
-          ExpectedTables.in(open.catalog(), context, Query.of(Trees.all(name)))) {
-        if (keepsOwnRows(table) && !widened) {
-          later.noteFilter(table);
-        } else {
-          later.noteRead(table);
-        }
-      }
-      if (widened) {
-        later.noteLater();
-      }
+      noteTables(context.snapshot().get().laterAccess().orElseThrow(), context, name, widened);
     }
     if (context.find(name).map(ReadGuard::keepsOwnRows).orElse(true)) {
       if (policy.isPresent()) {
@@ -165,6 +162,30 @@ public final class ReadGuard {
             .forEach(view -> context.find(view).ifPresent(open::requireUnchanged));
       }
     }
+  }
+
+  private static void noteTables(
+      LaterAccess later, Context context, TableName name, boolean widened) {
+    for (TableVersion table :
+        ExpectedTables.in(context.snapshot().get().catalog(), context, Query.of(Trees.all(name)))) {
+      if (keepsOwnRows(table) && !widened) {
+        later.noteFilter(table);
+      } else {
+        later.noteRead(table);
+      }
+    }
+    if (widened) {
+      later.noteLater();
+    }
+  }
+
+  /** Whether an ALIAS may show some values of a column that is not granted. */
+  private static boolean mayBeMasked(Context context, Permissions reader, TableName name) {
+    return !context.access().readsAll()
+        && !reader.has(Privilege.SELECT, context.accessPath(name))
+        && context.find(name).stream()
+            .flatMap(table -> table.columns().stream())
+            .anyMatch(column -> column.defaultKind() == DefaultKind.ALIAS);
   }
 
   /** Whether a read is that of a policy, or of a view that has its own rights or a policy. */

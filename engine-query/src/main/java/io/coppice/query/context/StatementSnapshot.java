@@ -6,6 +6,7 @@ import io.coppice.engine.Storage;
 import io.coppice.engine.Transaction;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.snapshot.LaterAccess;
 import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.engine.version.JointPublications;
 import io.coppice.engine.view.Routes;
@@ -60,6 +61,11 @@ public final class StatementSnapshot implements AutoCloseable {
 
   public Optional<Transaction> transaction() {
     return transaction;
+  }
+
+  /** The rule of the transaction's statement for which this one loads a dictionary, if any. */
+  public Optional<LaterAccess> borrowedAccess() {
+    return borrowed.flatMap(EngineSnapshot::laterAccess);
   }
 
   /** Sets the step that tells a new snapshot which tables the statement will read. */

@@ -62,7 +62,10 @@ public interface StoredTable {
             : Optional.empty());
   }
 
-  /** It asks the held parts, because a mutation may have ended since the snapshot. */
+  /**
+   * It asks the held parts, because a mutation may have ended since the snapshot. A replica's
+   * uncommitted part gets its number at COMMIT, after the mutation's.
+   */
   private static void requireMutated(TableVersion table, HeldTable held) {
     for (MutationInfo mutation :
         table.storage().table().map(one -> one.mutations()).orElse(List.of())) {
@@ -70,6 +73,7 @@ public interface StoredTable {
       if (ofAll <= held.schema().lastMutation()
           && mutation.commands().stream().anyMatch(one -> one.matches("(?s)\\(?(UPDATE|DELETE) .*"))
           && held.storedParts().stream()
+              .filter(part -> part.change() >= 0 || !Replication.of(table.create()))
               .map(part -> part.name())
               .anyMatch(
                   part ->

@@ -68,6 +68,7 @@ class RightsInTransactionsTest {
         "CREATE VIEW d.v SQL SECURITY NONE AS SELECT * FROM d.t | GRANT SELECT ON d.v TO ann | SELECT * FROM d.v",
         "CREATE VIEW d.v SQL SECURITY NONE AS SELECT * FROM merge(concat('d', ''), concat('^', 't')) | GRANT SELECT ON d.v TO ann | SELECT * FROM d.v",
         "CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT * FROM d.t; CREATE VIEW d.v SQL SECURITY NONE AS SELECT joinGet({j:String}, 'tenant', toUInt32(3)) | DELETE FROM d.j WHERE k = 3; GRANT SELECT ON d.v TO ann | SELECT * FROM d.v(j = 'd.j')",
+        "CREATE FUNCTION f AS x -> x = 1; GRANT SELECT ON d.t TO ann; CREATE ROW POLICY p ON d.t USING f(k) TO ann | CREATE OR REPLACE FUNCTION f AS x -> x > 0 | SELECT * FROM d.t",
         "CREATE ROLE hidden; GRANT SELECT ON d.t TO ann; CREATE ROW POLICY p ON d.t USING has(currentRoles(), tenant) TO ann | GRANT hidden TO ann | SELECT * FROM d.t",
         "GRANT SELECT ON d.t TO ann; CREATE ROW POLICY p ON d.t USING tenant IN (SELECT name FROM system.roles) TO ann | CREATE ROLE hidden | SELECT * FROM d.t",
         "CREATE VIEW own.v DEFINER = bob AS SELECT * FROM d.t | GRANT SELECT ON d.t TO bob | SELECT * FROM own.v",
@@ -130,6 +131,35 @@ class RightsInTransactionsTest {
     db.admin("INSERT INTO d.allowed VALUES (3); SYSTEM RELOAD DICTIONARY d.x");
     db.fails(ErrorCode.SERIALIZATION_ERROR, ann, read);
     assertThat(db.run(ann, "ROLLBACK; BEGIN; " + read)).isEqualTo("1");
+  }
+
+  /** A DIRECT dictionary and an ALIAS read what their user may not, as a definer's view does. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "d.t WHERE dictHas('d.x', k) | SELECT k FROM own.y",
+        "d.t WHERE dictHas(concat('d.', 'x'), k) | SELECT dictHas('own.y', 3)",
+        "d.t WHERE k IN (SELECT k FROM dictionary('d.x')) | SELECT k FROM own.y",
+        "d.t WHERE dictHas('d.x', k) | DELETE FROM own.t WHERE dictHas('own.y', k)",
+        "d.t WHERE dictHas('d.x', k) | SELECT has FROM own.t",
+        "d.t WHERE dictHas('d.x', k) | INSERT INTO own.t (k) VALUES (3)",
+        "d.t | SELECT masked FROM d.t"
+      })
+  void aLaterEntryOpensNoRemovedRowThroughADefinition(String source, String read) {
+    createDictionaries();
+    db.admin(
+        "CREATE DICTIONARY own.y (k UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(QUERY $$SELECT k FROM %s$$)) LAYOUT(DIRECT())"
+            .formatted(source));
+    db.admin(
+        "CREATE TABLE own.t (k UInt64, has UInt8 ALIAS dictHas('own.y', k), had UInt8 DEFAULT dictHas('own.y', k)) ORDER BY k");
+    db.admin("ALTER TABLE d.t ADD COLUMN masked String ALIAS if(dictHas('d.x', k), tenant, '')");
+    db.admin("INSERT INTO own.t (k) VALUES (3); GRANT SELECT(masked) ON d.t TO ann");
+    db.run(ann, "BEGIN");
+    db.admin("DELETE FROM d.t WHERE k = 3");
+    db.admin("INSERT INTO d.allowed VALUES (3); SYSTEM RELOAD DICTIONARY d.x");
+    db.fails(ErrorCode.SERIALIZATION_ERROR, ann, read);
+    db.run(ann, "ROLLBACK; BEGIN; " + read);
   }
 
   /** A transaction that outlasted the LIFETIME could never read a busy table. */

@@ -10,12 +10,18 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.Lookups;
 import io.coppice.engine.Transaction;
+import io.coppice.engine.snapshot.EngineSnapshot;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.language.statement.TableName;
 import io.coppice.query.Session;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -55,6 +61,35 @@ class ConcurrentTransactionsTest {
     threads.shutdownNow();
     assertThat(threads.awaitTermination(5, TimeUnit.MINUTES)).isTrue();
     engine.close();
+  }
+
+  /** The load waited for the transaction's lock, and a default under that lock for the load. */
+  @Test
+  void aDefaultLoadsADictionaryWhileAnotherLoadWaitsForItsTable() throws IOException {
+    Session main = new Session(engine);
+    main.update("CREATE TABLE t ORDER BY k AS SELECT toUInt64(1) AS k");
+    main.update(
+        "CREATE DICTIONARY x (k UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 't')) LAYOUT(DIRECT())");
+    Lookups lookups = engine.objects().lookups();
+    List<Integer> counts = new ArrayList<>();
+    try (Transaction open = engine.begin();
+        EngineSnapshot waiting =
+            open.write(
+                all ->
+                    all.snapshot(
+                        table -> {
+                          counts.add(
+                              CompletableFuture.supplyAsync(
+                                      () -> open.objects().lookup("x", false).rows().count(),
+                                      threads)
+                                  .orTimeout(1, TimeUnit.MINUTES)
+                                  .join());
+                          return Optional.empty();
+                        }))) {
+      TableVersion dictionary = open.catalog().require(TableName.of("default", "x"));
+      counts.add(lookups.rows(dictionary, waiting).count());
+    }
+    assertThat(counts).containsExactly(1, 1);
   }
 
   @Test

@@ -626,6 +626,86 @@ class TransactionHazardsTest extends TwoTables {
     }
   }
 
+  @Test
+  void aMergeStopsNoConsistentRead() {
+    String sum = "SELECT sum(x) FROM t SETTINGS select_sequential_consistency = 1";
+    insert(a, 1);
+    insert(a, 2);
+    try (SimClient reader = a.connect();
+        SimClient late = a.connect()) {
+      reader.sql("BEGIN");
+      late.sql("BEGIN");
+      a.sql("OPTIMIZE TABLE t FINAL");
+      assertThat(reader.sql(sum)).containsExactly("3");
+      a.sql("TRUNCATE TABLE t"); // it would end a pending quorum too
+      refused(ErrorCode.REPLICA_IS_NOT_IN_QUORUM, () -> late.sql(sum));
+    }
+  }
+
+  @Test
+  void anUncommittedPartAwaitsNoMutation() {
+    insert(a, 1);
+    a.sql("ALTER TABLE t DELETE WHERE x = 5 SETTINGS mutations_sync = 2");
+    a.sql("ALTER TABLE t DELETE WHERE x = 6 SETTINGS mutations_sync = 2");
+    a.sql("TRUNCATE TABLE t");
+    try (SimClient writer = a.connect()) {
+      writer.sql("BEGIN");
+      writer.sql("INSERT INTO t VALUES (0, 5, 0)");
+      assertThat(writer.sql("SELECT x FROM t SETTINGS apply_mutations_on_fly = 1"))
+          .containsExactly("5");
+      writer.sql("COMMIT");
+    }
+    allShow(5, 0);
+  }
+
+  /** Two transactions and the table each have another part of one name. */
+  @Test
+  void optimizedQueriesReadUncommittedPartsAsCommittedOnes() {
+    String columns =
+        "(k Int32, v Int32, INDEX i v TYPE minmax, PROJECTION p (SELECT v, count() GROUP BY v))";
+    String order = " PARTITION BY k % 2 ORDER BY k SETTINGS index_granularity = 4";
+    a.sql(
+        "CREATE TABLE r "
+            + columns
+            + " ENGINE = ReplicatedReplacingMergeTree('/r', 'a')"
+            + order
+            + ", deduplicate_merge_projection_mode = 'rebuild'");
+    String insert = "INSERT INTO r SELECT number * %1$d, number %% 5 + %1$d FROM numbers(20)";
+    a.sql("SYSTEM STOP MERGES r");
+    a.sql(insert.formatted(1));
+    a.sql("ALTER TABLE r ADD COLUMN w Int32 DEFAULT v + 1");
+    List<String> queries =
+        List.of(
+            "SELECT count() FROM r",
+            "SELECT min(k), max(k) FROM r",
+            "SELECT count() FROM r WHERE k % 2 = 1",
+            "SELECT v, count() FROM r GROUP BY v ORDER BY v",
+            "SELECT sum(k) FROM r WHERE v = 6",
+            "SELECT sum(k) FROM r WHERE w % 7 = 0 SETTINGS use_query_condition_cache = 1",
+            "SELECT * FROM r ORDER BY k DESC LIMIT 3",
+            "SELECT * FROM r ORDER BY v DESC, k LIMIT 3",
+            "SELECT * FROM r FINAL WHERE v < 5 ORDER BY k",
+            "SELECT k, sum(v) FROM r GROUP BY k ORDER BY k SETTINGS optimize_aggregation_in_order = 1",
+            "SELECT sum(l.w) FROM r AS l JOIN r AS m ON l.k = m.v WHERE m.k > 30",
+            "SELECT count() FROM r AS l WHERE v < (SELECT max(v) FROM r AS m WHERE m.k = l.k)");
+    try (SimClient first = a.connect();
+        SimClient second = a.connect()) {
+      first.sql("BEGIN");
+      second.sql("BEGIN");
+      first.sql(insert.replace("INTO r", "INTO r (k, v)").formatted(7));
+      second.sql(insert.replace("INTO r", "INTO r (k, v)").formatted(3));
+      List<List<String>> ofFirst = queries.stream().map(first::sql).toList();
+      List<List<String>> ofSecond = queries.stream().map(second::sql).toList();
+      second.sql("COMMIT");
+      second.sql(
+          "SET query_plan_enable_optimizations = 0, optimize_use_projections = 0, use_skip_indexes = 0");
+      assertThat(queries.stream().map(second::sql).toList())
+          .isEqualTo(ofSecond)
+          .isNotEqualTo(ofFirst);
+      assertThat(queries.stream().map(first::sql).toList()).isEqualTo(ofFirst);
+    }
+  }
+
   /** Its own part had the name of another replica's part that awaited its quorum. */
   @Test
   void aConsistentReadHasTheRowsOfItsTransaction() {

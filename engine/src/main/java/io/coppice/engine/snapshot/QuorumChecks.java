@@ -56,7 +56,7 @@ final class QuorumChecks {
 
   /** Tells which parts of a version have had their quorum. */
   Predicate<PartName> confirmed(Table table, VersionStore.Version version) {
-    if (check(table) && !table.storage().state().publisher().isCurrent(version)) {
+    if (check(table) && !table.storage().state().publisher().hasSameBlocks(version)) {
       failures.put(
           table,
           Optional.of(

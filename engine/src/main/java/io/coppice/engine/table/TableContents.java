@@ -56,6 +56,22 @@ public final class TableContents {
     return isNoOlderThan(part.change()) && hidden.stream().allMatch(part.name()::disjoint);
   }
 
+  /** Whether a replica's part is one of those shown here, or they have each of its blocks. */
+  public boolean hasBlocksOf(Part part) {
+    // The number of its change cannot tell, because a replica withholds parts that it has.
+    return (active.has(part) && shows(part))
+        || blockCount(part.name())
+            == visible().stream()
+                .map(Part::name)
+                .filter(part.name()::covers)
+                .mapToLong(TableContents::blockCount)
+                .sum();
+  }
+
+  private static long blockCount(PartName part) {
+    return part.maxBlock() - part.minBlock() + 1;
+  }
+
   /** Whether these contents include a change of the table's {@link PartSet}. */
   public boolean isNoOlderThan(long change) {
     return change <= active.change();

@@ -210,6 +210,20 @@ public final class TablePublisher {
     return version.get(slot);
   }
 
+  /** Whether a replica has at most merged or mutated its parts since a version. */
+  public boolean hasSameBlocks(VersionStore.Version version) {
+    TableContents then = contentsIn(version);
+    // An empty part may stand for a dropped or lost one.
+    Predicate<Part> known =
+        part ->
+            part.loaded().orElseThrow().rowCount() > 0
+                ? then.hasBlocksOf(part)
+                : then.active.has(part);
+    return isCurrent(version)
+        || (contentsIn(store.current()).visible().stream().allMatch(known)
+            && then.isNoOlderThan(table.partSet().lastRemoval()));
+  }
+
   /** Whether the table has not changed since a version. */
   public boolean isCurrent(VersionStore.Version version) {
     return version.get(slot).equals(store.current().get(slot));

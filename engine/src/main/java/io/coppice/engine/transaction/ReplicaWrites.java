@@ -159,24 +159,9 @@ final class ReplicaWrites {
             .filter(position -> position.isKnown() && position.next() >= repeat.next())
             .isPresent();
     if (repeat.next() > 0
-        && !(fetched && table.partSet().active().stream().allMatch(this::isOfSnapshot))) {
+        && !(fetched && table.partSet().active().stream().allMatch(snapshot::hasBlocksOf))) {
       lacksRepeated = true;
     }
-  }
-
-  /** Whether the snapshot has a part, or each of its blocks. */
-  private boolean isOfSnapshot(Part part) {
-    return snapshot.hasRowsOf(part)
-        || blockCount(part.name())
-            == held.storedParts().stream()
-                .map(Part::name)
-                .filter(part.name()::covers)
-                .mapToLong(ReplicaWrites::blockCount)
-                .sum();
-  }
-
-  private static long blockCount(PartName part) {
-    return part.maxBlock() - part.minBlock() + 1;
   }
 
   /** Waits until the rows that the table had already have the quorum of the whole transaction. */

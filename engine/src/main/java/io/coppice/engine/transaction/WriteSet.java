@@ -59,6 +59,7 @@ public final class WriteSet {
   private final VersionStore.Version version;
   private final CatalogVersion catalog;
   private final long loadCount;
+  private final boolean hasUser;
 
   /** It holds no rows. The statements share its checks of quorums. */
   private final EngineSnapshot begun;
@@ -79,7 +80,8 @@ public final class WriteSet {
    *
    * @param id of the transaction, among those of the engine
    */
-  public WriteSet(StorageContext context, SnapshotSource snapshots, long id) {
+  public WriteSet(StorageContext context, SnapshotSource snapshots, long id, boolean hasUser) {
+    this.hasUser = hasUser;
     this.context = context;
     this.snapshots = snapshots;
     this.loadCount = context.objects().lookups().loadCount();
@@ -262,7 +264,7 @@ public final class WriteSet {
   }
 
   private boolean hasLaterRows(TableVersion dictionary) {
-    return context.objects().lookups().hasChangedSince(dictionary.storage(), loadCount);
+    return hasUser && context.objects().lookups().hasChangedSince(dictionary.storage(), loadCount);
   }
 
   /** What a statement sees, given a way to {@link #hold}. The caller closes it. */
