@@ -209,6 +209,8 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       if (filling) {
         requireSkipped(one, staged.get(one.source()));
         target.fill(one.table(), staged.get(one.source()), operation.locations().scratch());
+      } else if (producers.filter(whole -> whole.partitions().isEmpty()).isPresent()) {
+        target.fillWithoutParts(one.table());
       }
       if (producers.isPresent()) {
         target.restoreProducers(one.table(), producers.get());

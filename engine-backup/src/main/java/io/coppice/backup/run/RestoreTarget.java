@@ -241,6 +241,9 @@ public interface RestoreTarget {
   /** Adds the parts that no unfinished restore with the same key has added, and records that. */
   void fill(Wanted table, List<StagedPart> parts, Scratch scratch) throws IOException;
 
+  /** Instead of {@link #fill}, for a whole table that has no parts in the backup. */
+  default void fillWithoutParts(Wanted table) throws IOException {}
+
   /** Waits until a replicated table has fetched what other replicas were given. */
   void awaitReplica(TableName name);
 

@@ -3,6 +3,7 @@ package io.coppice.query.statement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.backup.store.Destinations;
 import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
@@ -13,12 +14,17 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
+import io.coppice.language.statement.TableName;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
@@ -356,6 +362,39 @@ class DeduplicatedTransactionsTest {
     }
     assertThat(run("SELECT count() FROM system.parts WHERE table = 's' AND active")).isEqualTo("0");
     assertThatThrownBy(() -> run(UP)).hasMessageContaining("meanwhile");
+  }
+
+  /** The restore held the table and waited for the ids. The insert did the reverse. */
+  @Test
+  void aRestoreAndAnInsertDoNotWaitForEachOther() throws Exception {
+    Destinations places = Destinations.NONE.withDisk("b", new SimDisk(1));
+    engine.backups().configure(engine.backups().config().withDestinations(places));
+    run(SUMS, UP, "BACKUP TABLE s TO Disk('b', 'x')");
+    FutureTask<String> restore =
+        task("RESTORE TABLE s FROM Disk('b', 'x') SETTINGS allow_non_empty_tables = 1");
+    FutureTask<String> insert = task(DOWN);
+    ReentrantReadWriteLock commits = engine.table(TableName.of("s")).storage().state().commits();
+    commits.readLock().lock();
+    try {
+      new Thread(restore).start();
+      while (!commits.hasQueuedThreads() && !restore.isDone()) {
+        Thread.onSpinWait();
+      }
+      Thread inserter = new Thread(insert);
+      inserter.start();
+      while (LockSupport.getBlocker(inserter) == null && !insert.isDone()) {
+        Thread.onSpinWait();
+      }
+    } finally {
+      commits.readLock().unlock();
+    }
+    restore.get(1, TimeUnit.MINUTES);
+    insert.get(1, TimeUnit.MINUTES);
+    assertThat(run("SELECT sum(v) FROM s")).isEqualTo("1");
+  }
+
+  private FutureTask<String> task(String sql) {
+    return new FutureTask<>(() -> Texts.tsv(new Session(engine), engine.allocator(), sql));
   }
 
   /** An id moves from a dropped part to a new one, so it must be there whatever the outcome. */

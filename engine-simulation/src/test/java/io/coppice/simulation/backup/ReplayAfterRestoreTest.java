@@ -4,13 +4,72 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.simulation.SimReplica;
+import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Inserts that came after a backup are sent again after its restore. */
 class ReplayAfterRestoreTest {
+  private static final String CREATE =
+      "CREATE TABLE t (k Int32) ENGINE = %s ORDER BY k SETTINGS non_replicated_deduplication_window = 100";
+  private static final String BACKUP = "BACKUP TABLE t TO Disk('b', 'x')";
+  private static final String RESTORE = "RESTORE TABLE t FROM Disk('b', 'x')";
+  private static final String DELETE = "DELETE FROM t WHERE k > 0";
+  private static final String LATER = "INSERT INTO t VALUES (2)";
+
+  private static List<String> rowsAfter(String... statements) {
+    try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 1)) {
+      for (String sql : statements) {
+        world.first().sql(sql);
+      }
+      return world.first().sql("SELECT k FROM t ORDER BY k");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", "ReplicatedMergeTree('/t', 'r')"})
+  void aBackupWithoutPartsForgetsOnlyTheIdsOfAnEmptyTable(String engine) {
+    assertThat(
+            rowsAfter(
+                CREATE.formatted(engine), BACKUP, LATER, DELETE, RESTORE, LATER, RESTORE, LATER))
+        .containsExactly("2");
+  }
+
+  @Test
+  void aTableThatAPatchHasEmptiedTakesThem() {
+    assertThat(
+            rowsAfter(
+                CREATE.formatted("MergeTree")
+                    + ", enable_block_number_column = 1, enable_block_offset_column = 1",
+                "INSERT INTO t VALUES (1)",
+                BACKUP,
+                LATER,
+                DELETE + " SETTINGS lightweight_delete_mode = 'lightweight_update_force'",
+                RESTORE,
+                LATER))
+        .containsExactly("1", "2");
+  }
+
+  @Test
+  void theTargetOfAViewTakesThemWithoutAWindow() {
+    assertThat(
+            rowsAfter(
+                "CREATE TABLE t (k Int32) ORDER BY k",
+                "CREATE TABLE s (k Int32) ORDER BY k SETTINGS non_replicated_deduplication_window = 100",
+                "CREATE MATERIALIZED VIEW v TO t AS SELECT k FROM s",
+                "INSERT INTO s VALUES (1)",
+                BACKUP,
+                "INSERT INTO s VALUES (2)",
+                DELETE,
+                RESTORE,
+                "INSERT INTO s VALUES (2)"))
+        .containsExactly("1", "2");
+  }
+
   static Stream<Arguments> cases() {
     return Stream.of("SummingMergeTree", "ReplicatedSummingMergeTree('/s', 'r')")
         .flatMap(

@@ -31,6 +31,7 @@ import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.table.PartAdaptation;
 import io.coppice.engine.table.PartCopier;
+import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.SharedTables;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.UniqueKey;
@@ -588,19 +589,17 @@ record TableRestores(
               adaptation.redefined(wanted.create(), directory, part.name());
             }
             table.directory().syncDirectory("");
-            storage
-                .restored(wanted.key())
-                .add(
-                    ready,
-                    resuming -> {
-                      requireAlike(table.create(), wanted.create());
-                      if (wanted.mustBeEmpty() && !resuming) {
-                        requireEmpty(storage);
-                      }
-                      if (!resuming) {
-                        storage.forgetIdsBeforeRestore(ready.keySet());
-                      }
-                    });
+            RestoredParts.Admission admission =
+                resuming -> {
+                  requireAlike(table.create(), wanted.create());
+                  if (wanted.mustBeEmpty() && !resuming) {
+                    requireEmpty(storage);
+                  }
+                  if (!resuming) {
+                    storage.forgetIdsBeforeRestore(ready.keySet());
+                  }
+                };
+            storage.restoring(() -> storage.restored(wanted.key()).add(ready, admission));
           } finally {
             ready.values().forEach(table::deleteTemporary);
           }
@@ -643,6 +642,14 @@ record TableRestores(
       throw e.within(
           "can't apply the pending mutations to part %s of %s; coppice_skip_mutations = 1 restores the rows without them"
               .formatted(part.name(), table.name().text()));
+    }
+  }
+
+  @Override
+  public void fillWithoutParts(Wanted wanted) throws IOException {
+    Optional<AbstractMergeTreeStorage> table = existing(wanted).map(Table::storage);
+    if (table.isPresent() && !table.get().state().readOnly()) {
+      table.get().state().using(() -> table.get().forgetIdsBeforeRestore(List.of()));
     }
   }
 

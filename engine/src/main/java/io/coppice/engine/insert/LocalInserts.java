@@ -331,11 +331,20 @@ public final class LocalInserts {
     }
   }
 
-  /** Durably forgets all blocks of some partitions. */
-  public void forgetIn(Predicate<String> partitions) throws IOException {
+  /** Durably forgets all blocks of some partitions. No block is added while they are chosen. */
+  public void forgetIn(CatalogLock.Step<Predicate<String>> choice) throws IOException {
+    holdingIds(
+        () -> {
+          Predicate<String> partitions = choice.run();
+          deduplication.forget(name -> partitions.test(name.partition()));
+        });
+  }
+
+  /** Runs work while no other thread changes the ids. It may take the table exclusively. */
+  public void holdingIds(IoAction work) throws IOException {
     idsLock.lock();
     try {
-      deduplication.forget(name -> partitions.test(name.partition()));
+      work.run();
     } finally {
       idsLock.unlock();
     }

@@ -149,14 +149,17 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
    * table without rows, and else those partitions of the restored parts that have none.
    */
   public void forgetIdsBeforeRestore(Collection<PartName> restored) throws IOException {
-    if (deduplicationWindow() > 0) {
-      Set<String> coming = restored.stream().map(PartName::partition).collect(Collectors.toSet());
-      forgetIds(
-          () -> {
-            Set<String> filled = reader.partitionsWithRows();
-            return id -> filled.isEmpty() || (coming.contains(id) && !filled.contains(id));
-          });
-    }
+    Set<String> coming = restored.stream().map(PartName::partition).collect(Collectors.toSet());
+    forgetIds(
+        () -> {
+          Set<String> filled = reader.partitionsWithRows();
+          return id -> filled.isEmpty() || (coming.contains(id) && !filled.contains(id));
+        });
+  }
+
+  /** Adds restored parts, with the locks that {@link #forgetIdsBeforeRestore} must have first. */
+  public void restoring(IoAction adding) throws IOException {
+    adding.run();
   }
 
   /** Forgets the deduplication ids of the partitions that a look at the present rows chooses. */

@@ -26,6 +26,7 @@ import io.coppice.engine.insert.LocalPositions;
 import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.runtime.Cleanup;
+import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.AlterSteps;
@@ -576,10 +577,14 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     return new RestoreReceipts(table, partitionCommands, key);
   }
 
-  /** The caller has the table exclusively. */
+  @Override
+  public void restoring(IoAction adding) throws IOException {
+    localInserts.holdingIds(adding);
+  }
+
   @Override
   protected void forgetIds(CatalogLock.Step<Predicate<String>> choice) throws IOException {
-    localInserts.forgetIn(choice.run());
+    localInserts.forgetIn(choice);
   }
 
   @Override

@@ -101,7 +101,9 @@ public final class SnapshotReader {
   /** The partitions whose active parts have a row that no DELETE has masked. */
   public Set<String> partitionsWithRows() throws IOException {
     Set<String> filled = new HashSet<>();
-    try (PartSnapshot held = parts.snapshot()) {
+    try (PartSnapshot stored = parts.snapshot();
+        HeldTable held =
+            new HeldTable(table, table.present(), stored.parts(), () -> {}, false, false)) {
       for (Part part : held.parts()) {
         if (!part.name().patch()
             && !filled.contains(part.name().partition())
@@ -113,7 +115,8 @@ public final class SnapshotReader {
     return filled;
   }
 
-  private boolean hasRows(LoadedPart part) throws IOException {
+  /** If the mask cannot be read, its rows count. */
+  private boolean hasRows(LoadedPart part) {
     if (!part.masked()) {
       return part.rowCount() > 0;
     }
@@ -124,6 +127,12 @@ public final class SnapshotReader {
         }
       }
       return false;
+    } catch (IOException | EngineException e) {
+      Cancellation.current().check();
+      if (e instanceof EngineException known) {
+        Heap.rethrowIfFull(known);
+      }
+      return true;
     }
   }
 
