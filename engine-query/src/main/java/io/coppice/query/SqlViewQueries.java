@@ -225,6 +225,7 @@ public final class SqlViewQueries implements ViewQueries {
         new StatementSnapshot(engine, rows.committing(), Optional.empty()).in(rows.transaction()),
         context -> {
           ExpectedTables.of(context, Query.of(query));
+          context.snapshot().readWithoutRights();
           ViewQuery view = ViewQuery.of(context, query);
           try (Rows result = view.planner().plan(view.body())) {
             TargetRows.pass(view.context(), result, target, 0, outside);

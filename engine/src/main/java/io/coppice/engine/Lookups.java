@@ -237,16 +237,20 @@ public final class Lookups {
     }
     if (!isDirect(table.storage()) && isOpen(table)) {
       LookupRows rows = rows(table.storage());
-      snapshot.laterAccess().ifPresent(access -> access.noteRead(table));
+      snapshot.noteLoaded(table);
       return rows;
     }
+    return loadIn(snapshot, () -> load(table, List.of(), Optional.of(snapshot)));
+  }
+
+  private LookupRows loadIn(EngineSnapshot snapshot, Supplier<LookupRows> load) {
     if (snapshot.laterAccess().isPresent()) {
       // Its reads take the transaction's lock, whose holder may wait for the lock of loads.
-      return load(table, List.of(), Optional.of(snapshot));
+      return load.get();
     }
     lock();
     try {
-      return load(table, List.of(), Optional.of(snapshot));
+      return load.get();
     } finally {
       loading.unlock();
     }
@@ -269,17 +273,9 @@ public final class Lookups {
             Optional.ofNullable(held.get(join.storage()))
                 .filter(one -> one.version().equals(version))
                 .flatMap(one -> one.status().rows());
-    return known
-        .get()
-        .orElseGet(
-            () -> {
-              lock();
-              try {
-                return known.get().orElseGet(() -> load(join, version, Optional.of(snapshot)));
-              } finally {
-                loading.unlock();
-              }
-            });
+    Supplier<LookupRows> load =
+        () -> known.get().orElseGet(() -> load(join, version, Optional.of(snapshot)));
+    return known.get().orElseGet(() -> loadIn(snapshot, load));
   }
 
   /** Loads a dictionary now. If that fails, it keeps its rows. */

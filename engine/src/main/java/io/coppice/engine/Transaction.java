@@ -16,6 +16,8 @@ import io.coppice.engine.transaction.ReplicaStaging;
 import io.coppice.engine.transaction.WriteSet;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.Tables;
+import io.coppice.language.access.EntityKind;
+import io.coppice.language.access.EntityName;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.CreateFunction;
@@ -320,11 +322,25 @@ public final class Transaction implements AutoCloseable {
   /** Counts work for the transaction. */
   @Internal
   public Use use() {
-    running.incrementAndGet();
+    if (running.incrementAndGet() == 1) {
+      writes.beginStatement(this::wasRestricted, () -> formerAccess().isPresent());
+    }
     return () -> {
       usedNanos = time.monotonicNanos();
       running.decrementAndGet();
     };
+  }
+
+  /** Whether anything was hidden from its user at its snapshot. */
+  private boolean wasRestricted() {
+    return access
+        .filter(
+            begun ->
+                user.flatMap(name -> begun.find(EntityKind.USER, EntityName.of(name)))
+                    .flatMap(found -> begun.access(found.id(), Optional.empty()))
+                    .filter(then -> then.permissions().readsAll())
+                    .isEmpty())
+        .isPresent();
   }
 
   /** Waits until the transaction has the rows of its appenders. */

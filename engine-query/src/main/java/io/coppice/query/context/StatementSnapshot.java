@@ -73,6 +73,11 @@ public final class StatementSnapshot implements AutoCloseable {
     expecting = step;
   }
 
+  /** See {@link EngineSnapshot#readWithoutRights}. It follows {@link #expecting}. */
+  public void readWithoutRights() {
+    expecting = expecting.andThen(EngineSnapshot::readWithoutRights);
+  }
+
   /** Sets the check of the definitions in each new snapshot outside a transaction. */
   public void checking(Consumer<Routes> step) {
     checking = step;

@@ -162,6 +162,35 @@ class RightsInTransactionsTest {
     db.run(ann, "ROLLBACK; BEGIN; " + read);
   }
 
+  /** The engine computes mutations and defaults, after the statement's rights were checked. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "SELECT 1 | GRANT dictGet ON d.y TO ann | UPDATE own.t SET s = dictGet('d.y', 's', k) WHERE 1",
+        "ALTER TABLE d.w MODIFY COLUMN s DEFAULT dictGet('d.y', 's', k) | GRANT INSERT ON d.w TO ann | INSERT INTO d.w (k) VALUES (3)",
+        "ALTER TABLE d.w MODIFY COLUMN s DEFAULT joinGet('d.j', 'tenant', k) | GRANT INSERT ON d.w TO ann | INSERT INTO d.w (k) VALUES (3)",
+        "ALTER TABLE own.t MODIFY COLUMN s DEFAULT if(dictHas('d.x', k), joinGet('d.j', 'tenant', k), '') | SYSTEM RELOAD DICTIONARY d.x | INSERT INTO own.t (k) VALUES (3)",
+        "ALTER TABLE d.t ADD COLUMN m String ALIAS if(dictHas('d.x', k), tenant, ''); GRANT SELECT(m), ALTER DELETE ON d.t TO ann | SYSTEM RELOAD DICTIONARY d.x | ALTER TABLE d.t DELETE WHERE throwIf(m = 'hidden')",
+        "CREATE MATERIALIZED VIEW d.m TO own.t AS SELECT k, tenant AS s FROM d.w JOIN d.t USING k | GRANT INSERT ON d.w TO ann | INSERT INTO d.w (k) VALUES (3)",
+        "GRANT INSERT ON d.w TO ann; CREATE MATERIALIZED VIEW d.m TO own.t AS SELECT k, tenant AS s FROM d.w JOIN d.t USING k WHERE dictHas('d.x', k) | SYSTEM RELOAD DICTIONARY d.x | INSERT INTO d.w (k) VALUES (3)"
+      })
+  void laterAccessOpensNoRemovedRowToAWrite(String before, String later, String write) {
+    createDictionaries();
+    db.admin("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT * FROM d.t");
+    db.admin(
+        "CREATE DICTIONARY d.y (k UInt64, s String) PRIMARY KEY k SOURCE(CLICKHOUSE(QUERY $$SELECT toUInt32(3) AS k, joinGet(concat('d.', 'j'), 'tenant', k) AS s$$)) LAYOUT(DIRECT())");
+    db.admin("CREATE TABLE own.t (k UInt32, s String) ORDER BY k; CREATE TABLE d.w AS own.t");
+    db.admin("INSERT INTO own.t VALUES (3, ''); GRANT SELECT ON d.w TO ann; " + before);
+    db.run(ann, "BEGIN");
+    db.admin("DELETE FROM d.t WHERE k = 3; DELETE FROM d.j WHERE k = 3");
+    db.admin("INSERT INTO d.allowed VALUES (3); " + later);
+    String read =
+        "; SELECT throwIf(s = 'hidden') FROM (SELECT s FROM own.t UNION ALL SELECT s FROM d.w)";
+    db.fails(ErrorCode.SERIALIZATION_ERROR, ann, write + read);
+    db.run(ann, "ROLLBACK; BEGIN; " + write + read);
+  }
+
   /** A transaction that outlasted the LIFETIME could never read a busy table. */
   @Test
   void aReloadOfTheSameRowsStopsNoRead() {
@@ -185,6 +214,25 @@ class RightsInTransactionsTest {
     db.admin("CREATE ROLE other");
     assertThat(db.run(ann, "INSERT INTO own.s VALUES (3); COMMIT; SELECT k FROM d.m"))
         .isEqualTo("3");
+  }
+
+  @Test
+  void aUserWhoReadsAllWritesFromTheSnapshot() {
+    db.admin("GRANT ALL ON *.* TO ann; CREATE TABLE d.w (k UInt32) ORDER BY k");
+    db.admin(
+        "CREATE MATERIALIZED VIEW d.m ORDER BY tenant AS SELECT tenant FROM d.w JOIN d.t USING k");
+    db.run(ann, "BEGIN");
+    db.admin("DELETE FROM d.t WHERE k = 3; CREATE ROLE other");
+    assertThat(db.run(ann, "INSERT INTO d.w VALUES (3); SELECT * FROM d.m")).isEqualTo("hidden");
+  }
+
+  @Test
+  void aRefusedReadStopsNoOtherStatement() {
+    createDictionaries();
+    db.run(ann, "BEGIN");
+    db.admin("DELETE FROM d.t WHERE k = 3; GRANT SELECT ON d.* TO ann");
+    db.fails(ErrorCode.SERIALIZATION_ERROR, ann, "SELECT k FROM d.t");
+    assertThat(db.run(ann, "SELECT k FROM d.allowed")).isEqualTo("1");
   }
 
   private void createDictionaries() {

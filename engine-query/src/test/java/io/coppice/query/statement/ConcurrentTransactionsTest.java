@@ -92,6 +92,37 @@ class ConcurrentTransactionsTest {
     assertThat(counts).containsExactly(1, 1);
   }
 
+  /** A Join table's added column reads another table while it loads. */
+  @Test
+  void aDefaultLoadsAJoinTableWhileAnotherLoadWaitsForItsTable() throws IOException {
+    Session main = new Session(engine);
+    main.update("CREATE TABLE i ENGINE = Join(ANY, LEFT, k) AS SELECT 1 AS k, 2 AS v");
+    main.update("CREATE TABLE j ENGINE = Join(ANY, LEFT, k) AS SELECT 1 AS k, 2 AS v");
+    main.update("ALTER TABLE j ADD COLUMN w UInt8 DEFAULT joinGet('i', 'v', k)");
+    main.update("INSERT INTO i VALUES (2, 3)");
+    List<Integer> counts = new ArrayList<>();
+    try (Transaction open = engine.begin();
+        EngineSnapshot waiting =
+            open.write(
+                all ->
+                    all.snapshot(
+                        table -> {
+                          if (table.name().table().equals("i")) {
+                            counts.add(
+                                CompletableFuture.supplyAsync(
+                                        () -> open.objects().lookup("i", true).rows().count(),
+                                        threads)
+                                    .orTimeout(1, TimeUnit.MINUTES)
+                                    .join());
+                          }
+                          return Optional.empty();
+                        }))) {
+      TableVersion join = open.catalog().require(TableName.of("default", "j"));
+      counts.add(engine.objects().lookups().rows(join, waiting).count());
+    }
+    assertThat(counts).containsExactly(2, 1);
+  }
+
   @Test
   void totalsAlwaysBalance() throws Exception {
     engine

@@ -42,6 +42,7 @@ public final class EngineSnapshot implements AutoCloseable {
   private final QuorumChecks quorums;
   private final Map<ReplicatedTable, MoveWatch.Mark> moveMarks;
   private volatile boolean tooOld;
+  private volatile boolean withoutRights;
 
   // These four are set before the snapshot is used.
   private Optional<LaterAccess> laterAccess = Optional.empty();
@@ -90,6 +91,23 @@ public final class EngineSnapshot implements AutoCloseable {
   /** Empty outside a transaction. */
   public Optional<LaterAccess> laterAccess() {
     return laterAccess;
+  }
+
+  /** Counts all further reads as those of a write's definitions, such as defaults and views. */
+  public void readWithoutRights() {
+    withoutRights = true;
+  }
+
+  /** Notes a dictionary whose present rows the statement has got. */
+  public void noteLoaded(TableVersion dictionary) {
+    laterAccess.ifPresent(access -> access.noteRead(dictionary));
+    noteRead(dictionary);
+  }
+
+  private void noteRead(TableVersion table) {
+    if (withoutRights) {
+      laterAccess.ifPresent(access -> access.noteReadWithoutRights(table));
+    }
   }
 
   public CatalogVersion catalog() {
@@ -152,6 +170,7 @@ public final class EngineSnapshot implements AutoCloseable {
   /** The rows of a MergeTree table, which stay owned by this snapshot. */
   public synchronized HeldTable parts(TableVersion table) {
     requireOpen();
+    noteRead(table);
     return parts.computeIfAbsent(
         table.storage(),
         storage ->
@@ -171,6 +190,7 @@ public final class EngineSnapshot implements AutoCloseable {
 
   /** The rows of a Memory table, which stay owned by this snapshot. */
   public synchronized List<VectorSchemaRoot> batches(TableVersion table) {
+    noteRead(table);
     return held(table).batches();
   }
 

@@ -1,11 +1,13 @@
 package io.coppice.engine.snapshot;
 
 import io.coppice.engine.Storage;
+import io.coppice.engine.view.DictionaryStorage;
 import io.coppice.engine.view.TableVersion;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -17,12 +19,19 @@ import java.util.function.Predicate;
 public final class LaterAccess {
   private final Predicate<TableVersion> hasLaterRows;
   private final Consumer<TableVersion> requireUnchanged;
+  private final BooleanSupplier restricted;
+  private final BooleanSupplier accessChanged;
   private final Map<Storage, TableVersion> read = new LinkedHashMap<>();
   private final Set<Storage> filters = new HashSet<>();
   private boolean later;
 
   public LaterAccess(
-      Predicate<TableVersion> hasLaterRows, Consumer<TableVersion> requireUnchanged) {
+      Predicate<TableVersion> hasLaterRows,
+      Consumer<TableVersion> requireUnchanged,
+      BooleanSupplier restricted,
+      BooleanSupplier accessChanged) {
+    this.restricted = restricted;
+    this.accessChanged = accessChanged;
     this.hasLaterRows = hasLaterRows;
     this.requireUnchanged = requireUnchanged;
   }
@@ -32,6 +41,17 @@ public final class LaterAccess {
     read.put(table.storage(), table);
     if (later || (filters.contains(table.storage()) && hasLaterRows.test(table))) {
       noteLater();
+    }
+  }
+
+  /** Notes a read that needs no right of the user. Any change may have opened the way to it. */
+  synchronized void noteReadWithoutRights(TableVersion table) {
+    if (restricted.getAsBoolean()) {
+      if (table.storage() instanceof DictionaryStorage) {
+        filters.add(table.storage());
+      }
+      later |= accessChanged.getAsBoolean();
+      noteRead(table);
     }
   }
 

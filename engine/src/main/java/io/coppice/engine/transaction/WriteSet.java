@@ -47,6 +47,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -60,6 +61,9 @@ public final class WriteSet {
   private final CatalogVersion catalog;
   private final long loadCount;
   private final boolean hasUser;
+
+  /** Of the running statement. Its queries, views, defaults and mutations share it. */
+  private volatile LaterAccess laterAccess;
 
   /** It holds no rows. The statements share its checks of quorums. */
   private final EngineSnapshot begun;
@@ -89,6 +93,13 @@ public final class WriteSet {
     this.catalog = snapshots.catalogIn(version);
     this.begun = snapshots.open(version, any -> Optional.empty());
     this.replicas = new ReplicatedWrites(context, version, id);
+    beginStatement(() -> hasUser, () -> true);
+  }
+
+  /** Gives the next snapshots a new {@link LaterAccess}. Any thread may call it. */
+  public void beginStatement(BooleanSupplier restricted, BooleanSupplier accessChanged) {
+    laterAccess =
+        new LaterAccess(this::hasLaterRows, this::requireUnchanged, restricted, accessChanged);
   }
 
   public VersionStore.Version version() {
@@ -269,8 +280,7 @@ public final class WriteSet {
 
   /** What a statement sees, given a way to {@link #hold}. The caller closes it. */
   public EngineSnapshot snapshot(Function<TableVersion, Optional<HeldTable>> holding) {
-    return begun.ofNextStatement(
-        holding, new LaterAccess(this::hasLaterRows, this::requireUnchanged));
+    return begun.ofNextStatement(holding, laterAccess);
   }
 
   private EngineSnapshot snapshot() {
@@ -287,6 +297,7 @@ public final class WriteSet {
   /** The rows of a dictionary or a Join table, as a query of the transaction gets them. */
   public LookupRows rows(TableVersion table) {
     try (EngineSnapshot now = snapshot()) {
+      now.readWithoutRights();
       return context.objects().lookups().rows(table, now);
     }
   }
@@ -362,6 +373,7 @@ public final class WriteSet {
         } else {
           try (EngineSnapshot before = snapshot()) {
             before.parts(table); // a DIRECT dictionary must not see it half changed
+            before.readWithoutRights();
             EngineObjects objects = context.objects();
             found +=
                 writes.mutate(
