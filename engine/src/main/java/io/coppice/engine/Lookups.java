@@ -16,6 +16,7 @@ import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.Tables;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Column;
@@ -267,6 +268,14 @@ public final class Lookups {
         List.of(
             table.definition().columns(),
             table.dataVersion(),
+            // A default may read a transaction's own rows, so the load serves only its statement.
+            snapshot
+                .laterAccess()
+                .filter(
+                    any ->
+                        join.columns().stream()
+                            .flatMap(column -> column.expression().stream())
+                            .anyMatch(Lookups::looksUp)),
             table.storedParts().stream().map(Part::name).toList());
     Supplier<Optional<LookupRows>> known =
         () ->
@@ -276,6 +285,11 @@ public final class Lookups {
     Supplier<LookupRows> load =
         () -> known.get().orElseGet(() -> load(join, version, Optional.of(snapshot)));
     return known.get().orElseGet(() -> loadIn(snapshot, load));
+  }
+
+  private static boolean looksUp(Expression stored) {
+    return (stored instanceof Literal.StringLiteral name && name.scope().isPresent())
+        || stored.children().stream().anyMatch(Lookups::looksUp);
   }
 
   /** Loads a dictionary now. If that fails, it keeps its rows. */

@@ -16,6 +16,7 @@ import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.statement.TableName;
 import io.coppice.query.Session;
+import io.coppice.query.fixture.Tenants;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,6 +122,22 @@ class ConcurrentTransactionsTest {
       counts.add(engine.objects().lookups().rows(join, waiting).count());
     }
     assertThat(counts).containsExactly(2, 1);
+  }
+
+  @Test
+  void aLoadedJoinTableShowsOthersNoUncommittedRow() {
+    try (Tenants db = new Tenants(0)) {
+      db.admin(
+          "CREATE DICTIONARY x (k UInt64, tenant String) PRIMARY KEY k SOURCE(CLICKHOUSE(DB 'd' TABLE 't')) LAYOUT(DIRECT())");
+      db.admin("CREATE TABLE j ENGINE = Join(ANY, LEFT, k) AS SELECT 9 AS k, 2 AS v");
+      db.admin("ALTER TABLE j ADD COLUMN w String DEFAULT dictGet('x', 'tenant', k)");
+      String read = "SELECT joinGet('j', 'w', 9)";
+      Session writer = db.adminSession();
+      assertThat(db.run(writer, "BEGIN; INSERT INTO d.t VALUES (9, 'own'); " + read))
+          .isEqualTo("own");
+      assertThat(db.admin(read)).isEmpty();
+      assertThat(db.run(writer, read)).isEqualTo("own");
+    }
   }
 
   @Test
