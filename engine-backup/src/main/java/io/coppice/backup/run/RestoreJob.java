@@ -203,18 +203,35 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       boolean filling = staged.containsKey(one.source());
       Optional<RestoreTarget.Producers> producers =
           one.producers().filter(any -> filling || one.parts().isEmpty());
-      if (producers.isPresent()) {
-        target.beginProducers(one.table(), producers.get(), filling);
-      }
       if (filling) {
+        target.beginProducers(one.table(), producers.orElseThrow(), true);
         requireSkipped(one, staged.get(one.source()));
         target.fill(one.table(), staged.get(one.source()), operation.locations().scratch());
-      } else if (producers.filter(whole -> whole.partitions().isEmpty()).isPresent()) {
-        target.fillWithoutParts(one.table());
+      } else if (producers.isPresent()) {
+        fillWithoutParts(one.table(), producers.get());
       }
       if (producers.isPresent()) {
         target.restoreProducers(one.table(), producers.get());
       }
+    }
+  }
+
+  /** An error would leave the restore unfinished, which can stop the inserts of all replicas. */
+  private void fillWithoutParts(RestoreTarget.Wanted table, RestoreTarget.Producers producers)
+      throws IOException {
+    try {
+      target.beginProducers(table, producers, false);
+      if (producers.partitions().isEmpty()) {
+        target.fillWithoutParts(table);
+      }
+    } catch (EngineException e) {
+      operation.cancellation().check();
+      if (e.code() != ErrorCode.TIMEOUT_EXCEEDED && e.code() != ErrorCode.ABORTED) {
+        throw e;
+      }
+      operation.warn(
+          "table %s keeps its deduplication ids and producer positions, because this replica lags; if the table is empty, run SYSTEM SYNC REPLICA and restore it again before inserts are sent again: %s"
+              .formatted(table.create().name().text(), e.getMessage()));
     }
   }
 

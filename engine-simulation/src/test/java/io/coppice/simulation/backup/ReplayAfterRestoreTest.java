@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -37,6 +38,41 @@ class ReplayAfterRestoreTest {
             rowsAfter(
                 CREATE.formatted(engine), BACKUP, LATER, DELETE, RESTORE, LATER, RESTORE, LATER))
         .containsExactly("2");
+  }
+
+  /** Regression: it waited for a day, and reset the positions of rows that it had yet to fetch. */
+  @ParameterizedTest
+  @CsvSource({
+    "FETCHES, false",
+    "FETCHES, true",
+    "PULLING REPLICATION LOG, true",
+    "REPLICATED SENDS, true"
+  })
+  void aLaggingReplicaKeepsTheIdsIfTheBackupHasNoParts(String stopped, boolean withProducer) {
+    try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 2)) {
+      String create = CREATE.formatted("ReplicatedMergeTree('/t', '{replica}')");
+      SimReplica live = world.first();
+      live.sql(create);
+      live.sql(BACKUP);
+      if (stopped.equals("REPLICATED SENDS")) {
+        live.sql("SYSTEM STOP REPLICATED SENDS t");
+      } else {
+        world.last().sql(create);
+        world.last().sql("SYSTEM STOP " + stopped + " t");
+      }
+      String produced =
+          "INSERT INTO t SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0 VALUES (1)";
+      if (withProducer) {
+        live.sql(produced);
+      }
+      live.sql(LATER);
+      assertThat(world.last().sql(RESTORE).get(0))
+          .contains("RESTORED", "keeps its deduplication ids");
+      live.sql(LATER);
+      live.sql(produced);
+      live.sql("INSERT INTO t VALUES (3)");
+      assertThat(live.sql("SELECT k FROM t ORDER BY k")).containsExactly("1", "2", "3");
+    }
   }
 
   @Test

@@ -1,16 +1,21 @@
 package io.coppice.engine.backup;
 
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
+import io.coppice.engine.replicated.ReplicaWaits;
+import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.language.statement.TableName;
 import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.producer.PositionHistory;
 import io.coppice.replicated.producer.PositionKey;
 import io.coppice.replicated.producer.PositionList;
+import io.coppice.replicated.replica.Znodes;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -36,13 +41,24 @@ record RestoredPositions(
    * Before the parts. The positions of an empty table describe rows that are gone; the epochs stay.
    */
   void begin(boolean withParts) throws IOException {
-    if (saved.isEmpty() && table.positions().all().isEmpty()) {
-      return;
+    Duration limit = withParts ? ReplicaWaits.FETCH_LIMIT : TableRestores.WAIT_WITHOUT_PARTS;
+    for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+      SortedMap<String, Position> before = table.positions().some(any -> true);
+      if (saved.isEmpty() && before.isEmpty()) {
+        return;
+      }
+      // After the positions were read, so that this replica has their rows.
+      ReplicatedStorage.from(table).ifPresent(one -> ReplicaWaits.sync(one.protocol(), limit));
+      if (table.reader().visibleRowCount() > 0 || reset(before, withParts)) {
+        return;
+      }
     }
-    table.positions().catchUp(true);
-    if (table.reader().visibleRowCount() > 0) {
-      return;
-    }
+    throw Znodes.overtaken("reset the producers of " + table.name().text());
+  }
+
+  /** Returns false if the positions have changed, so that the table may have rows by now. */
+  private boolean reset(SortedMap<String, Position> before, boolean withParts) throws IOException {
+    AtomicBoolean same = new AtomicBoolean();
     SortedMap<String, Position> coming =
         withParts || partitions.isPresent() ? Position.ofSomeRows(saved) : saved;
     table
@@ -50,6 +66,10 @@ record RestoredPositions(
         .edit(
             any -> true,
             positions -> {
+              same.set(positions.equals(before));
+              if (!same.get()) {
+                return;
+              }
               positions
                   .keySet()
                   .removeIf(
@@ -63,6 +83,7 @@ record RestoredPositions(
                           (own, one) ->
                               one.next() == 0 ? own.withEpochOf(one) : one.withEpochOf(own)));
             });
+    return same.get();
   }
 
   /** After the parts. */

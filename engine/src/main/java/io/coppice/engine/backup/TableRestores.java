@@ -57,6 +57,7 @@ import io.coppice.protocol.Progress;
 import io.coppice.replicated.queue.VirtualParts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -80,6 +81,9 @@ record TableRestores(
     UnfinishedRestores unfinished)
     implements RestoreTarget {
   private static final int CREATE_ATTEMPTS = 5;
+
+  /** How long a replica that gets no parts may take to learn whether its table has rows. */
+  static final Duration WAIT_WITHOUT_PARTS = Duration.ofSeconds(10);
 
   private SystemObjects systemObjects() {
     return new SystemObjects(engine.access(), engine.objects(), registry);
@@ -596,7 +600,7 @@ record TableRestores(
                     requireEmpty(storage);
                   }
                   if (!resuming) {
-                    storage.forgetIdsBeforeRestore(ready.keySet());
+                    storage.forgetIdsBeforeRestore(ready.keySet(), ReplicaWaits.FETCH_LIMIT);
                   }
                 };
             storage.restoring(() -> storage.restored(wanted.key()).add(ready, admission));
@@ -649,7 +653,10 @@ record TableRestores(
   public void fillWithoutParts(Wanted wanted) throws IOException {
     Optional<AbstractMergeTreeStorage> table = existing(wanted).map(Table::storage);
     if (table.isPresent() && !table.get().state().readOnly()) {
-      table.get().state().using(() -> table.get().forgetIdsBeforeRestore(List.of()));
+      table
+          .get()
+          .state()
+          .using(() -> table.get().forgetIdsBeforeRestore(List.of(), WAIT_WITHOUT_PARTS));
     }
   }
 

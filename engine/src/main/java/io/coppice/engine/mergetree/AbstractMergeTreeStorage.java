@@ -63,6 +63,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.DeclaredProjections;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -148,13 +149,15 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
    * Lets inserts come again where a restore goes back to the time of its backup. That is all of a
    * table without rows, and else those partitions of the restored parts that have none.
    */
-  public void forgetIdsBeforeRestore(Collection<PartName> restored) throws IOException {
+  public void forgetIdsBeforeRestore(Collection<PartName> restored, Duration fetchLimit)
+      throws IOException {
     Set<String> coming = restored.stream().map(PartName::partition).collect(Collectors.toSet());
     forgetIds(
         () -> {
           Set<String> filled = reader.partitionsWithRows();
           return id -> filled.isEmpty() || (coming.contains(id) && !filled.contains(id));
-        });
+        },
+        fetchLimit);
   }
 
   /** Adds restored parts, with the locks that {@link #forgetIdsBeforeRestore} must have first. */
@@ -163,7 +166,8 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   }
 
   /** Forgets the deduplication ids of the partitions that a look at the present rows chooses. */
-  protected abstract void forgetIds(CatalogLock.Step<Predicate<String>> choice) throws IOException;
+  protected abstract void forgetIds(CatalogLock.Step<Predicate<String>> choice, Duration fetchLimit)
+      throws IOException;
 
   public abstract Optional<String> merge(OptimizeOptions options, Map<String, Literal> settings)
       throws IOException;

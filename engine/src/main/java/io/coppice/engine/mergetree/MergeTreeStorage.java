@@ -54,6 +54,7 @@ import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.insert.DedupIds;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -583,7 +584,8 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   }
 
   @Override
-  protected void forgetIds(CatalogLock.Step<Predicate<String>> choice) throws IOException {
+  protected void forgetIds(CatalogLock.Step<Predicate<String>> choice, Duration fetchLimit)
+      throws IOException {
     localInserts.forgetIn(choice);
   }
 

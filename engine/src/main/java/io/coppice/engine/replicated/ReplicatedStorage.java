@@ -1085,8 +1085,9 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   }
 
   @Override
-  protected void forgetIds(CatalogLock.Step<Predicate<String>> choice) throws IOException {
-    RestoreIds.forgetInserts(protocol, choice);
+  protected void forgetIds(CatalogLock.Step<Predicate<String>> choice, Duration fetchLimit)
+      throws IOException {
+    RestoreIds.forgetInserts(protocol, choice, fetchLimit);
   }
 
   @Override

@@ -16,6 +16,7 @@ import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +46,8 @@ public record RestoreIds(
   /**
    * Forgets the ids of inserts in chosen partitions. An insert that comes meanwhile keeps its own.
    */
-  static void forgetInserts(ReplicatedTable protocol, CatalogLock.Step<Predicate<String>> choice)
+  static void forgetInserts(
+      ReplicatedTable protocol, CatalogLock.Step<Predicate<String>> choice, Duration fetchLimit)
       throws IOException {
     for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
       Predicate<String> wanted = choice.run();
@@ -59,7 +61,7 @@ public record RestoreIds(
         return;
       }
       // After the ids were read, so that this replica has their parts.
-      ReplicaWaits.sync(protocol, ReplicaWaits.FETCH_LIMIT);
+      ReplicaWaits.sync(protocol, fetchLimit);
       if (chosen.stream().allMatch(choice.run())) {
         ReplicaWaits.ask(
             protocol,
