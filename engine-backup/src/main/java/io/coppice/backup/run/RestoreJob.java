@@ -204,6 +204,9 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       Optional<RestoreTarget.Producers> producers =
           one.producers().filter(any -> filling || one.parts().isEmpty());
       if (filling) {
+        if (!one.table().mustBeEmpty()) {
+          awaitDeletes(one.table().create().name());
+        }
         target.beginProducers(one.table(), producers.orElseThrow(), true);
         requireSkipped(one, staged.get(one.source()));
         target.fill(one.table(), staged.get(one.source()), operation.locations().scratch());
@@ -220,18 +223,34 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
   private void fillWithoutParts(RestoreTarget.Wanted table, RestoreTarget.Producers producers)
       throws IOException {
     try {
+      target.awaitDeletes(table.create().name());
       target.beginProducers(table, producers, false);
       if (producers.partitions().isEmpty()) {
         target.fillWithoutParts(table);
       }
     } catch (EngineException e) {
-      operation.cancellation().check();
-      if (e.code() != ErrorCode.TIMEOUT_EXCEEDED && e.code() != ErrorCode.ABORTED) {
-        throw e;
-      }
+      rethrowUnlessLag(e);
       operation.warn(
           "table %s keeps its deduplication ids and producer positions, because this replica lags; if the table is empty, run SYSTEM SYNC REPLICA and restore it again before inserts are sent again: %s"
               .formatted(table.create().name().text(), e.getMessage()));
+    }
+  }
+
+  private void awaitDeletes(TableName table) {
+    try {
+      target.awaitDeletes(table);
+    } catch (EngineException e) {
+      rethrowUnlessLag(e);
+      operation.warn(
+          "table %s keeps its deduplication ids and producer positions for rows that this replica has yet to delete, so it may drop inserts that are sent again: %s"
+              .formatted(table.text(), e.getMessage()));
+    }
+  }
+
+  private void rethrowUnlessLag(EngineException e) {
+    operation.cancellation().check();
+    if (e.code() != ErrorCode.TIMEOUT_EXCEEDED && e.code() != ErrorCode.ABORTED) {
+      throw e;
     }
   }
 

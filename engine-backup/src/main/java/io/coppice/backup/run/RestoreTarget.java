@@ -241,6 +241,12 @@ public interface RestoreTarget {
   /** Adds the parts that no unfinished restore with the same key has added, and records that. */
   void fill(Wanted table, List<StagedPart> parts, Scratch scratch) throws IOException;
 
+  /**
+   * Waits briefly until a replica shows no rows that others have deleted. It fails with
+   * TIMEOUT_EXCEEDED or ABORTED if the replica lags.
+   */
+  default void awaitDeletes(TableName name) {}
+
   /** Instead of {@link #fill}, for a whole table that has no parts in the backup. */
   default void fillWithoutParts(Wanted table) throws IOException {}
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -60,6 +61,30 @@ class LaggingTransactionsTest {
     ahead.sql(backup.formatted("one", ", replica_num = 1"));
     ahead.sql("RESTORE DATABASE default AS r FROM Disk('b', 'one')");
     assertThat(ahead.sql("SELECT * FROM r.t, r.u")).containsExactly("1\t1");
+  }
+
+  @Test
+  void aProducersRetryComputesNothingFromASnapshotThatWithheldItsPart() {
+    create(lagging, "u");
+    lagging.sql("SYSTEM START FETCHES");
+    lagging.sql("SYSTEM STOP FETCHES u");
+    String insert =
+        "INSERT INTO t SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0 VALUES (7)";
+    String total = "INSERT INTO x SETTINGS insert_deduplication_token = 'b' SELECT count() FROM t";
+    commit(ahead, insert, "INSERT INTO u VALUES (7)");
+    cluster.world.run(Duration.ofSeconds(5));
+    assertThat(lagging.sql("SELECT count() FROM system.replication_queue WHERE table = 't'"))
+        .containsExactly("0");
+    assertThatThrownBy(() -> commit(lagging, insert, total)).hasMessageContaining("begin again");
+    try (SimClient early = lagging.connect()) {
+      early.sql("BEGIN");
+      lagging.sql("SYSTEM START FETCHES u");
+      lagging.sql("SYSTEM SYNC REPLICA t");
+      early.sql(insert);
+      assertThatThrownBy(() -> early.sql(total)).hasMessageContaining("begin again");
+    }
+    commit(lagging, insert, total);
+    assertThat(lagging.sql("SELECT k FROM x")).containsExactly("1");
   }
 
   @ParameterizedTest

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.simulation.SimReplica;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -72,6 +73,36 @@ class ReplayAfterRestoreTest {
       live.sql(produced);
       live.sql("INSERT INTO t VALUES (3)");
       assertThat(live.sql("SELECT k FROM t ORDER BY k")).containsExactly("1", "2", "3");
+    }
+  }
+
+  /** Regression: the replica still had the deleted rows, so the replay was dropped in silence. */
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void aReplicaThatLacksTheDeleteWaitsOrWarns(boolean withParts, boolean catchesUp) {
+    try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 2)) {
+      world.world.everywhere(CREATE.formatted("ReplicatedMergeTree('/t', '{replica}')"));
+      SimReplica live = world.first();
+      if (withParts) {
+        live.sql("INSERT INTO t VALUES (1)");
+      }
+      live.sql(BACKUP);
+      live.sql(LATER);
+      world.world.settle();
+      world.last().sql("SYSTEM STOP MERGES t");
+      live.sql(DELETE + " SETTINGS lightweight_deletes_sync = 1");
+      var restore =
+          world.world.begin(
+              () -> world.last().sql(RESTORE + " SETTINGS allow_non_empty_tables = " + withParts));
+      world.world.run(Duration.ofSeconds(catchesUp ? 2 : 30));
+      world.last().sql("SYSTEM START MERGES t");
+      world.world.runUntil(Duration.ofMinutes(1), restore::done);
+      assertThat(restore.join().get(0).contains("keeps its deduplication ids"))
+          .isEqualTo(!catchesUp);
+      if (catchesUp) {
+        live.sql(LATER);
+        assertThat(live.sql("SELECT k FROM t WHERE k > 1")).containsExactly("2");
+      }
     }
   }
 

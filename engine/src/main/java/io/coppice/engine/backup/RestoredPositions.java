@@ -41,7 +41,7 @@ record RestoredPositions(
    * Before the parts. The positions of an empty table describe rows that are gone; the epochs stay.
    */
   void begin(boolean withParts) throws IOException {
-    Duration limit = withParts ? ReplicaWaits.FETCH_LIMIT : TableRestores.WAIT_WITHOUT_PARTS;
+    Duration limit = withParts ? ReplicaWaits.FETCH_LIMIT : TableRestores.BRIEF_WAIT;
     for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
       SortedMap<String, Position> before = table.positions().some(any -> true);
       if (saved.isEmpty() && before.isEmpty()) {

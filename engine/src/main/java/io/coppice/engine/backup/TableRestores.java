@@ -55,6 +55,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.protocol.Progress;
 import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -82,8 +83,8 @@ record TableRestores(
     implements RestoreTarget {
   private static final int CREATE_ATTEMPTS = 5;
 
-  /** How long a replica that gets no parts may take to learn whether its table has rows. */
-  static final Duration WAIT_WITHOUT_PARTS = Duration.ofSeconds(10);
+  /** How long a replica may take to learn whether its table has rows. */
+  static final Duration BRIEF_WAIT = Duration.ofSeconds(10);
 
   private SystemObjects systemObjects() {
     return new SystemObjects(engine.access(), engine.objects(), registry);
@@ -650,13 +651,31 @@ record TableRestores(
   }
 
   @Override
+  public void awaitDeletes(TableName name) {
+    replicated(name).ifPresent(TableRestores::awaitDeletes);
+  }
+
+  private static void awaitDeletes(ReplicatedStorage table) {
+    ReplicatedTable replica = table.protocol();
+    ReplicaWaits.sync(replica, BRIEF_WAIT);
+    if (table.reader().visibleRowCount() > 0
+        && !replica
+            .tenures()
+            .await(
+                replica.tenures().replica().progress(),
+                BRIEF_WAIT,
+                tenure -> tenure.log().unfinished().isEmpty())
+        && table.reader().visibleRowCount() > 0) {
+      throw EngineException.of(
+          ErrorCode.TIMEOUT_EXCEEDED, "a mutation is unfinished; see system.mutations");
+    }
+  }
+
+  @Override
   public void fillWithoutParts(Wanted wanted) throws IOException {
     Optional<AbstractMergeTreeStorage> table = existing(wanted).map(Table::storage);
     if (table.isPresent() && !table.get().state().readOnly()) {
-      table
-          .get()
-          .state()
-          .using(() -> table.get().forgetIdsBeforeRestore(List.of(), WAIT_WITHOUT_PARTS));
+      table.get().state().using(() -> table.get().forgetIdsBeforeRestore(List.of(), BRIEF_WAIT));
     }
   }
 
