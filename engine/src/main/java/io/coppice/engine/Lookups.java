@@ -356,20 +356,25 @@ public final class Lookups {
     long start = millis();
     Reserved memory = new Reserved(resources.allocator(), "the rows of " + table.name().text());
     boolean kept = false;
+    // All sessions see a dictionary's status, so it says nothing of a transaction's rows.
+    boolean hidden =
+        table instanceof DictionaryStorage
+            && snapshot.flatMap(EngineSnapshot::laterAccess).isPresent();
     try {
-
       LookupRows rows = read(defined, snapshot, memory);
       Optional.ofNullable(
               held.put(
                   table,
                   new Held(
-                      new Status(
-                          Optional.of(rows),
-                          start,
-                          millis(),
-                          millis() - start,
-                          0,
-                          Optional.empty()),
+                      hidden
+                          ? Status.NEW
+                          : new Status(
+                              Optional.of(rows),
+                              start,
+                              millis(),
+                              millis() - start,
+                              0,
+                              Optional.empty()),
                       version,
                       Optional.of(memory),
                       change(held.getOrDefault(table, Held.empty()), rows))))
@@ -390,7 +395,7 @@ public final class Lookups {
                     old.loadedMillis(),
                     millis() - start,
                     old.errorCount() + 1,
-                    Optional.of(e.getMessage())),
+                    Optional.of(hidden ? "a load failed in a transaction" : e.getMessage())),
                 before.version(),
                 before.memory(),
                 before.change());

@@ -42,8 +42,14 @@ public final class ColumnExpression {
 
   private final String label;
   private final TypedExpression expression;
+  private final boolean showsValues;
 
   private ColumnExpression(String label, TypedExpression expression) {
+    this(label, expression, true);
+  }
+
+  private ColumnExpression(String label, TypedExpression expression, boolean showsValues) {
+    this.showsValues = showsValues;
     this.label = label;
     this.expression = expression;
   }
@@ -132,6 +138,12 @@ public final class ColumnExpression {
     return expression.columns();
   }
 
+  /** For stored rows, which the user may have no right to read: an error lists no values. */
+  @Internal
+  public ColumnExpression withoutValues() {
+    return new ColumnExpression(label, expression, false);
+  }
+
   /** As {@link TypedExpression#boundedCost}. */
   @Internal
   public boolean boundedCost() {
@@ -206,6 +218,9 @@ public final class ColumnExpression {
   }
 
   private String values(VectorSchemaRoot one) {
+    if (!showsValues) {
+      return "";
+    }
     Map<String, String> shown = new TreeMap<>();
     for (String column : List.copyOf(columns())) {
       FieldVector vector = one.getVector(column);

@@ -310,11 +310,12 @@ record MutationPlan(
       return new RowStep.Value(
           column,
           ColumnExpression.of(
-              column.name(),
-              expression.isPresent() ? "UPDATE" : column.defaultKind().name(),
-              column.type(),
-              expression.or(column::expression).orElseThrow(),
-              compiler));
+                  column.name(),
+                  expression.isPresent() ? "UPDATE" : column.defaultKind().name(),
+                  column.type(),
+                  expression.or(column::expression).orElseThrow(),
+                  compiler)
+              .withoutValues());
     }
 
     private void update(Alter.Update update) {

@@ -128,11 +128,12 @@ final class ScanPlanner {
         table.flatMap(t -> t.column(name)).filter(ColumnDefinition::stored).isPresent();
     ColumnExpression compiled =
         ColumnExpression.of(
-            name,
-            kind.name(),
-            type,
-            expression,
-            ExpressionCompiler.of(types).in(stored ? ofDefaults : surroundings));
+                name,
+                kind.name(),
+                type,
+                expression,
+                ExpressionCompiler.of(types).in(stored ? ofDefaults : surroundings))
+            .withoutValues();
     return new ColumnPlan.Computed() {
       @Override
       public List<String> columns() {

@@ -93,7 +93,9 @@ public record Context(
         if (access.user().isPresent()) {
           requireLookup(access, EngineObjects.name(name, database), join);
         }
-        return all.lookup(name, join);
+        return snapshot.isOfTransaction()
+            ? snapshot.lookupInTransaction(EngineObjects.name(name, database), join)
+            : all.lookup(name, join);
       }
 
       @Override

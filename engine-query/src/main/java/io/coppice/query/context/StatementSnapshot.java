@@ -9,6 +9,7 @@ import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.snapshot.LaterAccess;
 import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.engine.version.JointPublications;
+import io.coppice.engine.view.DictionaryStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.statement.TableName;
@@ -147,6 +148,30 @@ public final class StatementSnapshot implements AutoCloseable {
         .or(() -> transaction.map(any -> get()))
         .map(snapshot -> Lookups.find(snapshot.catalog(), name, join))
         .map(table -> engine.objects().lookup(table, () -> rows(table)));
+  }
+
+  boolean isOfTransaction() {
+    return transaction.isPresent() || borrowedAccess().isPresent();
+  }
+
+  /** What a constant outside a SELECT list looks up, as in VALUES or a table function's call. */
+  StoredObjects.Lookup lookupInTransaction(TableName name, boolean join) {
+    TableVersion table = Lookups.find(catalog(), name, join);
+    return engine.objects().lookup(table, () -> guardedRows(table));
+  }
+
+  private LookupRows guardedRows(TableVersion table) {
+    LaterAccess later = get().laterAccess().orElseThrow();
+    if (table.storage() instanceof DictionaryStorage one && !one.dictionary().direct()) {
+      later.noteFilter(table);
+    } else {
+      later.noteRead(table);
+    }
+    if (transaction.flatMap(Transaction::formerAccess).isPresent()) {
+      later.noteRead(table);
+      later.noteLater();
+    }
+    return rows(table);
   }
 
   /**

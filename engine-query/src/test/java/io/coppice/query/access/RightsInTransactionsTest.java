@@ -173,7 +173,9 @@ class RightsInTransactionsTest {
         "ALTER TABLE own.t MODIFY COLUMN s DEFAULT if(dictHas('d.x', k), joinGet('d.j', 'tenant', k), '') | SYSTEM RELOAD DICTIONARY d.x | INSERT INTO own.t (k) VALUES (3)",
         "ALTER TABLE d.t ADD COLUMN m String ALIAS if(dictHas('d.x', k), tenant, ''); GRANT SELECT(m), ALTER DELETE ON d.t TO ann | SYSTEM RELOAD DICTIONARY d.x | ALTER TABLE d.t DELETE WHERE throwIf(m = 'hidden')",
         "CREATE MATERIALIZED VIEW d.m TO own.t AS SELECT k, tenant AS s FROM d.w JOIN d.t USING k | GRANT INSERT ON d.w TO ann | INSERT INTO d.w (k) VALUES (3)",
-        "GRANT INSERT ON d.w TO ann; CREATE MATERIALIZED VIEW d.m TO own.t AS SELECT k, tenant AS s FROM d.w JOIN d.t USING k WHERE dictHas('d.x', k) | SYSTEM RELOAD DICTIONARY d.x | INSERT INTO d.w (k) VALUES (3)"
+        "GRANT INSERT ON d.w TO ann; CREATE MATERIALIZED VIEW d.m TO own.t AS SELECT k, tenant AS s FROM d.w JOIN d.t USING k WHERE dictHas('d.x', k) | SYSTEM RELOAD DICTIONARY d.x | INSERT INTO d.w (k) VALUES (3)",
+        "SELECT 1 | GRANT SELECT ON d.j TO ann | INSERT INTO own.t VALUES (3, joinGet('d.j', 'tenant', toUInt32(3)))",
+        "SELECT 1 | GRANT dictGet ON d.y TO ann | INSERT INTO own.t SELECT 3, * FROM values(dictGet('d.y', 's', 3))"
       })
   void laterAccessOpensNoRemovedRowToAWrite(String before, String later, String write) {
     createDictionaries();
@@ -233,6 +235,17 @@ class RightsInTransactionsTest {
     db.admin("DELETE FROM d.t WHERE k = 3; GRANT SELECT ON d.* TO ann");
     db.fails(ErrorCode.SERIALIZATION_ERROR, ann, "SELECT k FROM d.t");
     assertThat(db.run(ann, "SELECT k FROM d.allowed")).isEqualTo("1");
+  }
+
+  @Test
+  void anErrorListsNoColumnBehindAnAlias() {
+    db.admin(
+        "ALTER TABLE d.t ADD COLUMN u Int8, ADD COLUMN z Int8 ALIAS intDiv(length(tenant), k - 3)");
+    db.admin("GRANT SELECT(k, u, z), ALTER UPDATE(u) ON d.t TO ann");
+    assertThat(db.annFails(ErrorCode.ILLEGAL_DIVISION, "SELECT z FROM d.t"))
+        .doesNotContain("hidden");
+    assertThat(db.annFails(ErrorCode.ILLEGAL_DIVISION, "BEGIN; UPDATE d.t SET u = z WHERE k = 3"))
+        .doesNotContain("hidden");
   }
 
   private void createDictionaries() {

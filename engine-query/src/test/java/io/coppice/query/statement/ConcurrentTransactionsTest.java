@@ -141,6 +141,33 @@ class ConcurrentTransactionsTest {
   }
 
   @Test
+  void constantsLookUpItsOwnRowsAndTheStatusHidesThem() {
+    try (Tenants db = new Tenants(0)) {
+      db.admin(
+          "CREATE DICTIONARY x (k UInt64, v UInt8) PRIMARY KEY k SOURCE(CLICKHOUSE(QUERY 'SELECT k, toUInt8(tenant) AS v FROM d.t WHERE k > 3')) LAYOUT(DIRECT())");
+      db.admin("CREATE TABLE copy (v UInt8) ORDER BY v");
+      Session writer = db.adminSession();
+      db.run(writer, "BEGIN; INSERT INTO d.t VALUES (9, '7')");
+      db.run(writer, "INSERT INTO copy VALUES (dictGet('x', 'v', 9))");
+      assertThat(db.admin("SELECT element_count FROM system.dictionaries")).isEqualTo("0");
+      for (String read :
+          List.of(
+              "SELECT sum(v) FROM copy",
+              "SELECT * FROM values(dictGet('x', 'v', 9))",
+              "SELECT count() FROM numbers(dictGet('x', 'v', 9))")) {
+        assertThat(db.run(writer, read)).as(read).isEqualTo("7");
+        assertThat(db.admin(read)).as(read).isEqualTo("0");
+      }
+      db.fails(
+          ErrorCode.CANNOT_PARSE_TEXT,
+          writer,
+          "INSERT INTO d.t VALUES (10, 'secret'); SELECT * FROM x");
+      assertThat(db.admin("SELECT last_exception FROM system.dictionaries"))
+          .doesNotContain("secret");
+    }
+  }
+
+  @Test
   void totalsAlwaysBalance() throws Exception {
     engine
         .backups()
