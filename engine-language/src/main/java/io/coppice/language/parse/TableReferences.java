@@ -85,7 +85,24 @@ public final class TableReferences {
   public static boolean mayName(String text, Collection<TableName> tables) {
     return tables.stream()
         .map(TableName::table)
-        .anyMatch(table -> text.contains(table) || !UNESCAPED.matcher(table).matches());
+        .anyMatch(table -> !UNESCAPED.matcher(table).matches() || hasWord(text, table));
+  }
+
+  /** A short name is inside most texts. The last letter of an escape may stand before a word. */
+  private static boolean hasWord(String text, String word) {
+    if (text.indexOf('\\') >= 0) {
+      return text.contains(word);
+    }
+    for (int at = text.indexOf(word); at >= 0; at = text.indexOf(word, at + 1)) {
+      if (!isLetterAt(text, at - 1) && !isLetterAt(text, at + word.length())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean isLetterAt(String text, int at) {
+    return at >= 0 && at < text.length() && Character.isLetter(text.charAt(at));
   }
 
   /** The tables that a definition or a mutation names, each with its database. */
