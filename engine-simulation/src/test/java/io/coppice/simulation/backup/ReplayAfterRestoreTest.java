@@ -106,6 +106,47 @@ class ReplayAfterRestoreTest {
     }
   }
 
+  /** Regression: only mutations were awaited, so the replay was dropped in silence. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      value = {
+        "CollapsingMergeTree(%s, s) | FINAL | false",
+        "CollapsingMergeTree(%s, s) | FINAL | true",
+        "SummingMergeTree(%s, s) | FINAL | true",
+        "ReplacingMergeTree(%s, d, gone) | FINAL CLEANUP | true",
+        "MergeTree(%s) TTL d + 600 DELETE WHERE k > 0 | FINAL | true"
+      })
+  void aReplicaThatLacksTheEmptyingMergeWaitsOrWarns(String engine, String how, boolean catchesUp) {
+    try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 2)) {
+      world.world.everywhere(
+          "CREATE TABLE t (k Int32, s Int8, gone UInt8 MATERIALIZED s < 0, d DateTime MATERIALIZED now()) ENGINE = Replicated%s ORDER BY k SETTINGS remove_empty_parts = 0, allow_experimental_replacing_merge_with_cleanup = 1"
+              .formatted(engine.formatted("'/t', '{replica}'")));
+      String insert =
+          "INSERT INTO t SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0 VALUES (2, 1)";
+      SimReplica live = world.first();
+      live.sql(BACKUP);
+      world.world.everywhere("SYSTEM STOP MERGES t");
+      live.sql(insert);
+      live.sql("INSERT INTO t VALUES (2, -1)");
+      world.world.run(Duration.ofMinutes(11));
+      live.sql("SYSTEM START MERGES t");
+      live.sql("OPTIMIZE TABLE t " + how + " SETTINGS alter_sync = 1");
+      assertThat(live.sql("SELECT k FROM t")).isEmpty();
+      var restore = world.world.begin(() -> world.last().sql(RESTORE));
+      world.world.run(Duration.ofSeconds(catchesUp ? 2 : 30));
+      world.last().sql("SYSTEM START MERGES t");
+      world.world.runUntil(Duration.ofMinutes(1), restore::done);
+      assertThat(restore.join().get(0).contains("keeps its deduplication ids"))
+          .isEqualTo(!catchesUp);
+      if (catchesUp) {
+        live.sql(insert);
+        assertThat(live.sql("SELECT k FROM t")).containsExactly("2");
+      }
+    }
+  }
+
   @Test
   void aTableThatAPatchHasEmptiedTakesThem() {
     assertThat(

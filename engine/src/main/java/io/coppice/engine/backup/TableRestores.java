@@ -52,8 +52,11 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDefinition.TtlKind;
 import io.coppice.protocol.Progress;
+import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
@@ -658,17 +661,30 @@ record TableRestores(
   private static void awaitDeletes(ReplicatedStorage table) {
     ReplicatedTable replica = table.protocol();
     ReplicaWaits.sync(replica, BRIEF_WAIT);
+    String newest = ReplicaWaits.during(replica, tenure -> tenure.queue().newest());
+    boolean withMerges = mergesCanEmpty(table.state());
+    Predicate<QueueEntry> awaited = entry -> withMerges && entry.storedUpTo(newest);
     if (table.reader().visibleRowCount() > 0
         && !replica
             .tenures()
             .await(
                 replica.tenures().replica().progress(),
                 BRIEF_WAIT,
-                tenure -> tenure.log().unfinished().isEmpty())
+                tenure -> tenure.log().unfinished().isEmpty() && !tenure.queue().hasOpen(awaited))
         && table.reader().visibleRowCount() > 0) {
       throw EngineException.of(
-          ErrorCode.TIMEOUT_EXCEEDED, "a mutation is unfinished; see system.mutations");
+          ErrorCode.TIMEOUT_EXCEEDED,
+          "a mutation or a merge is unfinished; see system.mutations and system.replication_queue");
     }
+  }
+
+  /** Whether a merge can leave no rows: by folding them, by CLEANUP or by a TTL. */
+  private static boolean mergesCanEmpty(TableState table) {
+    TableDefinition definition = table.definition();
+    return table.cancelsRows()
+        || (definition.kind() == MergingKind.REPLACING && definition.engineArguments().size() == 2)
+        || definition.ttl().stream()
+            .anyMatch(rule -> rule.kind() == TtlKind.ROWS || rule.kind() == TtlKind.ROWS_WHERE);
   }
 
   @Override
