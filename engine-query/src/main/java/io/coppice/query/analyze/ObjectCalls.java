@@ -38,7 +38,7 @@ public final class ObjectCalls {
   }
 
   /** A call of {@code dictGet} or its like, for the dictionary that a name or a constant names. */
-  FunctionCall bound(FunctionCall call, Expression first) {
+  public FunctionCall bound(FunctionCall call, Expression first) {
     EngineObjects objects = context.engine().objects();
     TableName name =
         EngineObjects.named(FunctionCall.of(call.name(), first), context.database())

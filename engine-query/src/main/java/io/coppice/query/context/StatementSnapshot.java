@@ -143,9 +143,11 @@ public final class StatementSnapshot implements AutoCloseable {
 
   /** What a stored expression, such as an ALIAS, looks up; empty while it has no snapshot. */
   Optional<StoredObjects.Lookup> lookup(TableName name, boolean join) {
+    if (isOfTransaction()) {
+      return Optional.of(lookupInTransaction(name, join));
+    }
     return borrowed
         .or(() -> taken)
-        .or(() -> transaction.map(any -> get()))
         .map(snapshot -> Lookups.find(snapshot.catalog(), name, join))
         .map(table -> engine.objects().lookup(table, () -> rows(table)));
   }
@@ -154,7 +156,7 @@ public final class StatementSnapshot implements AutoCloseable {
     return transaction.isPresent() || borrowedAccess().isPresent();
   }
 
-  /** What a constant outside a SELECT list looks up, as in VALUES or a table function's call. */
+  /** What a call outside a SELECT list looks up, as in VALUES, an ALIAS or a table function. */
   StoredObjects.Lookup lookupInTransaction(TableName name, boolean join) {
     TableVersion table = Lookups.find(catalog(), name, join);
     return engine.objects().lookup(table, () -> guardedRows(table));

@@ -3,6 +3,7 @@ package io.coppice.query.resolve;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.EngineObjects;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.expression.compile.PinnedSettings;
 import io.coppice.expression.setting.SettingEffects;
@@ -19,6 +20,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.query.analyze.ObjectCalls;
 import io.coppice.query.analyze.Subqueries;
 import io.coppice.query.context.Context;
 import io.coppice.query.plan.Expressions;
@@ -140,6 +142,15 @@ final class PartitionValues extends StatementRewriter {
         : element;
   }
 
+  /** Binds lookups to the statement's snapshot. The engine would read the present rows. */
+  private Expression inSnapshot(Expression value) {
+    Expression bound = Expressions.withChildren(value, this::inSnapshot);
+    return bound instanceof FunctionCall call
+            && EngineObjects.named(call, context.database()).isPresent()
+        ? new ObjectCalls(context, true).bound(call, call.arguments().get(0))
+        : bound;
+  }
+
   private PartitionId computed(PartitionId partition) {
     if (!(partition instanceof PartitionId.Value given) || given.value() instanceof Literal) {
       return partition;
@@ -147,6 +158,9 @@ final class PartitionValues extends StatementRewriter {
     Expression fixed = context.surroundings().fixed(Subqueries.inSession(context, given.value()));
     if (Trees.hasColumns(fixed)) {
       return partition; // which the engine refuses
+    }
+    if (context.snapshot().transaction().isPresent()) {
+      fixed = inSnapshot(fixed);
     }
     SettingEffects effects =
         new SettingEffects(Map.of(), context.surroundings(), Surroundings.system());

@@ -1,7 +1,9 @@
 package io.coppice.query.resolve;
 
+import io.coppice.engine.EngineObjects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
 import io.coppice.language.parse.QueryTables;
 import io.coppice.language.statement.AccessStatement;
 import io.coppice.language.statement.Alter;
@@ -104,7 +106,25 @@ public final class StatementResolver {
             .engine()
             .objects()
             .resolved(local, context.database(), ObjectCalls.sqlFunctions(context));
+    if (context.access().user().isPresent() && resolved != local) {
+      requireBoundLookups(context, resolved);
+    }
     return statement instanceof OnCluster on ? new OnCluster(on.cluster(), resolved) : resolved;
+  }
+
+  /** A bound call needs no right, and subqueries run before the statement's rights are checked. */
+  private static void requireBoundLookups(Context context, Statement statement) {
+    Parser.replacingCalls(
+        statement,
+        call -> {
+          EngineObjects.named(call, context.database())
+              .filter(any -> call.arguments().get(0).bare() instanceof Literal.StringLiteral)
+              .ifPresent(
+                  name ->
+                      Context.requireLookup(
+                          context.access(), name, call.name().startsWith("join")));
+          return call;
+        });
   }
 
   /** A definition with the current database in its name, its engine and the table after AS. */

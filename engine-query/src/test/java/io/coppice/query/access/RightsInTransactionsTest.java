@@ -175,6 +175,8 @@ class RightsInTransactionsTest {
         "CREATE MATERIALIZED VIEW d.m TO own.t AS SELECT k, tenant AS s FROM d.w JOIN d.t USING k | GRANT INSERT ON d.w TO ann | INSERT INTO d.w (k) VALUES (3)",
         "GRANT INSERT ON d.w TO ann; CREATE MATERIALIZED VIEW d.m TO own.t AS SELECT k, tenant AS s FROM d.w JOIN d.t USING k WHERE dictHas('d.x', k) | SYSTEM RELOAD DICTIONARY d.x | INSERT INTO d.w (k) VALUES (3)",
         "SELECT 1 | GRANT SELECT ON d.j TO ann | INSERT INTO own.t VALUES (3, joinGet('d.j', 'tenant', toUInt32(3)))",
+        "SELECT 1 | GRANT SELECT ON d.j TO ann | UPDATE own.t SET s = (SELECT * FROM values(joinGet('d.j', 'tenant', toUInt32(3)))) WHERE 1",
+        "SELECT 1 | GRANT dictGet ON d.y TO ann | UPDATE own.t SET s = (SELECT * FROM values(dictGet('d.y', 's', 3))) WHERE 1",
         "SELECT 1 | GRANT dictGet ON d.y TO ann | INSERT INTO own.t SELECT 3, * FROM values(dictGet('d.y', 's', 3))"
       })
   void laterAccessOpensNoRemovedRowToAWrite(String before, String later, String write) {
@@ -246,6 +248,23 @@ class RightsInTransactionsTest {
         .doesNotContain("hidden");
     assertThat(db.annFails(ErrorCode.ILLEGAL_DIVISION, "BEGIN; UPDATE d.t SET u = z WHERE k = 3"))
         .doesNotContain("hidden");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "DELETE FROM own.t WHERE (SELECT toUInt8(*) FROM %s)",
+        "DELETE FROM own.t WHERE s IN (SELECT * FROM %s)",
+        "BEGIN; UPDATE own.t SET s = (SELECT toUInt8(*) FROM %s) WHERE 1",
+        "ALTER TABLE own.t DROP PARTITION tuple((SELECT * FROM %s))",
+        "CREATE VIEW own.v AS SELECT (SELECT toUInt8(*) FROM %s)"
+      })
+  void aLookupInATableFunctionOfASubqueryNeedsItsGrant(String statement) {
+    db.admin("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT * FROM d.t");
+    db.admin("CREATE TABLE own.t (k UInt32, s String) PARTITION BY k ORDER BY k");
+    String sql = statement.formatted("values(joinGet('d.j', 'tenant', toUInt32(3)))");
+    assertThat(db.annFails(ErrorCode.ACCESS_DENIED, sql)).contains("SELECT ON d.j");
   }
 
   private void createDictionaries() {

@@ -168,6 +168,27 @@ class ConcurrentTransactionsTest {
   }
 
   @Test
+  void aPartitionIsLookedUpInTheSnapshot() {
+    for (String change :
+        List.of(
+            "ALTER TABLE d.t DROP PARTITION tuple(joinGet('j', 's', 1))",
+            "ALTER TABLE d.t DROP PARTITION tuple(lower(dictGet(x, 's', 1)))",
+            "SET session_timezone = 'Asia/Tokyo'; DELETE FROM d.t IN PARTITION tuple(dictGet('x', 's', 1)) WHERE 1",
+            "SET standard_sql = 1; DELETE FROM d.t IN PARTITION tuple(dictGet('x', 's', 1)) WHERE k > 0")) {
+      try (Tenants db = new Tenants(0)) {
+        db.admin("CREATE TABLE j ENGINE = Join(ANY, LEFT, k) AS SELECT 1 AS k, 'a' AS s");
+        db.admin(
+            "CREATE DICTIONARY x (k UInt64, s String) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 'j')) LAYOUT(DIRECT())");
+        Session writer = db.adminSession();
+        db.run(writer, "BEGIN");
+        db.admin("TRUNCATE j; INSERT INTO j VALUES (1, 'b')");
+        db.run(writer, change + "; COMMIT");
+        assertThat(db.admin("SELECT k FROM d.t ORDER BY k")).as(change).isEqualTo("2\n3");
+      }
+    }
+  }
+
+  @Test
   void totalsAlwaysBalance() throws Exception {
     engine
         .backups()
