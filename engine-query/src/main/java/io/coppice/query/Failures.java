@@ -7,6 +7,7 @@ import io.coppice.engine.EngineStatistics;
 import io.coppice.engine.Event;
 import io.coppice.engine.access.Permissions;
 import io.coppice.query.access.UserErrors;
+import io.coppice.query.exec.ReadProgress;
 import java.io.InterruptedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
@@ -39,8 +40,14 @@ final class Failures {
   }
 
   /** Counts a failed statement, and returns its error as the user may see it. */
-  static EngineException counted(EngineStatistics statistics, Exception e, Permissions reader) {
-    EngineException shown = UserErrors.of(wrapped(e), reader);
+  static EngineException counted(
+      EngineStatistics statistics, Exception e, Permissions reader, ReadProgress read) {
+    EngineException shown =
+        UserErrors.of(
+            read.hasHiddenValues() && !reader.readsAll()
+                ? UserErrors.withoutValues(wrapped(e))
+                : wrapped(e),
+            reader);
     statistics.count(Event.FAILED_QUERY, 1);
     statistics.failed(shown);
     return shown;

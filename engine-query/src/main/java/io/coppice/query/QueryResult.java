@@ -219,12 +219,16 @@ public final class QueryResult implements AutoCloseable {
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       charge.ifPresent(QuotaCharge::failed);
       throw Failures.counted(
-          context.engine().statistics(), DirectMemory.lacking(e, "the query"), context.access());
+          context.engine().statistics(),
+          DirectMemory.lacking(e, "the query"),
+          context.access(),
+          context.read());
     } catch (OutOfMemoryError e) {
-      throw Failures.counted(context.engine().statistics(), Heap.exhausted(e), context.access());
+      throw Failures.counted(
+          context.engine().statistics(), Heap.exhausted(e), context.access(), context.read());
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
       charge.ifPresent(QuotaCharge::failed);
-      throw Failures.counted(context.engine().statistics(), e, context.access());
+      throw Failures.counted(context.engine().statistics(), e, context.access(), context.read());
     }
   }
 

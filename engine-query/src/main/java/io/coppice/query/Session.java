@@ -586,12 +586,12 @@ public final class Session {
           && refusal.code().kind() == ErrorCode.Kind.USAGE) {
         changed = changedBefore; // it was refused before its first row was read or queued
       }
-      throw Failures.counted(statistics, e, access);
+      throw Failures.counted(statistics, e, access, read);
     } catch (OutOfMemoryError e) {
       if (effect.changes()) {
         throw e; // a change may be half done
       }
-      throw Failures.counted(statistics, Heap.exhausted(e), access);
+      throw Failures.counted(statistics, Heap.exhausted(e), access, read);
     }
   }
 

@@ -21,7 +21,24 @@ public final class UserErrors {
   private static final Set<ErrorCode> PUBLIC_LISTS =
       Set.of(ErrorCode.UNKNOWN_FORMAT, ErrorCode.UNKNOWN_FUNCTION, ErrorCode.UNKNOWN_SETTING);
 
+  /** The names of the codes with which a function may quote its argument. */
+  private static final Pattern ABOUT_VALUES =
+      Pattern.compile(
+          "CANNOT_(PARSE|READ_ARRAY|CONVERT|COMPILE|PRINT|NORMALIZE).*|.*OUT_OF_(BOUND|RANGE).*|TOO_LARGE_(STRING|ARRAY).*"
+              + "|UNEXPECTED_DATA.*|INCORRECT_DATA|BAD_ARGUMENTS|TYPE_MISMATCH|DECIMAL_OVERFLOW|UNKNOWN_ELEMENT_OF_ENUM|UDF_.*");
+
   private UserErrors() {}
+
+  /**
+   * The error of a statement that computes with hidden values, without a text that may quote one.
+   */
+  public static EngineException withoutValues(EngineException error) {
+    return ABOUT_VALUES.matcher(error.code().name()).matches()
+        ? new EngineException(
+            error.code(),
+            "the text of this error may quote a value behind a view or a column that is not granted; a user who may read all tables sees it")
+        : error;
+  }
 
   /** The error without secrets, and without lists of names unless the user is shown all names. */
   public static EngineException of(EngineException error, Permissions reader) {

@@ -277,6 +277,9 @@ public final class ReadGuard {
             // The reader may have given the table an alias.
             .map(condition -> Restrictions.unqualified(condition, path, relation.types().keySet()))
             .map(condition -> resolved(context, path, condition, columns, relation, analysis));
+    if (!allColumns && columns.stream().anyMatch(column -> column.expression().isPresent())) {
+      context.read().noteHiddenValues();
+    }
     return allColumns && policy.isEmpty()
         ? Optional.empty()
         : Optional.of(

@@ -43,6 +43,7 @@ public final class ReadProgress {
   private final AtomicReference<Workers> workers = new AtomicReference<>();
   private boolean checksView;
   private volatile boolean onlyAnswers;
+  private volatile boolean hiddenValues;
   private boolean ignoresBreaks;
   private Optional<Profile> profile = Optional.empty();
 
@@ -122,6 +123,15 @@ public final class ReadProgress {
     ReadProgress concealed = new ReadProgress(this, 0, 0, false);
     concealed.profile = Optional.empty();
     return concealed;
+  }
+
+  /** Notes that the statement may compute with values that its user cannot read. */
+  public void noteHiddenValues() {
+    root().hiddenValues = true;
+  }
+
+  public boolean hasHiddenValues() {
+    return root().hiddenValues;
   }
 
   /** The meter of the operator that this thread works for under EXPLAIN ANALYZE. */

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A transaction has the definitions of its BEGIN, and the present grants and policies. */
 class RightsInTransactionsTest {
@@ -237,6 +238,25 @@ class RightsInTransactionsTest {
     db.admin("DELETE FROM d.t WHERE k = 3; GRANT SELECT ON d.* TO ann");
     db.fails(ErrorCode.SERIALIZATION_ERROR, ann, "SELECT k FROM d.t");
     assertThat(db.run(ann, "SELECT k FROM d.allowed")).isEqualTo("1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SELECT z FROM d.t WHERE k = 3",
+        "SELECT k FROM d.t WHERE k = 3 AND z",
+        "SELECT * FROM d.masked",
+        "SELECT (SELECT z FROM d.masked)",
+        "BEGIN; UPDATE d.t SET u = z WHERE k = 3"
+      })
+  void aFunctionQuotesNoHiddenArgument(String statement) {
+    db.admin("ALTER TABLE d.t ADD COLUMN u Int8, ADD COLUMN z UInt8 ALIAS toUInt8(tenant) > 0");
+    db.admin("CREATE VIEW d.masked SQL SECURITY NONE AS SELECT z FROM d.t WHERE k = 3");
+    db.admin(
+        "GRANT SELECT(k, u, z), ALTER UPDATE(u) ON d.t TO ann; GRANT SELECT ON d.masked TO ann");
+    assertThat(db.annFails(ErrorCode.CANNOT_PARSE_TEXT, statement)).contains("may quote a value");
+    assertThat(db.fails(ErrorCode.CANNOT_PARSE_TEXT, db.adminSession(), statement))
+        .contains("cannot read '");
   }
 
   @Test
