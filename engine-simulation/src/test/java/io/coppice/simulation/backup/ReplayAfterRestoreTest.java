@@ -147,6 +147,32 @@ class ReplayAfterRestoreTest {
     }
   }
 
+  /** Regression: the table no longer had its TTL, so the merge was not awaited. */
+  @Test
+  void aReplicaWaitsForTheMergeOfARemovedTtl() {
+    try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 2)) {
+      world.world.everywhere(
+          "CREATE TABLE t (k Int32, d DateTime MATERIALIZED now()) ENGINE = ReplicatedMergeTree('/t', '{replica}') ORDER BY k TTL d + 60 WHERE k > 0 SETTINGS remove_empty_parts = 0");
+      String insert =
+          "INSERT INTO t SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0 VALUES (2)";
+      SimReplica live = world.first();
+      live.sql(BACKUP);
+      world.last().sql("SYSTEM STOP MERGES t");
+      live.sql(insert);
+      world.world.run(Duration.ofMinutes(2));
+      live.sql("OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 1");
+      live.sql("ALTER TABLE t REMOVE TTL SETTINGS alter_sync = 2");
+      assertThat(live.sql("SELECT k FROM t")).isEmpty();
+      var restore = world.world.begin(() -> world.last().sql(RESTORE));
+      world.world.run(Duration.ofSeconds(2));
+      world.last().sql("SYSTEM START MERGES t");
+      world.world.runUntil(Duration.ofMinutes(1), restore::done);
+      assertThat(restore.join().get(0)).doesNotContain("keeps its deduplication ids");
+      live.sql(insert);
+      assertThat(live.sql("SELECT k FROM t")).containsExactly("2");
+    }
+  }
+
   @Test
   void aTableThatAPatchHasEmptiedTakesThem() {
     assertThat(

@@ -52,9 +52,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.ColumnDefinition;
-import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
-import io.coppice.parts.table.TableDefinition.TtlKind;
 import io.coppice.protocol.Progress;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
@@ -662,8 +660,8 @@ record TableRestores(
     ReplicatedTable replica = table.protocol();
     ReplicaWaits.sync(replica, BRIEF_WAIT);
     String newest = ReplicaWaits.during(replica, tenure -> tenure.queue().newest());
-    boolean withMerges = mergesCanEmpty(table.state());
-    Predicate<QueueEntry> awaited = entry -> withMerges && entry.storedUpTo(newest);
+    // Any merge may leave no rows, since it may have run under a TTL that is gone by now.
+    Predicate<QueueEntry> awaited = entry -> entry.storedUpTo(newest);
     if (table.reader().visibleRowCount() > 0
         && !replica
             .tenures()
@@ -676,15 +674,6 @@ record TableRestores(
           ErrorCode.TIMEOUT_EXCEEDED,
           "a mutation or a merge is unfinished; see system.mutations and system.replication_queue");
     }
-  }
-
-  /** Whether a merge can leave no rows: by folding them, by CLEANUP or by a TTL. */
-  private static boolean mergesCanEmpty(TableState table) {
-    TableDefinition definition = table.definition();
-    return table.cancelsRows()
-        || (definition.kind() == MergingKind.REPLACING && definition.engineArguments().size() == 2)
-        || definition.ttl().stream()
-            .anyMatch(rule -> rule.kind() == TtlKind.ROWS || rule.kind() == TtlKind.ROWS_WHERE);
   }
 
   @Override
