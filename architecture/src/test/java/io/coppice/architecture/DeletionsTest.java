@@ -21,7 +21,7 @@ class DeletionsTest {
   private static final String HARMLESS =
       """
       ArchiveOutput AtomicFile BackupOutput BlockWriter BucketLocation BuildCommand BulkLoad
-      CachedStore DatabaseReplica DeduplicationLog DefinitionNames DirectoryOutput
+      CachedStore CancelledParts DatabaseReplica DeduplicationLog DefinitionNames DirectoryOutput
       DirectoryStore DiskSpace DistributedInsert Downloads EmptyPart EngineBackupHost FetchBatch
       FileListExchange FileStore FileStream FirstStart FreedNames IncrementNotes CommitRecords
       KeptParts LeavingWitness LinkedParts Links Listing LocalDisk LocalFiles LostParts MergeExecutor
