@@ -20,6 +20,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ConstantExpressions;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.expression.TypedExpression;
 import io.coppice.query.analyze.ObjectCalls;
 import io.coppice.query.analyze.Subqueries;
 import io.coppice.query.context.Context;
@@ -41,10 +42,14 @@ final class PartitionValues extends StatementRewriter {
 
   private final Context context;
 
+  /** False if other servers get the statement. They have their own dictionaries. */
+  private final boolean runsHere;
+
   /** The table that the statement is about; null until it is visited. */
   private TableName subject;
 
-  PartitionValues(Context context) {
+  PartitionValues(Context context, boolean runsHere) {
+    this.runsHere = runsHere;
     this.context = context;
   }
 
@@ -145,10 +150,24 @@ final class PartitionValues extends StatementRewriter {
   /** Binds lookups to the statement's snapshot. The engine would read the present rows. */
   private Expression inSnapshot(Expression value) {
     Expression bound = Expressions.withChildren(value, this::inSnapshot);
-    return bound instanceof FunctionCall call
-            && EngineObjects.named(call, context.database()).isPresent()
+    return bound instanceof FunctionCall call && isLookup(call)
         ? new ObjectCalls(context, true).bound(call, call.arguments().get(0))
         : bound;
+  }
+
+  /** The value of an element with a lookup. The engine would repeat that at each of its steps. */
+  private Expression lookedUp(Expression element) {
+    if (!runsHere || !Expressions.any(element, this::isLookup)) {
+      return element;
+    }
+    TypedExpression value = context.compiler(Map.of()).compile(element);
+    return ConstantExpressions.typed(
+        value.values(new TypedExpression.Batch(Map.of(), 1)), 0, value.type());
+  }
+
+  private boolean isLookup(Expression part) {
+    return part instanceof FunctionCall call
+        && EngineObjects.named(call, context.database()).isPresent();
   }
 
   private PartitionId computed(PartitionId partition) {
@@ -167,7 +186,7 @@ final class PartitionValues extends StatementRewriter {
     // A tuple stays one, because its elements are those of the key.
     return new PartitionId.Value(
         fixed.bare() instanceof FunctionCall tuple && tuple.name().equals("tuple")
-            ? Expressions.withChildren(tuple, effects::pinned)
-            : effects.pinned(fixed));
+            ? Expressions.withChildren(tuple, element -> effects.pinned(lookedUp(element)))
+            : effects.pinned(lookedUp(fixed)));
   }
 }

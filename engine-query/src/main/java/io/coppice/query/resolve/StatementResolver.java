@@ -166,7 +166,7 @@ public final class StatementResolver {
     if (given instanceof CreateTable create) {
       return resolve(entersHere ? TableDefaults.added(context.engine(), create) : create);
     }
-    Statement statement = new PartitionValues(context).statement(given);
+    Statement statement = new PartitionValues(context, hosts.isEmpty()).statement(given);
     if (statement instanceof Alter alter) {
       return new Alter(
           alter.table(),

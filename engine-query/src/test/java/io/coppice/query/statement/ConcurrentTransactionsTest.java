@@ -189,6 +189,24 @@ class ConcurrentTransactionsTest {
   }
 
   @Test
+  void aPartitionIsLookedUpOnceOutsideATransaction() {
+    for (String value :
+        List.of("joinGet('j', 's', 1)", "arrayMap(i -> dictGet(x, 's', i), [1])[1]")) {
+      try (Tenants db = new Tenants(0)) {
+        db.admin("CREATE TABLE j ENGINE = Join(ANY, LEFT, k) AS SELECT 1 AS k, 'a' AS s");
+        db.admin(
+            "CREATE DICTIONARY x (k UInt64, s String) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 'j')) LAYOUT(DIRECT())");
+        db.admin("SYSTEM STOP MERGES d.t");
+        db.adminFails(
+            ErrorCode.ABORTED, "ALTER TABLE d.t DELETE IN PARTITION tuple(" + value + ") WHERE 1");
+        db.admin("TRUNCATE j; INSERT INTO j VALUES (1, 'b'); SYSTEM START MERGES d.t");
+        db.admin("ALTER TABLE d.t DELETE WHERE k = 3");
+        assertThat(db.admin("SELECT k FROM d.t")).as(value).isEqualTo("2");
+      }
+    }
+  }
+
+  @Test
   void totalsAlwaysBalance() throws Exception {
     engine
         .backups()
