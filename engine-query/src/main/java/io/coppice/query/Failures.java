@@ -43,11 +43,7 @@ final class Failures {
   static EngineException counted(
       EngineStatistics statistics, Exception e, Permissions reader, ReadProgress read) {
     EngineException shown =
-        UserErrors.of(
-            read.hasHiddenValues() && !reader.readsAll()
-                ? UserErrors.withoutValues(wrapped(e))
-                : wrapped(e),
-            reader);
+        UserErrors.of(UserErrors.withoutHidden(wrapped(e), reader, read), reader);
     statistics.count(Event.FAILED_QUERY, 1);
     statistics.failed(shown);
     return shown;

@@ -21,6 +21,7 @@ import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.query.access.ReaderViews;
+import io.coppice.query.access.UserErrors;
 import io.coppice.query.analyze.Analysis;
 import io.coppice.query.analyze.ExpectedTables;
 import io.coppice.query.analyze.ViewQuery;
@@ -82,6 +83,7 @@ public final class SqlViewQueries implements ViewQueries {
     Cancellation cancellation =
         time.isPresent() ? Cancellation.current().child() : Cancellation.current();
     time.ifPresent(limit -> cancellation.limit(engine.config().time(), limit));
+    ReadProgress read = new ReadProgress(cancellation, () -> {}).limitedBy(settings, false);
     Optional<UUID> definer = rights.user().map(user -> user.user().id());
     try (Cancellation.Binding bound = cancellation.bind();
         UserLimits.RunningStatement running =
@@ -95,7 +97,7 @@ public final class SqlViewQueries implements ViewQueries {
               Map.of(),
               Surroundings.on(engine.config().time()).atThisMoment(),
               Settings.formats(Map.of()),
-              new ReadProgress(cancellation, () -> {}).limitedBy(settings, false),
+              read,
               running.allocator(),
               Optional.empty(),
               0,
@@ -105,6 +107,8 @@ public final class SqlViewQueries implements ViewQueries {
               Optional.empty()));
     } catch (OutOfMemoryException | OversizedAllocationException e) {
       throw DirectMemory.lacking(e, "the query of a view");
+    } catch (EngineException e) {
+      throw UserErrors.withoutHidden(e, rights, read);
     }
   }
 

@@ -33,6 +33,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -265,6 +266,17 @@ public final class Transaction implements AutoCloseable {
     try {
       failure = failure.or(() -> Optional.of(cause));
       release();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Changes the cause of its failure, which the errors of later statements quote. */
+  @Internal
+  public void restateFailure(UnaryOperator<EngineException> shown) {
+    lock.lock();
+    try {
+      failure = failure.map(cause -> cause instanceof EngineException e ? shown.apply(e) : cause);
     } finally {
       lock.unlock();
     }

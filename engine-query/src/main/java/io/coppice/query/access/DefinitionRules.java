@@ -385,6 +385,9 @@ public final class DefinitionRules {
       requireReads(alter.table(), command);
     }
     requireLookups(alter);
+    if (access.readsPartOf(path)) {
+      context.read().noteHiddenValues(); // it may wait for a mutation that fails on any column
+    }
   }
 
   /** Refuses unless the privilege of a command is granted on a table or the command's columns. */

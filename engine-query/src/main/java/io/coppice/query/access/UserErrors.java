@@ -3,6 +3,7 @@ package io.coppice.query.access;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.access.Permissions;
+import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.system.Secrets;
 import java.util.List;
 import java.util.Set;
@@ -29,10 +30,22 @@ public final class UserErrors {
 
   private UserErrors() {}
 
+  /** The error without the values that its statement has read and its user may not. */
+  public static EngineException withoutHidden(
+      EngineException e, Permissions reader, ReadProgress read) {
+    return read.hasHiddenValues() && !reader.readsAll() ? withoutValues(e) : e;
+  }
+
   /**
    * The error of a statement that computes with hidden values, without a text that may quote one.
    */
-  public static EngineException withoutValues(EngineException error) {
+  private static EngineException withoutValues(EngineException error) {
+    if (error.code() == ErrorCode.UNFINISHED
+        && error.getMessage().contains("It is retried; KILL MUTATION")) {
+      return new EngineException(
+          error.code(),
+          "a mutation is unfinished, and its reason in system.mutations may quote a value that is not granted. It is retried; KILL MUTATION ends that");
+    }
     return ABOUT_VALUES.matcher(error.code().name()).matches()
         ? new EngineException(
             error.code(),

@@ -136,6 +136,9 @@ public record ViewQuery(Context context, Query.Body body) {
   static ViewQuery read(Context reader, TableVersion view, Query.Body query) {
     Permissions rights = ViewSecurity.rightsOf(reader.engine(), view.create(), reader.access());
     boolean isolated = hasOwnRights(view);
+    if (isolated) {
+      reader.read().noteHiddenValues();
+    }
     Context inside = reader.inside(view.name());
     Map<String, Literal> all =
         new LinkedHashMap<>(TableFilters.qualified(reader, inside.database()));

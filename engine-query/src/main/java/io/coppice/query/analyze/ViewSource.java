@@ -37,9 +37,6 @@ final class ViewSource extends QuerySource {
    */
   ViewSource(Context context, DeclaredColumns columns, TableVersion view, Query.Body written) {
     super(context, columns, ViewQuery.hasOwnRights(view));
-    if (hidesRows) {
-      context.read().noteHiddenValues();
-    }
     this.written = written;
     this.query = ViewQuery.read(context, view, written);
     if (query.context().access().isUnfiltered()) {

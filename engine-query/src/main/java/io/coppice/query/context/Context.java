@@ -81,11 +81,17 @@ public record Context(
     Optional<String> onBehalfOf) {
   public Context {
     surroundings =
-        surroundings.with(settings).among(objects(engine, database, access, scope.snapshot()));
+        surroundings
+            .with(settings)
+            .among(objects(engine, database, access, scope.snapshot(), read));
   }
 
   private static StoredObjects objects(
-      Engine engine, String database, Permissions access, StatementSnapshot snapshot) {
+      Engine engine,
+      String database,
+      Permissions access,
+      StatementSnapshot snapshot,
+      ReadProgress read) {
     StoredObjects all = engine.objects().in(database);
     return new StoredObjects() {
       @Override
@@ -100,6 +106,9 @@ public record Context(
 
       @Override
       public Lookup lookupBound(StoredObjects bound, String name, boolean join) {
+        if (bound.liveDatabase().isPresent()) {
+          read.noteHiddenValues(); // a stored expression needs no grant
+        }
         return bound
             .liveDatabase()
             .flatMap(in -> snapshot.lookup(EngineObjects.name(name, in), join))

@@ -21,6 +21,7 @@ import io.coppice.language.statement.TransactionControl;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.TruncateTables;
 import io.coppice.language.statement.UpdateRows;
+import io.coppice.query.access.UserErrors;
 import io.coppice.query.context.Context;
 import java.io.IOException;
 import java.util.Optional;
@@ -148,6 +149,8 @@ public final class SessionTransaction {
         return work.run();
       } catch (IOException | RuntimeException | Error e) {
         transaction.fail(e);
+        transaction.restateFailure(
+            cause -> UserErrors.withoutHidden(cause, context.access(), context.read()));
         throw e;
       }
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Tenants;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -257,6 +258,37 @@ class RightsInTransactionsTest {
     assertThat(db.annFails(ErrorCode.CANNOT_PARSE_TEXT, statement)).contains("may quote a value");
     assertThat(db.fails(ErrorCode.CANNOT_PARSE_TEXT, db.adminSession(), statement))
         .contains("cannot read '");
+  }
+
+  @Test
+  void noIndirectErrorQuotesAHiddenArgument() {
+    db.admin("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT * FROM d.t");
+    db.admin(
+        "CREATE TABLE d.a (k UInt32, z UInt8 ALIAS toUInt8(joinGet('d.j', 'tenant', k))) ORDER BY k; INSERT INTO d.a VALUES (3)");
+    db.admin("ALTER TABLE d.t ADD COLUMN u Int8, ADD COLUMN z UInt8 ALIAS toUInt8(tenant) > 0");
+    db.admin(
+        "CREATE VIEW own.p SQL SECURITY NONE AS SELECT (SELECT z FROM d.t WHERE k = {k:UInt8})");
+    db.admin("GRANT SELECT(k, u, z), ALTER UPDATE(u) ON d.t TO ann; GRANT SELECT ON d.a TO ann");
+    db.ann("CREATE TABLE own.t (k UInt32) ORDER BY k; CREATE TABLE own.o (z UInt8) ORDER BY z");
+    db.ann(
+        "CREATE MATERIALIZED VIEW own.m TO own.o AS SELECT z FROM own.t AS a JOIN d.t AS b USING k");
+    db.ann(
+        "CREATE MATERIALIZED VIEW own.r REFRESH EVERY 1 HOUR APPEND TO own.o AS SELECT z FROM d.t");
+    String update = "UPDATE d.t SET u = z WHERE k = 3";
+    Session failed = db.login("ann");
+    assertThat(
+            List.of(
+                db.annFails(ErrorCode.CANNOT_PARSE_TEXT, "SELECT * FROM own.p(k = 3)"),
+                db.annFails(ErrorCode.CANNOT_PARSE_TEXT, "SELECT z FROM d.a"),
+                db.annFails(ErrorCode.CANNOT_PARSE_TEXT, "INSERT INTO own.t VALUES (3)"),
+                db.annFails(ErrorCode.REFRESH_FAILED, "SYSTEM WAIT VIEW own.r"),
+                db.fails(ErrorCode.CANNOT_PARSE_TEXT, failed, "BEGIN; " + update),
+                db.fails(ErrorCode.INVALID_TRANSACTION, failed, "SELECT 1"),
+                db.fails(ErrorCode.INVALID_TRANSACTION, failed, "COMMIT"),
+                db.annFails(ErrorCode.UNFINISHED, update),
+                db.annFails(ErrorCode.UNFINISHED, "BEGIN; UPDATE d.t SET u = 1 WHERE 1")))
+        .allSatisfy(
+            text -> assertThat(text).contains("may quote a value").doesNotContain("cannot read"));
   }
 
   @Test
