@@ -3,6 +3,8 @@ package io.coppice.query.access;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.access.Permissions;
+import io.coppice.engine.view.ViewFeed;
+import io.coppice.language.parse.TableReferences;
 import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.system.Secrets;
 import java.util.List;
@@ -28,12 +30,24 @@ public final class UserErrors {
           "CANNOT_(PARSE|READ_ARRAY|CONVERT|COMPILE|PRINT|NORMALIZE).*|.*OUT_OF_(BOUND|RANGE).*|TOO_LARGE_(STRING|ARRAY).*"
               + "|UNEXPECTED_DATA.*|INCORRECT_DATA|BAD_ARGUMENTS|TYPE_MISMATCH|DECIMAL_OVERFLOW|UNKNOWN_ELEMENT_OF_ENUM|UDF_.*");
 
+  private static final Pattern COMPUTED =
+      Pattern.compile(" (DEFAULT|MATERIALIZED|EPHEMERAL) |(?i:constraint) ");
+
   private UserErrors() {}
 
   /** The error without the values that its statement has read and its user may not. */
   public static EngineException withoutHidden(
       EngineException e, Permissions reader, ReadProgress read) {
-    return read.hasHiddenValues() && !reader.readsAll() ? withoutValues(e) : e;
+    return !reader.readsAll()
+            && (read.hasHiddenValues() || isOfOtherTables(String.valueOf(e.getMessage())))
+        ? withoutValues(e)
+        : e;
+  }
+
+  /** The views and defaults of an insert read without the user's grants. A default is quoted. */
+  private static boolean isOfOtherTables(String message) {
+    return message.contains(ViewFeed.WITH_OTHER_TABLES)
+        || (COMPUTED.matcher(message).find() && TableReferences.mayLookUp(message));
   }
 
   /**

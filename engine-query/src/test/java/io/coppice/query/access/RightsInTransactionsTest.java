@@ -291,6 +291,22 @@ class RightsInTransactionsTest {
             text -> assertThat(text).contains("may quote a value").doesNotContain("cannot read"));
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CREATE MATERIALIZED VIEW d.m ENGINE = Null AS SELECT toUInt8(tenant) AS z FROM d.w JOIN d.t USING k",
+        "ALTER TABLE d.w ADD COLUMN z UInt8 DEFAULT toUInt8(joinGet('d.j', 'tenant', k))"
+      })
+  void anInsertQuotesOnlyItsOwnValues(String reading) {
+    db.admin("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT * FROM d.t");
+    db.admin("CREATE TABLE d.w (k UInt32) ORDER BY k; GRANT INSERT ON d.w TO ann");
+    db.admin(reading);
+    assertThat(db.annFails(ErrorCode.CANNOT_PARSE_TEXT, "INSERT INTO d.w (k) VALUES (3)"))
+        .contains("may quote a value");
+    assertThat(db.annFails(ErrorCode.CANNOT_PARSE_TEXT, "INSERT INTO d.w (k) SELECT 'mine'"))
+        .contains("mine");
+  }
+
   @Test
   void anErrorListsNoColumnBehindAnAlias() {
     db.admin(

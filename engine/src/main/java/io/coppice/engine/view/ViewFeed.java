@@ -21,6 +21,7 @@ import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.version.JointPublications;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.TableReferences;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.expression.Surroundings;
@@ -65,6 +66,9 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * <p>Confined to one thread at a time; its insert closes it.
  */
 public final class ViewFeed implements GatheredBlock.Observer {
+  /** Stands in the error of a view that may quote values which the inserting user cannot read. */
+  public static final String WITH_OTHER_TABLES = ", with values of other tables";
+
   private static final System.Logger LOG = System.getLogger(ViewFeed.class.getName());
 
   /** The settings of a statement that count for the targets. */
@@ -534,13 +538,25 @@ public final class ViewFeed implements GatheredBlock.Observer {
     } catch (EngineException e) {
       boolean gone = ((ViewStorage) branch.view.table()).goneWithInner();
       if (!(settings.withoutViews() || gone || mayFail(branch)) || cancellation.ended()) {
-        throw e.within(view);
+        throw e.within(seesOtherTables(branch) ? view + WITH_OTHER_TABLES : view);
       }
       branch.failed = true;
       if (!gone) {
         LOG.log(System.Logger.Level.WARNING, "{0} misses rows: {1}", view, e.getMessage());
       }
     }
+  }
+
+  /** Whether a view's rows may have values that the insert did not bring. */
+  private static boolean seesOtherTables(Branch branch) {
+    return Stream.concat(branch.path.stream(), Stream.of(branch.view.version()))
+        .anyMatch(
+            one ->
+                TableReferences.mayLookUp(one.create().text())
+                    || one.view()
+                        .filter(
+                            links -> links.reads().size() > 1 || ViewShape.of(links.query()).joins)
+                        .isPresent());
   }
 
   private boolean mayFail(Branch branch) {
