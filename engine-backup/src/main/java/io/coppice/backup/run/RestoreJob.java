@@ -119,6 +119,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       barrier.accept("checking tables");
       staged = stage(chain, filledHere(plan, sync), staging);
     }
+    warnOfEarlyInserts(plan);
     String vote = EndedRun.vote(target, plan.tables, staged, sync.isPresent());
     EndedRun.refuseRepeat(
         sync.map(hosts -> hosts.barrier("checking files", vote)).orElse(List.of(vote)));
@@ -137,6 +138,19 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       plan.tables.stream()
           .filter(one -> !one.parts().isEmpty())
           .forEach(one -> staging.forget(one.table()));
+    }
+  }
+
+  /** A table that gets no parts stays open, so it may have got rows since an interrupted run. */
+  private void warnOfEarlyInserts(RestorePlan plan) throws IOException {
+    for (RestorePlan.TablePlan one : plan.tables) {
+      if (one.parts().isEmpty()
+          && one.producers().isPresent()
+          && target.hasRowsWithRecord(one.table())) {
+        operation.warn(
+            "table %s keeps its deduplication ids and producer positions, because it has rows; if it was empty when the unfinished RESTORE began, it may drop inserts that are sent again"
+                .formatted(one.table().create().name().text()));
+      }
     }
   }
 

@@ -238,6 +238,11 @@ public interface RestoreTarget {
     return false;
   }
 
+  /** Whether a table has rows, and the record of an unfinished restore with the same key. */
+  default boolean hasRowsWithRecord(Wanted table) throws IOException {
+    return false;
+  }
+
   /** Adds the parts that no unfinished restore with the same key has added, and records that. */
   void fill(Wanted table, List<StagedPart> parts, Scratch scratch) throws IOException;
 

@@ -1,8 +1,10 @@
 package io.coppice.simulation.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.EngineException;
 import io.coppice.simulation.SimReplica;
 import java.time.Duration;
 import java.util.List;
@@ -170,6 +172,34 @@ class ReplayAfterRestoreTest {
       assertThat(restore.join().get(0)).doesNotContain("keeps its deduplication ids");
       live.sql(insert);
       assertThat(live.sql("SELECT k FROM t")).containsExactly("2");
+    }
+  }
+
+  /** Regression: a row between the two runs made the second keep the ids in silence. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theRunAfterACrashForgetsTheIdsOrWarns(boolean earlyInsert) {
+    try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 1)) {
+      SimReplica one = world.first();
+      String produced =
+          "INSERT INTO t SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0 VALUES (1)";
+      List.of(CREATE.formatted("ReplicatedMergeTree('/t', 'r')"), BACKUP, produced, LATER, DELETE)
+          .forEach(one::sql);
+      one.ensemble()
+          .afterNext(
+              ops -> ops.stream().anyMatch(op -> op.path().contains("producer")),
+              one.disk()::crash);
+      assertThatThrownBy(() -> one.sql(RESTORE)).isInstanceOf(EngineException.class);
+      world.world.run(Duration.ofMinutes(1));
+      world.restart();
+      if (earlyInsert) {
+        one.sql(produced);
+        assertThat(one.sql(RESTORE).get(0)).contains("RESTORED", "keeps its deduplication ids");
+      } else {
+        assertThat(one.sql(RESTORE).get(0)).doesNotContain("keeps its deduplication ids");
+        List.of(produced, LATER).forEach(one::sql);
+        assertThat(one.sql("SELECT k FROM t ORDER BY k")).containsExactly("1", "2");
+      }
     }
   }
 

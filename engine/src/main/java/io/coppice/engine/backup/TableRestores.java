@@ -549,10 +549,20 @@ record TableRestores(
 
   @Override
   public boolean hasRowsWithoutRecord(Wanted wanted) throws IOException {
+    return hasRows(wanted, false);
+  }
+
+  @Override
+  public boolean hasRowsWithRecord(Wanted wanted) throws IOException {
+    return hasRows(wanted, true);
+  }
+
+  private boolean hasRows(Wanted wanted, boolean withRecord) {
     Optional<AbstractMergeTreeStorage> table = existing(wanted).map(Table::storage);
     return table.isPresent()
         && table.get().state().restores().current().stream()
-            .noneMatch(entry -> entry.key().equals(wanted.key()))
+                .anyMatch(entry -> entry.key().equals(wanted.key()))
+            == withRecord
         && table.get().reader().visibleRowCount() > 0;
   }
 
