@@ -145,6 +145,37 @@ class AccessServerTest {
   }
 
   @Test
+  void aRestrictedSenderRepeatsNoStoredRows() throws IOException {
+    int port = FreePorts.next();
+    Client shard =
+        start(
+            "b",
+            "users: {admin: {password: a}, u: {password: p, grants: {query: ['GRANT SELECT, INSERT ON *.*']}}}\ntcp_port: "
+                + port);
+    Client sender =
+        start(
+            "a",
+            """
+            users: {admin: {password: a}}
+            tcp_port: 0
+            remote_servers: {c: {shard: [{replica: {host: 127.0.0.1, port: %d, user: u, password: p}}]}}
+            """
+                .formatted(port));
+    admin(
+        shard,
+        "CREATE TABLE t (k UInt8) ORDER BY k;"
+            + " CREATE VIEW names AS SELECT k, 'x' AS s FROM t; CREATE MATERIALIZED VIEW v ORDER BY z AS SELECT toUInt8(s) AS z FROM t JOIN names USING k");
+    admin(
+        sender,
+        "CREATE TABLE d (k UInt8) ENGINE = Distributed(c, default, t); SYSTEM STOP DISTRIBUTED SENDS d; INSERT INTO d VALUES (1)");
+    refused(ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES, sender, "SYSTEM FLUSH DISTRIBUTED d", ADMIN);
+    assertThat(shard.sql("SELECT k FROM t", ADMIN)).isEqualTo("1\n");
+    admin(shard, "DROP VIEW v; INSERT INTO t VALUES (2)");
+    admin(sender, "SYSTEM START DISTRIBUTED SENDS d; SYSTEM FLUSH DISTRIBUTED d");
+    assertThat(shard.sql("SELECT k FROM t ORDER BY k", ADMIN)).isEqualTo("1\n2\n");
+  }
+
+  @Test
   void theLimitsOfAUserHoldOnCluster() throws IOException {
     Client a = cluster("").get(0);
     admin(

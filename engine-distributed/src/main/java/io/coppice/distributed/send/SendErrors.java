@@ -139,6 +139,19 @@ public final class SendErrors {
         : error;
   }
 
+  /** The error with another text, from which a sender draws the same conclusions. */
+  public static EngineException reworded(EngineException error, String text) {
+    String row =
+        NAMES_ROW
+            .matcher(error.getMessage())
+            .results()
+            .findFirst()
+            .map(found -> "an expression failed" + found.group())
+            .orElse("");
+    String stored = LEAVES_ROWS.matcher(error.getMessage()).find() ? PARTLY_STORED : "";
+    return new EngineException(error.code(), row + text + stored);
+  }
+
   /** Whether the shard refuses the columns or the settings of a file. */
   static boolean refusesHeader(EngineException error) {
     return REFUSED_COLUMNS.contains(error.code()) || refusesSettings(error);

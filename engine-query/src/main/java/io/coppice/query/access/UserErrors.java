@@ -2,6 +2,7 @@ package io.coppice.query.access;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.distributed.send.SendErrors;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.view.ViewFeed;
 import io.coppice.language.parse.TableReferences;
@@ -9,6 +10,7 @@ import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.system.Secrets;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -32,6 +34,12 @@ public final class UserErrors {
 
   private static final Pattern COMPUTED =
       Pattern.compile(" (DEFAULT|MATERIALIZED|EPHEMERAL) |(?i:constraint) ");
+
+  /** Where a constraint or a column's expression begins to list its inputs, with any code. */
+  private static final Pattern INPUTS = Pattern.compile(" is not true of | of the batch \\{");
+
+  private static final String HIDDEN =
+      "the text of this error may quote a value behind a view or a column that is not granted; a user who may read all tables sees it";
 
   private UserErrors() {}
 
@@ -60,10 +68,13 @@ public final class UserErrors {
           error.code(),
           "a mutation is unfinished, and its reason in system.mutations may quote a value that is not granted. It is retried; KILL MUTATION ends that");
     }
-    return ABOUT_VALUES.matcher(error.code().name()).matches()
-        ? new EngineException(
-            error.code(),
-            "the text of this error may quote a value behind a view or a column that is not granted; a user who may read all tables sees it")
+    if (ABOUT_VALUES.matcher(error.code().name()).matches()) {
+      return SendErrors.reworded(error, HIDDEN);
+    }
+    Matcher inputs = INPUTS.matcher(String.valueOf(error.getMessage()));
+    return inputs.find()
+        ? SendErrors.reworded(
+            error, error.getMessage().substring(0, inputs.start()) + "; " + HIDDEN)
         : error;
   }
 

@@ -14,7 +14,9 @@ import io.coppice.engine.Transaction;
 import io.coppice.engine.ViewQueries;
 import io.coppice.engine.insert.EvenBatches;
 import io.coppice.engine.transaction.TransactionErrors;
+import io.coppice.engine.view.ViewFeed;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.TableReferences;
 import io.coppice.language.setting.FormatKeys;
 import io.coppice.language.setting.InsertKeys;
 import io.coppice.language.setting.QueryKeys;
@@ -60,6 +62,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.zip.ZipException;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -97,6 +100,35 @@ public final class Inserts {
     InsertRoute table =
         insert.source() instanceof Insert.Source.Rows ? routeInSnapshot(name) : route(name);
     context.snapshot().checkLast(table.routes());
+    try {
+      InsertResult result = insert(insert, table, data);
+      if (!context.access().readsAll()
+          && table.transaction().isPresent()
+          && table.routes().reached(table.version()).stream()
+              .anyMatch(ViewFeed::readsOtherTables)) {
+        context.read().noteHiddenValues(); // a transaction builds the part of a small insert later
+      }
+      return result;
+    } catch (EngineException e) {
+      if (!context.access().readsAll() && namesLookedUpColumn(e, table)) {
+        context.read().noteHiddenValues();
+      }
+      throw e;
+    }
+  }
+
+  /** Whether an insert's error names a column whose default may come from a lookup. */
+  private static boolean namesLookedUpColumn(EngineException error, InsertRoute route) {
+    return route.routes().reached(route.version()).stream()
+        .filter(table -> TableReferences.mayLookUp(table.create().text()))
+        .flatMap(table -> table.definition().columns().stream())
+        .filter(column -> column.expression().isPresent())
+        .map(column -> Pattern.compile("(?<!\\w)" + Pattern.quote(column.name()) + "(?!\\w)"))
+        .anyMatch(name -> name.matcher(String.valueOf(error.getMessage())).find());
+  }
+
+  private InsertResult insert(Insert insert, InsertRoute table, InsertData data)
+      throws IOException {
     List<ColumnDefinition> columns = columns(table, insert.columns());
     if (SettingValue.isOn(context.settings(), "insert_allow_materialized_columns")) {
       // A format with names would skip the values that the user has asked to store.

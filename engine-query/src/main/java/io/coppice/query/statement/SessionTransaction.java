@@ -34,6 +34,9 @@ public final class SessionTransaction {
   private volatile Optional<Transaction> last = Optional.empty();
   private volatile boolean autoCommit = true;
 
+  /** Whether the open transaction has inserted values that its user may not read. */
+  private volatile boolean hasHiddenValues;
+
   /** What a statement is to a transaction. */
   private enum Role {
     /** It touches no table. */
@@ -77,6 +80,7 @@ public final class SessionTransaction {
           ErrorCode.INVALID_TRANSACTION,
           begins ? "the session has a transaction already" : "the session has no transaction");
     }
+    open.ifPresent(transaction -> hideValues(transaction, context));
     switch (statement.kind()) {
       case BEGIN -> last = Optional.of(begin(context));
       case COMMIT -> open.get().commit();
@@ -85,7 +89,17 @@ public final class SessionTransaction {
     return StatementResult.DONE;
   }
 
-  private static Transaction begin(Context context) {
+  /** Any later statement may flush the small inserts, or quote the error of that. */
+  private void hideValues(Transaction transaction, Context context) {
+    if (hasHiddenValues) {
+      context.read().noteHiddenValues();
+      transaction.restateFailure(
+          cause -> UserErrors.withoutHidden(cause, context.access(), context.read()));
+    }
+  }
+
+  private Transaction begin(Context context) {
+    hasHiddenValues = false;
     return context
         .engine()
         .transactions()
@@ -101,7 +115,16 @@ public final class SessionTransaction {
       last = open;
     }
     if (open.isPresent()) {
-      return run(open.get(), context, statement, work);
+      if (role(statement) != Role.APART) {
+        hideValues(open.get(), context);
+      }
+      StatementResult result = run(open.get(), context, statement, work);
+      if (statement instanceof Insert
+          && !context.access().readsAll()
+          && context.read().hasHiddenValues()) {
+        hasHiddenValues = true;
+      }
+      return result;
     }
     if (!ChangeKeys.IMPLICIT_TRANSACTION.in(context.settings()) || !changesRows(statement)) {
       return work.run();

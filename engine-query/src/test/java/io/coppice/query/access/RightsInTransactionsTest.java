@@ -307,6 +307,51 @@ class RightsInTransactionsTest {
         .contains("mine");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "VIOLATED_CONSTRAINT | , CONSTRAINT c CHECK empty(z)) ORDER BY k",
+        "ILLEGAL_DIVISION | , y UInt8 DEFAULT intDiv(1, empty(z))) ORDER BY k",
+        "CANNOT_PARSE_TEXT | , y UInt8 DEFAULT toUInt8(z)) ORDER BY k",
+        "CANNOT_PARSE_TEXT | ) ORDER BY toUInt8(z)"
+      })
+  void anInsertQuotesNoColumnThatAnotherTableHasFilled(ErrorCode code, String rest) {
+    db.admin("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT * FROM d.t");
+    db.admin("CREATE TABLE d.w (k UInt32, z String DEFAULT joinGet('d.j', 'tenant', k)" + rest);
+    db.admin("CREATE TABLE d.o (k UInt32, z String" + rest);
+    db.admin("CREATE TABLE d.s (k UInt32) ORDER BY k; GRANT INSERT ON d.* TO ann");
+    db.admin(
+        "CREATE MATERIALIZED VIEW d.m TO d.o AS SELECT k, tenant AS z FROM d.s JOIN d.t USING k");
+    for (String insert : List.of("INSERT INTO d.w (k) VALUES (3)", "INSERT INTO d.s VALUES (3)")) {
+      assertThat(db.annFails(code, insert)).doesNotContain("hidden");
+      assertThat(db.annFails(code, "BEGIN; " + insert + "; COMMIT")).doesNotContain("hidden");
+      assertThat(db.adminFails(code, insert)).contains("hidden");
+    }
+  }
+
+  @Test
+  void aLaterFlushQuotesNoHiddenValue() {
+    db.admin("CREATE TABLE d.o (z String, INDEX i toUInt8(z) TYPE minmax) ORDER BY z");
+    db.admin("CREATE TABLE own.s (k UInt32) ORDER BY k; GRANT SELECT ON d.o TO ann");
+    db.admin("CREATE ROW POLICY nothing ON d.o USING z = 'a' TO ann");
+    db.admin(
+        "CREATE MATERIALIZED VIEW d.m TO d.o AS SELECT tenant AS z FROM own.s JOIN d.t USING k");
+    String insert = "INSERT INTO own.s VALUES (3)";
+    Session failed = db.login("ann");
+    assertThat(
+            List.of(
+                db.annFails(ErrorCode.CANNOT_PARSE_TEXT, insert),
+                db.annFails(ErrorCode.CANNOT_PARSE_TEXT, "SET implicit_transaction = 1; " + insert),
+                db.fails(
+                    ErrorCode.CANNOT_PARSE_TEXT,
+                    failed,
+                    "BEGIN; " + insert + "; SELECT z FROM d.o"),
+                db.fails(ErrorCode.INVALID_TRANSACTION, failed, "SELECT z FROM d.o"),
+                db.fails(ErrorCode.INVALID_TRANSACTION, failed, "COMMIT")))
+        .allSatisfy(text -> assertThat(text).doesNotContain("hidden"));
+  }
+
   @Test
   void anErrorListsNoColumnBehindAnAlias() {
     db.admin(

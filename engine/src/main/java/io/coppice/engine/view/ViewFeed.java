@@ -550,13 +550,16 @@ public final class ViewFeed implements GatheredBlock.Observer {
   /** Whether a view's rows may have values that the insert did not bring. */
   private static boolean seesOtherTables(Branch branch) {
     return Stream.concat(branch.path.stream(), Stream.of(branch.view.version()))
-        .anyMatch(
-            one ->
-                TableReferences.mayLookUp(one.create().text())
-                    || one.view()
-                        .filter(
-                            links -> links.reads().size() > 1 || ViewShape.of(links.query()).joins)
-                        .isPresent());
+        .anyMatch(ViewFeed::readsOtherTables);
+  }
+
+  /** Whether a table or view may add values of other tables to inserted rows. */
+  public static boolean readsOtherTables(TableVersion table) {
+    return TableReferences.mayLookUp(table.create().text())
+        || table
+            .view()
+            .filter(links -> links.reads().size() > 1 || ViewShape.of(links.query()).joins)
+            .isPresent();
   }
 
   private boolean mayFail(Branch branch) {
