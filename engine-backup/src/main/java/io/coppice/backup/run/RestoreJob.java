@@ -119,7 +119,11 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       barrier.accept("checking tables");
       staged = stage(chain, filledHere(plan, sync), staging);
     }
-    warnOfEarlyInserts(plan);
+    List<RestorePlan.TablePlan> resumedWithoutParts =
+        plan.tables.stream()
+            .filter(one -> one.parts().isEmpty() && one.producers().isPresent())
+            .filter(one -> target.hasRecord(one.table()))
+            .toList();
     String vote = EndedRun.vote(target, plan.tables, staged, sync.isPresent());
     EndedRun.refuseRepeat(
         sync.map(hosts -> hosts.barrier("checking files", vote)).orElse(List.of(vote)));
@@ -130,6 +134,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       create(plan, statement, progress);
       barrier.accept("creating tables");
       fill(plan, staged);
+      warnOfEarlyInserts(resumedWithoutParts); // now that a replica has fetched them
       barrier.accept("inserting data to tables");
       awaitReplicas(plan);
       progress.complete();
@@ -142,11 +147,9 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
   }
 
   /** A table that gets no parts stays open, so it may have got rows since an interrupted run. */
-  private void warnOfEarlyInserts(RestorePlan plan) throws IOException {
-    for (RestorePlan.TablePlan one : plan.tables) {
-      if (one.parts().isEmpty()
-          && one.producers().isPresent()
-          && target.hasRowsWithRecord(one.table())) {
+  private void warnOfEarlyInserts(List<RestorePlan.TablePlan> resumed) {
+    for (RestorePlan.TablePlan one : resumed) {
+      if (target.hasRows(one.table())) {
         operation.warn(
             "table %s keeps its deduplication ids and producer positions, because it has rows; if it was empty when the unfinished RESTORE began, it may drop inserts that are sent again"
                 .formatted(one.table().create().name().text()));

@@ -238,8 +238,13 @@ public interface RestoreTarget {
     return false;
   }
 
-  /** Whether a table has rows, and the record of an unfinished restore with the same key. */
-  default boolean hasRowsWithRecord(Wanted table) throws IOException {
+  /** Whether a table has the record of an unfinished restore with the same key. */
+  default boolean hasRecord(Wanted table) {
+    return false;
+  }
+
+  /** Whether a table exists and shows rows here. */
+  default boolean hasRows(Wanted table) {
     return false;
   }
 

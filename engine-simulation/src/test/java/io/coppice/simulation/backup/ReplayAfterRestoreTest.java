@@ -179,12 +179,12 @@ class ReplayAfterRestoreTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void theRunAfterACrashForgetsTheIdsOrWarns(boolean earlyInsert) {
-    try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 1)) {
+    try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 2)) {
       SimReplica one = world.first();
       String produced =
           "INSERT INTO t SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0 VALUES (1)";
-      List.of(CREATE.formatted("ReplicatedMergeTree('/t', 'r')"), BACKUP, produced, LATER, DELETE)
-          .forEach(one::sql);
+      world.world.everywhere(CREATE.formatted("ReplicatedMergeTree('/t', '{replica}')"));
+      List.of(BACKUP, produced, LATER, DELETE).forEach(one::sql);
       one.ensemble()
           .afterNext(
               ops -> ops.stream().anyMatch(op -> op.path().contains("producer")),
@@ -193,7 +193,7 @@ class ReplayAfterRestoreTest {
       world.world.run(Duration.ofMinutes(1));
       world.restart();
       if (earlyInsert) {
-        one.sql(produced);
+        world.last().sql(produced);
         assertThat(one.sql(RESTORE).get(0)).contains("RESTORED", "keeps its deduplication ids");
       } else {
         assertThat(one.sql(RESTORE).get(0)).doesNotContain("keeps its deduplication ids");

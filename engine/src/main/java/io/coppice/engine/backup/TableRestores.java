@@ -549,21 +549,21 @@ record TableRestores(
 
   @Override
   public boolean hasRowsWithoutRecord(Wanted wanted) throws IOException {
-    return hasRows(wanted, false);
+    return !hasRecord(wanted) && hasRows(wanted);
   }
 
   @Override
-  public boolean hasRowsWithRecord(Wanted wanted) throws IOException {
-    return hasRows(wanted, true);
+  public boolean hasRecord(Wanted wanted) {
+    return existing(wanted).stream()
+        .flatMap(table -> table.storage().state().restores().current().stream())
+        .anyMatch(entry -> entry.key().equals(wanted.key()));
   }
 
-  private boolean hasRows(Wanted wanted, boolean withRecord) {
-    Optional<AbstractMergeTreeStorage> table = existing(wanted).map(Table::storage);
-    return table.isPresent()
-        && table.get().state().restores().current().stream()
-                .anyMatch(entry -> entry.key().equals(wanted.key()))
-            == withRecord
-        && table.get().reader().visibleRowCount() > 0;
+  @Override
+  public boolean hasRows(Wanted wanted) {
+    return existing(wanted)
+        .filter(table -> table.storage().reader().visibleRowCount() > 0)
+        .isPresent();
   }
 
   @Override
