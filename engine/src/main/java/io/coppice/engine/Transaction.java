@@ -62,6 +62,7 @@ public final class Transaction implements AutoCloseable {
   /** The SQL functions of that moment, which policies can call. */
   private volatile List<CreateFunction> functions;
 
+  private volatile UnaryOperator<EngineException> shown = UnaryOperator.identity();
   private final Duration maxIdle;
   private final Map<String, Literal> settings;
   private final TimeSource time;
@@ -200,6 +201,8 @@ public final class Transaction implements AutoCloseable {
       if (last.isReplicated()) {
         commitUnlocked(last);
       }
+    } catch (EngineException e) {
+      throw shown.apply(e);
     } finally {
       close();
     }
@@ -271,9 +274,10 @@ public final class Transaction implements AutoCloseable {
     }
   }
 
-  /** Changes the cause of its failure, which the errors of later statements quote. */
+  /** Changes the cause of its failure and the errors of later writes, which may quote its rows. */
   @Internal
-  public void restateFailure(UnaryOperator<EngineException> shown) {
+  public void restateErrors(UnaryOperator<EngineException> how) {
+    shown = how;
     lock.lock();
     try {
       failure = failure.map(cause -> cause instanceof EngineException e ? shown.apply(e) : cause);
@@ -314,6 +318,10 @@ public final class Transaction implements AutoCloseable {
       return step.run(writes);
     } catch (IOException e) {
       EngineException known = writeFailure(e);
+      fail(known);
+      throw known;
+    } catch (EngineException e) {
+      EngineException known = shown.apply(e);
       fail(known);
       throw known;
     } catch (RuntimeException | Error e) {

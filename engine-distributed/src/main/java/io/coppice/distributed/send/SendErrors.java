@@ -149,7 +149,9 @@ public final class SendErrors {
             .map(found -> "an expression failed" + found.group())
             .orElse("");
     String stored = LEAVES_ROWS.matcher(error.getMessage()).find() ? PARTLY_STORED : "";
-    return new EngineException(error.code(), row + text + stored);
+    String passedOn =
+        PASSED_ON.matcher(error.getMessage()).find() ? "insert into another table: " : "";
+    return new EngineException(error.code(), passedOn + row + text + stored);
   }
 
   /** Whether the shard refuses the columns or the settings of a file. */

@@ -34,9 +34,6 @@ public final class SessionTransaction {
   private volatile Optional<Transaction> last = Optional.empty();
   private volatile boolean autoCommit = true;
 
-  /** Whether the open transaction has inserted values that its user may not read. */
-  private volatile boolean hasHiddenValues;
-
   /** What a statement is to a transaction. */
   private enum Role {
     /** It touches no table. */
@@ -80,7 +77,7 @@ public final class SessionTransaction {
           ErrorCode.INVALID_TRANSACTION,
           begins ? "the session has a transaction already" : "the session has no transaction");
     }
-    open.ifPresent(transaction -> hideValues(transaction, context));
+
     switch (statement.kind()) {
       case BEGIN -> last = Optional.of(begin(context));
       case COMMIT -> open.get().commit();
@@ -89,17 +86,13 @@ public final class SessionTransaction {
     return StatementResult.DONE;
   }
 
-  /** Any later statement may flush the small inserts, or quote the error of that. */
-  private void hideValues(Transaction transaction, Context context) {
-    if (hasHiddenValues) {
-      context.read().noteHiddenValues();
-      transaction.restateFailure(
-          cause -> UserErrors.withoutHidden(cause, context.access(), context.read()));
-    }
+  /** Any later statement may flush the small inserts, or quote a failure. */
+  private static void hideValues(Transaction transaction, Context context) {
+    transaction.restateErrors(
+        cause -> UserErrors.withoutHidden(cause, context.access(), context.read()));
   }
 
-  private Transaction begin(Context context) {
-    hasHiddenValues = false;
+  private static Transaction begin(Context context) {
     return context
         .engine()
         .transactions()
@@ -115,14 +108,12 @@ public final class SessionTransaction {
       last = open;
     }
     if (open.isPresent()) {
-      if (role(statement) != Role.APART) {
-        hideValues(open.get(), context);
-      }
+
       StatementResult result = run(open.get(), context, statement, work);
       if (statement instanceof Insert
           && !context.access().readsAll()
           && context.read().hasHiddenValues()) {
-        hasHiddenValues = true;
+        hideValues(open.get(), context);
       }
       return result;
     }
@@ -172,8 +163,7 @@ public final class SessionTransaction {
         return work.run();
       } catch (IOException | RuntimeException | Error e) {
         transaction.fail(e);
-        transaction.restateFailure(
-            cause -> UserErrors.withoutHidden(cause, context.access(), context.read()));
+        hideValues(transaction, context);
         throw e;
       }
     }

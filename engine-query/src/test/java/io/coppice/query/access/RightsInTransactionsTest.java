@@ -1,6 +1,7 @@
 package io.coppice.query.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.ErrorCode;
 import io.coppice.query.Session;
@@ -331,6 +332,18 @@ class RightsInTransactionsTest {
   }
 
   @Test
+  void aCommitInJavaQuotesNoHiddenValue() {
+    db.admin("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT * FROM d.t");
+    db.admin(
+        "CREATE TABLE d.w (k UInt32, z String DEFAULT joinGet('d.j', 'tenant', k)) ORDER BY toUInt8(z); GRANT INSERT ON d.w TO ann");
+    Session embedded = db.login("ann");
+    db.run(embedded, "BEGIN; INSERT INTO d.w (k) VALUES (3)");
+    assertThatThrownBy(embedded.transaction().orElseThrow()::commit)
+        .hasMessageContaining("may quote a value")
+        .hasNoCause();
+  }
+
+  @Test
   void aLaterFlushQuotesNoHiddenValue() {
     db.admin("CREATE TABLE d.o (z String, INDEX i toUInt8(z) TYPE minmax) ORDER BY z");
     db.admin("CREATE TABLE own.s (k UInt32) ORDER BY k; GRANT SELECT ON d.o TO ann");
@@ -338,6 +351,7 @@ class RightsInTransactionsTest {
     db.admin(
         "CREATE MATERIALIZED VIEW d.m TO d.o AS SELECT tenant AS z FROM own.s JOIN d.t USING k");
     String insert = "INSERT INTO own.s VALUES (3)";
+
     Session failed = db.login("ann");
     assertThat(
             List.of(
