@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.send.SendErrors;
 import io.coppice.engine.access.Permissions;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.ViewFeed;
 import io.coppice.language.parse.TableReferences;
 import io.coppice.query.exec.ReadProgress;
@@ -36,7 +37,8 @@ public final class UserErrors {
       Pattern.compile(" (DEFAULT|MATERIALIZED|EPHEMERAL) |(?i:constraint) ");
 
   /** Where a constraint or a column's expression begins to list its inputs, with any code. */
-  private static final Pattern INPUTS = Pattern.compile(" is not true of | of the batch \\{");
+  private static final Pattern INPUTS =
+      Pattern.compile(" is not true of | of the batch \\{|(?<=" + UniqueKey.DUPLICATE + ") ");
 
   private static final String HIDDEN =
       "the text of this error may quote a value behind a view or a column that is not granted; a user who may read all tables sees it";

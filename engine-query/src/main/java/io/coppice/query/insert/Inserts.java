@@ -13,6 +13,7 @@ import io.coppice.engine.Table;
 import io.coppice.engine.Transaction;
 import io.coppice.engine.ViewQueries;
 import io.coppice.engine.insert.EvenBatches;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.engine.view.ViewFeed;
 import io.coppice.language.expression.Literal;
@@ -104,17 +105,27 @@ public final class Inserts {
       InsertResult result = insert(insert, table, data);
       if (!context.access().readsAll()
           && table.transaction().isPresent()
-          && table.routes().reached(table.version()).stream()
-              .anyMatch(ViewFeed::readsOtherTables)) {
+          && readsOtherTables(table)) {
         context.read().noteHiddenValues(); // a transaction builds the part of a small insert later
       }
       return result;
     } catch (EngineException e) {
-      if (!context.access().readsAll() && namesLookedUpColumn(e, table)) {
+      if (!context.access().readsAll() && mayQuoteOtherTables(e, table)) {
         context.read().noteHiddenValues();
       }
       throw e;
     }
+  }
+
+  private static boolean readsOtherTables(InsertRoute route) {
+    return route.routes().reached(route.version()).stream().anyMatch(ViewFeed::readsOtherTables);
+  }
+
+  private static boolean mayQuoteOtherTables(EngineException error, InsertRoute route) {
+    String message = String.valueOf(error.getMessage());
+    return message.contains(ViewFeed.WITH_OTHER_TABLES)
+        || (message.contains(UniqueKey.DUPLICATE) && readsOtherTables(route))
+        || namesLookedUpColumn(error, route);
   }
 
   /** Whether an insert's error names a column whose default may come from a lookup. */

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.ddl.DdlStatements;
 import io.coppice.engine.Transaction;
+import io.coppice.engine.access.Permissions;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.transaction.TransactionErrors;
@@ -23,6 +24,7 @@ import io.coppice.language.statement.TruncateTables;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.query.access.UserErrors;
 import io.coppice.query.context.Context;
+import io.coppice.query.exec.ReadProgress;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -88,8 +90,9 @@ public final class SessionTransaction {
 
   /** Any later statement may flush the small inserts, or quote a failure. */
   private static void hideValues(Transaction transaction, Context context) {
-    transaction.restateErrors(
-        cause -> UserErrors.withoutHidden(cause, context.access(), context.read()));
+    Permissions reader = context.access();
+    ReadProgress read = context.read();
+    transaction.restateErrors(cause -> UserErrors.withoutHidden(cause, reader, read));
   }
 
   private static Transaction begin(Context context) {

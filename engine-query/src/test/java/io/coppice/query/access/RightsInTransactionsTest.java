@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Tenants;
 import java.util.List;
@@ -341,6 +342,22 @@ class RightsInTransactionsTest {
     assertThatThrownBy(embedded.transaction().orElseThrow()::commit)
         .hasMessageContaining("may quote a value")
         .hasNoCause();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"%s", "BEGIN; %s; COMMIT"})
+  void aUniqueKeyQuotesNoHiddenValue(String form) {
+    db.run(
+        db.adminSession(),
+        "SET standard_sql = 1; CREATE TABLE d.o (z VARCHAR PRIMARY KEY); SET standard_sql = 0");
+    db.admin("CREATE TABLE own.s (k UInt32) ORDER BY k");
+    db.admin(
+        "CREATE MATERIALIZED VIEW d.m TO d.o AS SELECT tenant AS z FROM own.s JOIN d.t USING k");
+    String insert = form.formatted("INSERT INTO own.s VALUES (3), (3)");
+    assertThatThrownBy(() -> db.ann(insert))
+        .hasMessageContaining(UniqueKey.DUPLICATE)
+        .hasMessageNotContaining("hidden");
+    assertThatThrownBy(() -> db.admin(insert)).hasMessageContaining("hidden");
   }
 
   @Test
