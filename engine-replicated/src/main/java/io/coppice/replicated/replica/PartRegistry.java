@@ -200,12 +200,22 @@ public final class PartRegistry {
   private void endReplacements(List<Replacement> ended) {
     synchronized (replaced) {
       ended.forEach(one -> replaced.put(one.range(), one));
+      deleteNeedlessNotes();
+      for (Replacement one : List.copyOf(replaced.values())) {
+        if (!one.isCommitted() && one.newParts().stream().anyMatch(registered::contains)) {
+          noteCommit(one.asCommitted());
+        }
+      }
+    }
+  }
+
+  /** Deletes the file of each ended replacement whose old or new parts are gone. */
+  public void deleteNeedlessNotes() {
+    synchronized (replaced) {
       for (Replacement one : List.copyOf(replaced.values())) {
         if (!one.isMixed(local.parts())) {
           deleteTemporary(one.file());
           replaced.remove(one.range());
-        } else if (!one.isCommitted() && one.newParts().stream().anyMatch(registered::contains)) {
-          noteCommit(one.asCommitted());
         }
       }
     }

@@ -117,6 +117,19 @@ class InterruptedReplacementsTest extends TwoReplicas {
   }
 
   @Test
+  void theNoteGoesWithThePartsThatAReaderHeld() throws IOException {
+    SimClient reader = a.connect();
+    reader.sql("BEGIN");
+    reader.sql("SELECT * FROM t");
+    a.sql(REPLACE);
+    seconds(5);
+    assertThat(notes(a)).hasSize(1);
+    reader.sql("ROLLBACK");
+    endsWith(3, 4);
+    assertThat(notes(a)).isEmpty();
+  }
+
+  @Test
   void aRestoreTakesOneOfTheTwoSets() {
     b.stop();
     crashAfterTheCommit();

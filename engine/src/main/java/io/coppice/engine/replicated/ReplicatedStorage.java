@@ -215,6 +215,9 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   @Override
   public void clean() {
     cleaner.cleanOutdated();
+    if (table.isOpen()) {
+      replica.registry().deleteNeedlessNotes();
+    }
     moves.clean();
   }
 
