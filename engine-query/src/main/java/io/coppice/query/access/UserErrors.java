@@ -27,18 +27,28 @@ public final class UserErrors {
   private static final Set<ErrorCode> PUBLIC_LISTS =
       Set.of(ErrorCode.UNKNOWN_FORMAT, ErrorCode.UNKNOWN_FUNCTION, ErrorCode.UNKNOWN_SETTING);
 
-  /** The names of the codes with which a function may quote its argument. */
-  private static final Pattern ABOUT_VALUES =
+  /**
+   * The names of the codes that are about a statement's text, its rights, its limits or a table's
+   * state. Any other code, and so any new one, counts as one that may quote a value.
+   */
+  private static final Pattern WITHOUT_VALUES =
       Pattern.compile(
-          "CANNOT_(PARSE|READ_ARRAY|CONVERT|COMPILE|PRINT|NORMALIZE).*|.*OUT_OF_(BOUND|RANGE).*|TOO_LARGE_(STRING|ARRAY).*"
-              + "|UNEXPECTED_DATA.*|INCORRECT_DATA|BAD_ARGUMENTS|TYPE_MISMATCH|DECIMAL_OVERFLOW|UNKNOWN_ELEMENT_OF_ENUM|UDF_.*");
+          "UNKNOWN_(IDENTIFIER|TABLE|DATABASE|FUNCTION|AGGREGATE_FUNCTION|SETTING|FORMAT|QUERY_PARAMETER|USER)|SYNTAX_ERROR"
+              + "|AMBIGUOUS_.*|.*_ALIAS(ES)?|.*ARGUMENTS_(FOR_FUNCTION|DOESNT_MATCH)|ILLEGAL_(TYPE_OF.*|AGGREGATION|FINAL|DIVISION)|NO_COMMON_TYPE"
+              + "|NOT_AN_AGGREGATE|INVALID_JOIN_ON_EXPRESSION|.*_STRUCTURES_MISMATCH|NO_SUCH_COLUMN_IN_TABLE|THERE_IS_NO_COLUMN|DUPLICATE_COLUMN"
+              + "|CANNOT_UPDATE_COLUMN|ALTER_OF_COLUMN_IS_FORBIDDEN|TABLE_ALREADY_EXISTS|FUNCTION_THROW_IF_VALUE_IS_NON_ZERO"
+              + "|NOT_IMPLEMENTED|SUPPORT_IS_DISABLED|.*NOT_SUPPORTED.*|.*ACCESS_DENIED|READONLY|SETTING_CONSTRAINT_VIOLATION"
+              + "|TOO_(MANY|DEEP|SLOW).*|.*_EXCEEDED|DUPLICATE_DATA_PART|INVALID_TRANSACTION");
 
   private static final Pattern COMPUTED =
       Pattern.compile(" (DEFAULT|MATERIALIZED|EPHEMERAL) |(?i:constraint) ");
 
   /** Where a constraint or a column's expression begins to list its inputs, with any code. */
   private static final Pattern INPUTS =
-      Pattern.compile(" is not true of | of the batch \\{|(?<=" + UniqueKey.DUPLICATE + ") ");
+      Pattern.compile(
+          " is not true of | of the batch \\{|(?<="
+              + UniqueKey.DUPLICATE
+              + ") |; the text of this error ");
 
   private static final String HIDDEN =
       "the text of this error may quote a value behind a view or a column that is not granted; a user who may read all tables sees it";
@@ -70,14 +80,19 @@ public final class UserErrors {
           error.code(),
           "a mutation is unfinished, and its reason in system.mutations may quote a value that is not granted. It is retried; KILL MUTATION ends that");
     }
-    if (ABOUT_VALUES.matcher(error.code().name()).matches()) {
-      return SendErrors.reworded(error, HIDDEN);
-    }
     Matcher inputs = INPUTS.matcher(String.valueOf(error.getMessage()));
-    return inputs.find()
-        ? SendErrors.reworded(
-            error, error.getMessage().substring(0, inputs.start()) + "; " + HIDDEN)
-        : error;
+    boolean plain = quotesNoValue(error.code());
+    if ((plain || error.code() == ErrorCode.VIOLATED_CONSTRAINT) && inputs.find()) {
+      return SendErrors.reworded(
+          error, error.getMessage().substring(0, inputs.start()) + "; " + HIDDEN);
+    }
+    return plain ? error : SendErrors.reworded(error, HIDDEN);
+  }
+
+  private static boolean quotesNoValue(ErrorCode code) {
+    return code.kind() == ErrorCode.Kind.WEATHER
+        || code.kind() == ErrorCode.Kind.COORDINATION
+        || WITHOUT_VALUES.matcher(code.name()).matches();
   }
 
   /** The error without secrets, and without lists of names unless the user is shown all names. */

@@ -13,9 +13,7 @@ import io.coppice.engine.Table;
 import io.coppice.engine.Transaction;
 import io.coppice.engine.ViewQueries;
 import io.coppice.engine.insert.EvenBatches;
-import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.transaction.TransactionErrors;
-import io.coppice.engine.view.ViewFeed;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.TableReferences;
 import io.coppice.language.setting.FormatKeys;
@@ -102,30 +100,13 @@ public final class Inserts {
         insert.source() instanceof Insert.Source.Rows ? routeInSnapshot(name) : route(name);
     context.snapshot().checkLast(table.routes());
     try {
-      InsertResult result = insert(insert, table, data);
-      if (!context.access().readsAll()
-          && table.transaction().isPresent()
-          && readsOtherTables(table)) {
-        context.read().noteHiddenValues(); // a transaction builds the part of a small insert later
-      }
-      return result;
+      return insert(insert, table, data);
     } catch (EngineException e) {
-      if (!context.access().readsAll() && mayQuoteOtherTables(e, table)) {
-        context.read().noteHiddenValues();
+      if (!context.access().readsAll() && namesLookedUpColumn(e, table)) {
+        context.read().noteHiddenValues(); // a reader computes the defaults of omitted fields
       }
       throw e;
     }
-  }
-
-  private static boolean readsOtherTables(InsertRoute route) {
-    return route.routes().reached(route.version()).stream().anyMatch(ViewFeed::readsOtherTables);
-  }
-
-  private static boolean mayQuoteOtherTables(EngineException error, InsertRoute route) {
-    String message = String.valueOf(error.getMessage());
-    return message.contains(ViewFeed.WITH_OTHER_TABLES)
-        || (message.contains(UniqueKey.DUPLICATE) && readsOtherTables(route))
-        || namesLookedUpColumn(error, route);
   }
 
   /** Whether an insert's error names a column whose default may come from a lookup. */
@@ -248,7 +229,8 @@ public final class Inserts {
   private StorageInsert begin(
       InsertRoute table, List<ColumnDefinition> columns, boolean deduplicated) {
     StorageInsert into =
-        begin(table).ofColumns(columns.stream().map(ColumnDefinition::name).toList());
+        RestrictedInsert.of(context, table, begin(table))
+            .ofColumns(columns.stream().map(ColumnDefinition::name).toList());
     Optional<String> token = token();
     // 26.7 looks at insert_deduplicate for replicated tables only.
     if (!deduplicated

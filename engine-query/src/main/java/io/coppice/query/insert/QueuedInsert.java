@@ -93,6 +93,9 @@ public final class QueuedInsert {
             .flatMap(batch -> batch.getFieldVectors().stream())
             .mapToLong(FieldVector::getBufferSize)
             .sum();
+    if (RestrictedInsert.hasHiddenValues(context, table)) {
+      context.read().noteHiddenValues();
+    }
     AsyncInserts queue = context.engine().asyncInserts();
     AsyncInserts.Taken taken =
         queue.add(

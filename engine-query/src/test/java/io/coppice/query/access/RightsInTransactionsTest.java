@@ -360,6 +360,21 @@ class RightsInTransactionsTest {
     assertThatThrownBy(() -> db.admin(insert)).hasMessageContaining("hidden");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"", "SET async_insert = 1;", "SET implicit_transaction = 1;"})
+  void everyErrorOfStoringCountsAsOneWithHiddenValues(String mode) {
+    db.admin("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT k, toInt8(77) AS v FROM d.t");
+    db.admin(
+        "CREATE TABLE d.w (k UInt32, z Int8 DEFAULT joinGet('d.j', 'v', k)) ENGINE = CollapsingMergeTree(z) ORDER BY k; GRANT INSERT ON d.w TO ann");
+    String insert = mode + "INSERT INTO d.w (k) VALUES (3)";
+    assertThatThrownBy(() -> db.admin(insert)).hasMessageContaining("77");
+    assertThatThrownBy(() -> db.ann(insert))
+        .hasMessageContaining("may quote a value")
+        .hasMessageNotContaining("77");
+    assertThatThrownBy(() -> db.ann(mode + "INSERT INTO d.w (k) VALUES ('mine')"))
+        .hasMessageContaining("mine");
+  }
+
   @Test
   void aLaterFlushQuotesNoHiddenValue() {
     db.admin("CREATE TABLE d.o (z String, INDEX i toUInt8(z) TYPE minmax) ORDER BY z");
