@@ -367,7 +367,7 @@ class RightsInTransactionsTest {
     db.admin(
         "CREATE TABLE d.w (k UInt32, z Int8 DEFAULT joinGet('d.j', 'v', k)) ENGINE = CollapsingMergeTree(z) ORDER BY k; GRANT INSERT ON d.w TO ann");
     String insert = mode + "INSERT INTO d.w (k) VALUES (3)";
-    assertThatThrownBy(() -> db.admin(insert)).hasMessageContaining("77");
+    assertThatThrownBy(() -> db.run(db.adminSession(), insert)).hasMessageContaining("77");
     assertThatThrownBy(() -> db.ann(insert))
         .hasMessageContaining("may quote a value")
         .hasMessageNotContaining("77");
