@@ -110,12 +110,42 @@ class AnswersPeerTest {
                 .getRules()
                 .nextTransition(Instant.ofEpochSecond(from.toEpochDay() * 86400)));
     return change
+        .filter(AnswersPeerTest::isInQuarterHours)
         .map(ZoneOffsetTransition::getDateTimeBefore)
         .filter(time -> time.getYear() < 2100)
         .map(time -> time.plusSeconds((random.nextInt(25) - 12) * 900L + random.nextInt(3) - 1))
         .orElse(
             LocalDateTime.ofEpochSecond(
                 from.toEpochDay() * 86400 + random.nextInt(86400), 0, ZoneOffset.UTC));
+  }
+
+  /** 26.7 rounds the size of a change to quarters of an hour. */
+  private static boolean isInQuarterHours(ZoneOffsetTransition change) {
+    return change.getDuration().toSeconds() % 900 == 0;
+  }
+
+  @Test
+  void timesAfterOtherChangesAreThoseOfJava() throws IOException {
+    int checked = 0;
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
+      Session session = new Session(engine);
+      for (String zone : ZoneId.getAvailableZoneIds()) {
+        for (ZoneOffsetTransition change : ZoneId.of(zone).getRules().getTransitions()) {
+          if (change.toEpochSecond() > 0 && !isInQuarterHours(change)) {
+            String time = TEXT.format(change.getDateTimeAfter().plusHours(2));
+            assertThat(
+                    ours(
+                        session,
+                        engine,
+                        "SELECT toDateTime('%s', '%s')::UInt32".formatted(time, zone)))
+                .as("%s in %s", time, zone)
+                .endsWith("\n" + (change.toEpochSecond() + 7200));
+            checked++;
+          }
+        }
+      }
+    }
+    assertThat(checked).isPositive();
   }
 
   private void compare(List<String> statements) throws IOException {
