@@ -249,7 +249,10 @@ public final class TokenQueries {
       return Optional.empty();
     }
     if (argument.bare() instanceof FunctionCall list && list.name().equals("tuple")) {
+      // An array would make a String of a FixedString, which also equals padded strings.
       return list.arguments().size() > MAX_CONSTANTS
+              || !list.arguments().stream()
+                  .allMatch(one -> one instanceof Literal || compiler.text(one).isPresent())
           ? Optional.empty()
           : strings(new FunctionCall("array", List.of(), list.arguments(), false));
     }

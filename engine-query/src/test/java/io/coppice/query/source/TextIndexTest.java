@@ -59,6 +59,17 @@ class TextIndexTest {
   }
 
   @Test
+  void aFixedStringInAListFindsPaddedStrings() throws IOException {
+    run(
+        "CREATE TABLE z (s String, INDEX i s TYPE text(tokenizer = array)) ORDER BY ()",
+        "INSERT INTO z VALUES ('a\\0'), ('a\\0'), ('a'), ('b')");
+    String query = "SELECT count() FROM z WHERE %s IN (toFixedString('a', 2), 'b')";
+    assertThat(ask(query.formatted("s")))
+        .isEqualTo(ask(query.formatted("concat(s, '')")))
+        .isEqualTo("4");
+  }
+
+  @Test
   @Tag("sweep")
   void rowsDoNotDependOnWhichPartsHaveTheIndex() throws IOException {
     long first = Seeds.seed();
