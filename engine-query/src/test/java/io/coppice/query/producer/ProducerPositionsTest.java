@@ -126,6 +126,20 @@ class ProducerPositionsTest {
     return " File('" + directory.resolve(name) + "')";
   }
 
+  @Test
+  void aCopyFromBeforeTheFirstRowAsksForAllRows() throws IOException {
+    tables("t", "copy", "target");
+    a.run(view("v", "t", "target"));
+    a.run("ALTER TABLE copy ATTACH PARTITION ALL FROM t");
+    a.run(send("t", 0, 3));
+    a.run("EXCHANGE TABLES t AND copy");
+    assertThatThrownBy(() -> a.run(send("t", 3, 5)))
+        .hasMessageContaining("from 0 on; send those first");
+    a.run(send("t", 0, 5));
+    hasOnce("t", 5);
+    hasOnce("target", 5);
+  }
+
   // Views
 
   @ParameterizedTest

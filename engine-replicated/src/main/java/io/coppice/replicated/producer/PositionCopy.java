@@ -30,13 +30,14 @@ public record PositionCopy(
   /** Changes the receiver's positions. A second call changes nothing. */
   public void applyTo(SortedMap<String, Position> own) {
     Set<PositionKey> written = writtenByProducers(own);
+    boolean earlyCopy = isEarlyCopy(own);
     positions.forEach(
         (key, given) -> {
           if (PositionHistory.isFormerId(key)) {
             own.put(key, given);
           } else if (!PositionHistory.isHistory(key) && takes(own, written, key)) {
             Position mine = own.getOrDefault(key, Position.NONE);
-            own.put(key, received(key, given).withEpochOf(mine));
+            own.put(key, received(key, given, earlyCopy).withEpochOf(mine));
             PositionHistory.recordCopy(own, key, rowCount.orElse(0L));
           } else if (rows == Rows.ALL && awaitsConfirmation(own, key, given)) {
             Position mine = own.get(key);
@@ -44,6 +45,13 @@ public record PositionCopy(
           }
         });
     PositionHistory.addFormerId(own, sourceId);
+  }
+
+  /** Whether the receiver is a copy of the source from before its first row. */
+  private boolean isEarlyCopy(SortedMap<String, Position> own) {
+    return rowCount.equals(Optional.of(0L))
+        && PositionHistory.formerIds(own).contains(sourceId)
+        && own.values().stream().allMatch(position -> position.sequence() == 0);
   }
 
   /** Whether the receiver has got a position as {@link Rows#NONE} although it had rows. */
@@ -105,13 +113,14 @@ public record PositionCopy(
             .isPresent();
   }
 
-  private Position received(String key, Position given) {
+  private Position received(String key, Position given, boolean earlyCopy) {
     if (!PositionKey.isResumed(key) || !given.isKnown() || given.sequence() == 0) {
       return given;
     }
     return switch (rows) {
       case ALL -> given;
-      case NONE -> new Position(given.epoch(), given.next(), given.next());
+      case NONE ->
+          earlyCopy ? given.withoutRows() : new Position(given.epoch(), given.next(), given.next());
       case UNKNOWN -> given.unknown();
     };
   }

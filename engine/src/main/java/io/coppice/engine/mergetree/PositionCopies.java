@@ -161,6 +161,16 @@ public final class PositionCopies {
     from.positions().catchUp(false);
     if (from.positions().lastSeen().isEmpty()) {
       statement.run();
+      if (table.reader().visibleRowCount() == 0) {
+        // Unlike any other empty table, it needs the rows of a producer that begins before the
+        // swap.
+        afterStatement(
+            "record the source of an empty copy",
+            () ->
+                table
+                    .positions()
+                    .edit(any -> true, own -> PositionHistory.addFormerId(own, from.sourceId())));
+      }
       return;
     }
     // A replica copies one partition after the other, so its producers wait meanwhile.
