@@ -129,6 +129,17 @@ final class BloomFilterIndex extends SkipIndex {
     return finalizer(zeroExtended && width < 8 ? number & (1L << (8 * width)) - 1 : number);
   }
 
+  /** A dictionary has one NULL, and its slot holds the default. */
+  private static long hashOfDefault(DataType type) {
+    int width = type == PlainType.STRING ? 0 : type.widthBytes();
+
+    return type == PlainType.STRING
+            || type instanceof DataType.FixedStringType
+            || (type instanceof DataType.DecimalType && width > 8)
+        ? CityHash.cityHash64(new byte[width], 0, width)
+        : 0;
+  }
+
   private static boolean integer(DataType type) {
     return type instanceof PlainType plain && plain.integer();
   }
@@ -222,6 +233,13 @@ final class BloomFilterIndex extends SkipIndex {
           addAll(hashes[k], type, order, list.getDataVector(), elementFrom, elementTo);
           if (elementFrom == elementTo && from < to) {
             hashes[k].add(0);
+          }
+        } else if (types().get(k) instanceof DataType.LowCardinalityType
+            && types().get(k).nullable()
+            && hashable(type)) {
+          long ofNull = hashOfDefault(type);
+          for (int row = from; row < to; row++) {
+            hashes[k].add(vector.isNull(row) ? ofNull : hash(type, order, vector, row));
           }
         } else {
           addAll(hashes[k], type, order, vector, from, to);
