@@ -231,8 +231,14 @@ public final class Alters {
             info ->
                 info.failure()
                     .filter(why -> why.code().kind() != ErrorCode.Kind.COORDINATION)
+                    .filter(why -> !isCovered(info, why))
                     .isPresent())
         .findFirst();
+  }
+
+  /** Whether a fetch has brought a covering part first. The next attempt finds nothing to do. */
+  private static boolean isCovered(QueueInfo info, EngineException why) {
+    return why.code() == ErrorCode.DUPLICATE_DATA_PART && info.tries() < MAX_DISK_TRIES;
   }
 
   private Optional<Begun> attempt(Tenure tenure, Plan plan) throws IOException {
