@@ -123,6 +123,9 @@ class ProjectionScriptPeerTest {
     boolean exact = true;
     for (ProjectionScript.Step step : script.steps()) {
       exact &= !unmaskPeer(script, step.sql());
+      if (step.sql().startsWith("OPTIMIZE")) {
+        dropEmptyPartsOfPeer(script);
+      }
       run(step.sql());
       exact &= step.exact();
       // What these leave is seen after the statement that follows.
@@ -159,14 +162,18 @@ class ProjectionScriptPeerTest {
       return false;
     }
     peer.run("ALTER TABLE " + script.table() + " APPLY DELETED MASK");
-    // An empty part has no projections, and would keep its partition from being merged.
+    dropEmptyPartsOfPeer(script);
+    return true;
+  }
+
+  /** An empty part has no projections, and would keep its partition from being merged. */
+  private void dropEmptyPartsOfPeer(ProjectionScript script) {
     String empty = "SELECT name FROM system.parts WHERE active AND rows = 0 AND table = '%s'";
     for (String part : theirs(empty.formatted(script.table())).lines().toList()) {
       peer.ask(
           "ALTER TABLE %s DROP PART '%s'".formatted(script.table(), part),
           "TSV"); // or it is gone already
     }
-    return true;
   }
 
   private void run(String sql) throws IOException {
