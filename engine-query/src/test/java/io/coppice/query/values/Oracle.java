@@ -125,7 +125,9 @@ final class Oracle {
       return Optional.of(asEnum(from, value, to));
     }
     BigDecimal number = from.kind() == Kind.FLOAT ? printed(from, value) : seconds(from, value, to);
-    if (to.kind() == Kind.DAY && from.kind() == Kind.INSTANT) {
+    if (to.kind() == Kind.SPAN && from.kind() == Kind.INSTANT) {
+      number = from.timeOfDay(number);
+    } else if (to.kind() == Kind.DAY && from.kind() == Kind.INSTANT) {
       number = from.dayOf(number);
     } else if (to.kind() == Kind.DAY
         && from.kind().number()

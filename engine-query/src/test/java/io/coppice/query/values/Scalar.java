@@ -321,6 +321,13 @@ record Scalar(DataType type, Kind kind, BigDecimal min, BigDecimal max, int scal
         utc(seconds).atOffset(ZoneOffset.UTC).atZoneSameInstant(zone).toLocalDate().toEpochDay());
   }
 
+  /** The seconds that the clocks of this type's zone show. */
+  BigDecimal timeOfDay(BigDecimal seconds) {
+    int whole =
+        utc(seconds).atOffset(ZoneOffset.UTC).atZoneSameInstant(zone).toLocalTime().toSecondOfDay();
+    return seconds.subtract(seconds.setScale(0, RoundingMode.FLOOR)).add(BigDecimal.valueOf(whole));
+  }
+
   private static LocalDateTime utc(BigDecimal seconds) {
     return LocalDateTime.ofEpochSecond(
         seconds.setScale(0, RoundingMode.FLOOR).longValueExact(), 0, ZoneOffset.UTC);
