@@ -1,5 +1,6 @@
 package io.coppice.expression.scalar;
 
+import java.math.BigInteger;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
@@ -24,6 +25,9 @@ public final class Calendar {
   /** The changes of clocks are indexed in steps of 2 to this power of seconds, which is 12 days. */
   private static final int STEP_BITS = 20;
 
+  /** Well within the years that java.time has. */
+  private static final long MAX_RULED_SECOND = 1L << 50;
+
   private static final long FIRST_INDEXED = (MIN_DAY - 400) * 86400;
   private static final int STEPS = (int) ((MAX_DAY - MIN_DAY + 800) * 86400 >> STEP_BITS);
 
@@ -31,6 +35,9 @@ public final class Calendar {
   private final long[] starts;
 
   private final int[] offsets;
+
+  /** For the times outside the tables. */
+  private final ZoneRules rules;
 
   /** The offset in force at the start of each step, or -1 if the clocks change twice in it. */
   private final short[] steps;
@@ -59,6 +66,7 @@ public final class Calendar {
   }
 
   private Calendar(ZoneRules rules) {
+    this.rules = rules;
     if (rules.isFixedOffset()) {
       starts = new long[] {Long.MIN_VALUE, Long.MAX_VALUE};
       steps = new short[0];
@@ -112,7 +120,20 @@ public final class Calendar {
 
   /** Seconds to add to UTC at {@code second}. */
   public int offset(long second) {
-    return offsets[offsets.length == 1 ? 0 : index(second)];
+    if (steps.length == 0) {
+      return offsets[0];
+    }
+    return isInTables(second)
+        ? offsets[index(second)]
+        : rules.getOffset(instant(second)).getTotalSeconds();
+  }
+
+  private static boolean isInTables(long second) {
+    return second >= MIN_DAY * 86400 && second < MAX_DAY * 86400;
+  }
+
+  private static Instant instant(long second) {
+    return Instant.ofEpochSecond(Math.max(-MAX_RULED_SECOND, Math.min(MAX_RULED_SECOND, second)));
   }
 
   /** Which offset is in force at a moment. */
@@ -136,7 +157,7 @@ public final class Calendar {
    * taken with the offset after the change, as ClickHouse does.
    */
   public long utc(long local) {
-    if (offsets.length == 1) {
+    if (steps.length == 0) {
       return local - offsets[0];
     }
     // Changes are days apart: one lies between a day before and a day after, or none.
@@ -151,7 +172,7 @@ public final class Calendar {
    */
   public long notBefore(long local) {
     long early = utc(local);
-    return local(early) == local ? early : starts[indexAfter(early)];
+    return local(early) == local ? early : changeAfter(early);
   }
 
   /**
@@ -160,11 +181,11 @@ public final class Calendar {
    */
   public long startOfDay(long day) {
     long local = day * 86400;
-    if (offsets.length == 1) {
+    if (steps.length == 0) {
       return local - offsets[0];
     }
     int index = index(local - 3 * 86400);
-    return local + 3 * 86400 < starts[index + 1]
+    return isInTables(local) && local + 3 * 86400 < starts[index + 1]
         ? local - offsets[index]
         : midnightNearChange(local);
   }
@@ -173,15 +194,16 @@ public final class Calendar {
     long early = utc(local);
     long late = local - offset(early + 86400);
     if (local(early) != local) {
-      return starts[indexAfter(early)];
+      return changeAfter(early);
     }
     boolean twice = late > early && local(late) == local;
-    return twice && starts[indexAfter(early)] < late ? late : early;
+    return twice && changeAfter(early) < late ? late : early;
   }
 
   /** The first change of clocks after a moment. */
-  private int indexAfter(long second) {
-    return search(second) + 1;
+  private long changeAfter(long second) {
+    ZoneOffsetTransition next = rules.nextTransition(instant(second));
+    return next == null ? Long.MAX_VALUE : next.toEpochSecond();
   }
 
   public static long floorDay(long second) {
@@ -290,6 +312,26 @@ public final class Calendar {
         return true;
       }
     }
+    return setBackOutsideTables(period, from, to);
+  }
+
+  /** Later changes repeat each year at the same time of day, so two years stand for all. */
+  private boolean setBackOutsideTables(long period, long from, long to) {
+    if (steps.length == 0 || (isInTables(from) && isInTables(to))) {
+      return false;
+    }
+    long late = Math.min(Math.max(from, MAX_DAY * 86400), MAX_RULED_SECOND / 2);
+    long inDay = BigInteger.valueOf(period).gcd(BigInteger.valueOf(86400)).longValue();
+    return setBackByRules(period, from, Math.min(to, MIN_DAY * 86400))
+        || setBackByRules(inDay, late, Math.min(to, late + 2 * 366 * 86400));
+  }
+
+  private boolean setBackByRules(long period, long from, long to) {
+    for (long at = changeAfter(from); at <= to; at = changeAfter(at)) {
+      if (Math.floorDiv(local(at), period) < Math.floorDiv(local(at - 1), period)) {
+        return true;
+      }
+    }
     return false;
   }
 
@@ -303,6 +345,6 @@ public final class Calendar {
         return true;
       }
     }
-    return false;
+    return setBackOutsideTables(1, from, to);
   }
 }
