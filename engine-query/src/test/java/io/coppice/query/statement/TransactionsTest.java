@@ -456,4 +456,23 @@ class TransactionsTest {
     assertThat(own.update("DELETE FROM p IN PARTITION 1 WHERE k = 3")).isOne();
     assertThat(run(own, "SELECT * FROM p ORDER BY k")).isEqualTo("1\t1\n2\tnew");
   }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aCommitBringsNoExpiredUniqueKeyBack(int key) throws IOException {
+    run(
+        own,
+        "SET standard_sql = 1; CREATE TABLE u (k INTEGER PRIMARY KEY, e DateTime NOT NULL) TTL e");
+    run(other, "INSERT INTO u VALUES (1, now() + 10), (2, now() + 9999)");
+    String update = "BEGIN; UPDATE u SET e = e + INTERVAL '1' DAY WHERE k = " + key;
+    run(own, update);
+    time.advance(Duration.ofSeconds(20));
+    run(
+        other,
+        "OPTIMIZE TABLE u FINAL; INSERT INTO u VALUES (1, now() + 9999); SYSTEM STOP TTL MERGES u");
+    fails("COMMIT", ErrorCode.SERIALIZATION_ERROR);
+    run(own, update);
+    run(other, "OPTIMIZE TABLE u FINAL");
+    assertThat(run(own, "COMMIT; SELECT k FROM u ORDER BY k")).isEqualTo("1\n2");
+  }
 }

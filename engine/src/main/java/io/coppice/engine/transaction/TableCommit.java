@@ -11,6 +11,7 @@ import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Patches;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.TableState;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.RunningInserts;
 import io.coppice.language.expression.Literal;
 import io.coppice.parts.name.PartName;
@@ -176,6 +177,12 @@ final class TableCommit implements AutoCloseable {
     }
     if (!writes.snapshot.isNoOlderThan(table.partSet().lastRemoval())) {
       throw writes.conflict("a part was taken out after the transaction began");
+    }
+    if (UniqueKey.holds(table.create())
+        && !table.create().ttl().isEmpty()
+        && TableWrites.rows(holder) < sources.stream().mapToLong(TableWrites::rows).sum()) {
+      // The merge could bring back a row whose key an insert has taken since.
+      throw writes.conflict("a TTL may have removed rows after the transaction began");
     }
     Map<String, Literal> settings = writes.settings();
     return Optional.of(
