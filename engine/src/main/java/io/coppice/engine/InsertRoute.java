@@ -112,6 +112,7 @@ public final class InsertRoute {
         open -> {
           open.transaction().requireProducible(version);
           open.name();
+          open.noteRecorded();
         });
     return new ProducerInsert(this, settings, sequence);
   }

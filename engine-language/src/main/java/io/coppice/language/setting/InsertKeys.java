@@ -145,7 +145,7 @@ public final class InsertKeys {
       KEYS.flag(
               "insert_deduplicate",
               true,
-              "A table that deduplicates drops a block that it has taken before.")
+              "A replicated table drops a repeated block. Plain tables ignore this.")
           .with(READONLY_MAY_CHANGE, SENT_WITH_ROWS);
   public static final SettingKey<String> DEDUPLICATE_INSERT =
       KEYS.choice(

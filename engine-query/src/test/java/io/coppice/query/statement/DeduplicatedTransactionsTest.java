@@ -422,4 +422,38 @@ class DeduplicatedTransactionsTest {
       assertThat(rows("t")).as("seed %d, step %d", Seeds.seed(), step).isEqualTo("[4]");
     }
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TRUNCATE TABLE t", "DELETE FROM t WHERE 1"})
+  void aRetryThatDeletesItsOwnInsertFeedsNoViewTwice(String drop) throws IOException {
+    String[] all = {"BEGIN", NAMED, NAMED.replace("INTO t", "INTO u"), drop, "COMMIT"};
+    run("CREATE TABLE u AS t");
+    run(all);
+    fails(ErrorCode.DUPLICATE_DATA_PART, all);
+    run("ROLLBACK");
+    assertThat(rows("w")).isEqualTo("[1,2,3]");
+  }
+
+  @Test
+  void aTokenCountsOnlyWhereItsIdIsWritten() throws IOException {
+    String[] all = {"BEGIN", NAMED, NAMED.replace("INTO t", "INTO u"), "COMMIT"};
+    run("CREATE TABLE u (k Int32) ORDER BY k");
+    run(all);
+    fails(ErrorCode.DUPLICATE_DATA_PART, all);
+    run("ROLLBACK");
+    assertThat(rows("u")).isEqualTo("[1,2,3]");
+    run("BEGIN", NAMED, NAMED.replace("'a'", "'b'"), "COMMIT");
+    requireBoth("[1,1,2,2,3,3]");
+  }
+
+  @Test
+  void theAdvisedSettingStoresTheRowsAgain() throws IOException {
+    String advice = "deduplicate_insert = 'disable'";
+    String[] all = {"BEGIN", "DELETE FROM t WHERE k = 1", NAMED, "COMMIT"};
+    run(NAMED);
+    assertThatThrownBy(() -> run(all)).hasMessageContaining(advice);
+    run("ROLLBACK", "SET " + advice);
+    run(all);
+    assertThat(rows("t")).isEqualTo("[1,2,2,3,3]");
+  }
 }

@@ -236,6 +236,20 @@ class TransactionStoriesTest extends TwoReplicas {
   }
 
   @Test
+  void aTokenCountsOnlyWhereItsIdIsWritten() {
+    String[] named = {
+      "SET insert_deduplication_token = 'a'", both(5)[0], "SET insert_deduplicate = 0", both(5)[1]
+    };
+    commit(a, named);
+    refused(ErrorCode.DUPLICATE_DATA_PART, () -> commit(a, named));
+    a.sql("ALTER TABLE u MODIFY SETTING replicated_deduplication_window = 0");
+    refused(ErrorCode.DUPLICATE_DATA_PART, () -> commit(a, named[0], named[1], named[3]));
+    allShow(5, 5);
+    commit(a, "SET deduplicate_insert = 'disable'", named[0], named[1], named[3]);
+    allShow(10, 10);
+  }
+
+  @Test
   void deduplicationNeverStoresHalfATransaction() {
     commit(a, both(5));
     String[] mixed = {both(5)[0], "INSERT INTO u VALUES (0, 5, 1)"};

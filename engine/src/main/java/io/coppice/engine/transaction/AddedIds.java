@@ -150,12 +150,15 @@ final class AddedIds {
               && holders.stream().anyMatch(part -> changed.covering(part).isPresent())) {
             throw EngineException.of(
                 ErrorCode.DUPLICATE_DATA_PART,
-                "table %s has had this insert, and the transaction has changed or deleted rows of its part. Deduplication would not store them again; set insert_deduplicate = 0 to do so",
+                "table %s has had this insert, and the transaction has changed or deleted rows of its part. Deduplication would not store them again; set deduplicate_insert = 'disable' to do so",
                 writes.table.name().text());
           }
           table.reveal(holders);
           if (stored.parts(ids).stream().anyMatch(writes::isLater)) {
             throw overtaken(); // later statements would neither read nor change these rows
+          }
+          if (!sifted.fresh().isEmpty()) {
+            insert.noteRecorded();
           }
           repeats.note(insert, !stored.parts(ids).isEmpty(), !sifted.fresh().isEmpty());
           return sifted;

@@ -7,6 +7,7 @@ public final class InsertScope {
   private final Transaction transaction;
   private final boolean allowsPartial;
   private volatile boolean named;
+  private volatile boolean recorded;
 
   /**
    * @param allowsPartial see {@link Repeats}
@@ -31,5 +32,15 @@ public final class InsertScope {
 
   boolean isNamed() {
     return named;
+  }
+
+  /** Says that a retry would be known, by the ids of new rows or by a producer's numbers. */
+  public void noteRecorded() {
+    recorded = true;
+  }
+
+  /** It holds for the views too, which a known insert does not feed again. */
+  boolean isRecorded() {
+    return recorded;
   }
 }

@@ -21,6 +21,7 @@ final class Repeats {
     dropped |= dropsRows;
     stored |= storesRows;
     unnamed |= !insert.isNamed() && (dropsRows || storesRows);
+    unnamed |= storesRows && !insert.isRecorded(); // a token without an id tells nothing
     allowed |= insert.allowsPartial();
     requireWhole();
   }
@@ -36,13 +37,13 @@ final class Repeats {
     if (dropped && changed && !allowed) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
-          "the tables have an insert of this transaction already, and deduplication would drop it but not the changes of other rows. If this is no retry, use a new insert_deduplication_token or set insert_deduplicate = 0. Set %s = 1 to commit without that insert",
+          "the tables have an insert of this transaction already, and deduplication would drop it but not the changes of other rows. If this is no retry, use a new insert_deduplication_token or set deduplicate_insert = 'disable'. Set %s = 1 to commit without that insert",
           ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
     }
     if (dropped && stored && unnamed && !allowed) {
       throw EngineException.of(
           ErrorCode.DUPLICATE_DATA_PART,
-          "the tables have some inserts of this transaction already, and deduplication would store only the others. Give each insert an insert_deduplication_token, set insert_deduplicate = 0 to store all rows, or set %s = 1 to store the new ones",
+          "the tables have some inserts of this transaction already, and deduplication would store only the others. Give each insert an insert_deduplication_token and each table a deduplication window, set deduplicate_insert = 'disable' to store all rows, or set %s = 1 to store the new ones",
           ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
     }
   }

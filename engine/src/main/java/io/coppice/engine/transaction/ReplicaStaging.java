@@ -130,9 +130,12 @@ public final class ReplicaStaging implements TableInsert.Commit {
    * their ids, or they have read from a ZooKeeper server that lagged. Another run then drops all.
    */
   private void noteRepeats(
-      WriteSet all, Coordinator session, boolean dropsRows, boolean storesRows) {
+      WriteSet all, Coordinator session, boolean dropsRows, List<DedupIds.Ids> stored) {
+    if (stored.stream().anyMatch(ids -> !ids.written().isEmpty())) {
+      scope.noteRecorded();
+    }
     try {
-      all.repeats.note(scope, dropsRows, storesRows);
+      all.repeats.note(scope, dropsRows, !stored.isEmpty());
     } catch (EngineException torn) {
       all.replicas.all().forEach(writes -> writes.requireUnknownIds(session));
       throw torn;
@@ -185,7 +188,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
                   fresh.add(i);
                 }
               }
-              noteRepeats(all, session, repeated, !fresh.isEmpty());
+              noteRepeats(all, session, repeated, fresh.stream().map(own::get).toList());
               blocks.position().ifPresent(writes.positions::change);
               writes.ask(asked);
               List<PartName> names =
@@ -270,7 +273,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
             all -> {
               ReplicaWrites writes = all.replica(table);
               boolean fresh = orStaged(known, writes, own).isEmpty();
-              noteRepeats(all, session, !known.isEmpty(), fresh);
+              noteRepeats(all, session, !known.isEmpty(), fresh ? List.of(own) : List.of());
               if (!known.isEmpty()) {
                 writes.noteDuplicate(own, known.values(), asked);
               }

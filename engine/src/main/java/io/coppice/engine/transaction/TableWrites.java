@@ -58,6 +58,7 @@ final class TableWrites {
   /** The successors of the snapshot's parts that have changed; empty where no row is left. */
   final Map<Part, Optional<Part>> changed = new LinkedHashMap<>();
 
+  private boolean changedOwn;
   private final HeldTable held;
   private final TableState.Present schema;
   private final List<Part> patches;
@@ -166,10 +167,16 @@ final class TableWrites {
       if (chosen.test(part.name())) {
         Optional<Part> next = rewrite.of(part, added.settings());
         added.replace(part, next);
+        changedOwn = true;
         ids.noteChangedOwn(part.name(), next.isEmpty());
         files.discard(part);
       }
     }
+  }
+
+  /** Whether it has changed rows, be they of the snapshot or added. */
+  boolean hasChangedRows() {
+    return changedOwn || !changed.isEmpty();
   }
 
   void drop(PartitionId partition) throws IOException {

@@ -386,7 +386,7 @@ public final class WriteSet {
     } finally {
       writes.table.end();
     }
-    if (!writes.changed.isEmpty()
+    if (writes.hasChangedRows()
         || commands.stream().anyMatch(Alter.ReplacePartition.class::isInstance)) {
       repeats.noteChange(ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS.in(settings));
     }
