@@ -78,6 +78,11 @@ public final class ChangeKeys {
           "mutations_sync",
           1,
           "Who must finish a mutation before it returns; the values are those of alter_sync.");
+  public static final SettingKey<Boolean> ALLOW_NONDETERMINISTIC_MUTATIONS =
+      KEYS.flag(
+          "allow_nondeterministic_mutations",
+          false,
+          "A mutation may use virtual columns whose values can change first.");
   public static final SettingKey<Long> LIGHTWEIGHT_DELETES_SYNC =
       KEYS.count(
               "lightweight_deletes_sync",

@@ -3,12 +3,17 @@ package io.coppice.query.resolve;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Table;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
+import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.storage.DiskConfig;
+import io.coppice.engine.table.RowPlaces;
+import io.coppice.engine.view.Tables;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ColumnBatch;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Subquery;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
@@ -71,8 +76,20 @@ public final class MutationResolver {
   /** The statement with its UPDATE and DELETE commands resolved. */
   public static Alter of(Context context, Alter alter) {
     MutationResolver resolver = new MutationResolver(context, alter.table());
-    return new Alter(
-        alter.table(), alter.commands().stream().map(resolver::resolve).toList(), alter.settings());
+    List<Alter.Command> commands = alter.commands().stream().map(resolver::resolve).toList();
+    return new Alter(alter.table(), commands, resolver.settings(commands, alter.settings()));
+  }
+
+  /** The settings with which the resolved commands are to run. */
+  public Map<String, Literal> settings(List<Alter.Command> commands, Map<String, Literal> given) {
+    if (!hasSubqueries
+        || !(Tables.holder(context.table(table).storage())
+            instanceof AbstractMergeTreeStorage holder)) {
+      return given;
+    }
+    EngineSnapshot snapshot = context.snapshot().get();
+    return new RowPlaces(holder.state(), commands, given)
+        .afterSubqueries(() -> snapshot.parts(snapshot.catalog().routes().of(holder)));
   }
 
   private Alter.Command resolve(Alter.Command command) {

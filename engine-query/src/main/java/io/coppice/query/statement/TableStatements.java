@@ -104,17 +104,27 @@ final class TableStatements {
 
   StatementResult delete(DeleteRows delete, boolean counts) throws IOException {
     TableName table = full(delete.table());
-    Expression where = new MutationResolver(context, table).condition(delete.where());
+    MutationResolver resolver = new MutationResolver(context, table);
+    Expression where = resolver.condition(delete.where());
     return change(
-        new DeleteRows(table, delete.partition(), where, context.settings()),
+        new DeleteRows(
+            table,
+            delete.partition(),
+            where,
+            resolver.settings(
+                List.of(new Alter.Delete(delete.partition(), where)), context.settings())),
         counts,
         engine::deleteRows);
   }
 
   StatementResult update(UpdateRows update, boolean counts) throws IOException {
     TableName table = full(update.table());
-    Alter.Update resolved = new MutationResolver(context, table).resolve(update.update());
-    return change(new UpdateRows(table, resolved, context.settings()), counts, engine::updateRows);
+    MutationResolver resolver = new MutationResolver(context, table);
+    Alter.Update resolved = resolver.resolve(update.update());
+    return change(
+        new UpdateRows(table, resolved, resolver.settings(List.of(resolved), context.settings())),
+        counts,
+        engine::updateRows);
   }
 
   void truncate(TruncateTable truncate) throws IOException {

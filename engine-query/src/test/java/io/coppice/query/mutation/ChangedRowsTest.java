@@ -191,4 +191,16 @@ class ChangedRowsTest {
       assertThat(a.tsv("SELECT count() FROM system.mutations WHERE database = 'r'")).isEqualTo("2");
     }
   }
+
+  @Test
+  void aReplicaTakesPartsFromASubqueryOnlyIfForced() throws IOException {
+    create(REPLICATED);
+    session.update("INSERT INTO t (k, v) SELECT number % 4, 0 FROM numbers(5)");
+    String delete =
+        "DELETE FROM t WHERE (_part, _part_offset) NOT IN (SELECT _part, _part_offset FROM t LIMIT 1 BY k)";
+    String advice = "allow_nondeterministic_mutations = 1";
+    assertThatThrownBy(() -> session.update(delete)).hasMessageContaining(advice);
+    assertThat(session.update(delete + " SETTINGS " + advice)).isEqualTo(1);
+    assertThat(session.update("DELETE FROM t WHERE 1")).isEqualTo(4);
+  }
 }

@@ -30,6 +30,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What two sessions see of a transaction, and what it refuses. */
 class TransactionsTest {
   private static final String ALL = "SELECT arraySort(groupArray(k * 100 + v)) FROM t";
+  private static final String WITH_IDS =
+      "CREATE TABLE u (k Int32, v Int32) ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1";
+  private static final String FILL = "INSERT INTO u SELECT number % 4, 0 FROM numbers(5)";
+  private static final String KEYS = "SELECT arraySort(groupArray(k)) FROM u";
+  private static final String DISTINCT =
+      "DELETE FROM u WHERE (_part, _part_offset) NOT IN (SELECT _part, _part_offset FROM u LIMIT 1 BY k)";
   private static final String BEFORE = "[100,200,300]";
 
   private final SimTime time = new SimTime(1_700_000_000_000L);
@@ -474,5 +480,51 @@ class TransactionsTest {
     run(own, update);
     run(other, "OPTIMIZE TABLE u FINAL");
     assertThat(run(own, "COMMIT; SELECT k FROM u ORDER BY k")).isEqualTo("1\n2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"SELECT 1", "BEGIN", "SET standard_sql = 1"})
+  void thePartOfAPatchCannotBeNamed(String first) throws IOException {
+    run(other, WITH_IDS + "; " + FILL + "; UPDATE u SET v = 1 WHERE k = 1");
+    fails(first + "; " + DISTINCT, ErrorCode.NOT_IMPLEMENTED);
+    run(other, "ALTER TABLE u APPLY PATCHES; " + first + "; " + DISTINCT);
+    assertThat(run(other, "SELECT k FROM u ORDER BY k")).isEqualTo("0\n1\n2\n3");
+  }
+
+  @Test
+  void noRewriteComesBetweenASubqueryAndItsMutation() throws IOException {
+    run(own, WITH_IDS + ("; " + FILL).repeat(12));
+    String pending = "ALTER TABLE u UPDATE v = 1 WHERE 1 SETTINGS mutations_sync = 0";
+    String later = DISTINCT + " SETTINGS lightweight_deletes_sync = 0";
+    fails(pending + "; " + later, ErrorCode.ABORTED);
+    // A statement that counts its rows finishes the earlier mutations after its subquery.
+    for (String sql : List.of(DISTINCT, DISTINCT.replace("DELETE FROM u", "UPDATE u SET v = 2"))) {
+      run(own, pending);
+      assertThatThrownBy(() -> own.update(sql)).hasMessageContaining("after the subquery");
+    }
+    run(own, later);
+    assertThat(engine.table("u").storage().merges().next(true)).isEmpty();
+    run(own, "OPTIMIZE TABLE u FINAL; DELETE FROM u WHERE k = 9");
+    assertThat(run(own, KEYS)).isEqualTo("[0,1,2,3]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"_part != '1_1_1_0'", "_part_offset = 1", "_block_offset = 1"})
+  void onlyTheFirstCommandKnowsThePlacesOfRows(String where) throws IOException {
+    fails(
+        "BEGIN; ALTER TABLE t DELETE WHERE k = 1, DELETE WHERE " + where,
+        ErrorCode.NOT_IMPLEMENTED);
+    run(
+        own,
+        "ROLLBACK; BEGIN; ALTER TABLE t DELETE WHERE _part_offset = 0 AND k = 2, DELETE WHERE k = 1");
+    assertThat(run(own, ALL)).isEqualTo("[300]");
+  }
+
+  @Test
+  void addedRowsThatHaveMovedCannotBeNamedByTheirOffsets() throws IOException {
+    run(own, WITH_IDS + "; BEGIN; " + FILL + "; ALTER TABLE u DELETE WHERE _block_offset = 2");
+    run(own, DISTINCT.replace("_part, _part_offset", "_block_number, _block_offset"));
+    assertThat(run(own, KEYS)).isEqualTo("[0,2,3]");
+    fails("DELETE FROM u WHERE _block_offset = 3", ErrorCode.NOT_IMPLEMENTED);
   }
 }

@@ -35,6 +35,7 @@ import io.coppice.engine.table.DetachedHistory;
 import io.coppice.engine.table.PartFileRules;
 import io.coppice.engine.table.RestoreReceipts;
 import io.coppice.engine.table.RestoredParts;
+import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.TranslationBasis;
@@ -66,6 +67,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** A MergeTree table that commits every change to its own directory. Thread-safe. */
@@ -413,7 +415,11 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       mutating.requireServed();
     }
     mutating.forgetAffected(commands);
-    return store(alteration.create(), mutations.stream().map(this::numbered).toList(), missed);
+    Map<String, String> others = missed;
+    return guarded(
+        rows,
+        settings,
+        () -> store(alteration.create(), mutations.stream().map(this::numbered).toList(), others));
   }
 
   @Override
@@ -457,9 +463,26 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       TranslationBasis.requireForRows(table, settings);
       changed.find(table, commands);
       return Optional.of(
-          store(create(), List.of(mutating.narrowed(numbered(commands))), Map.of()).get(0));
+          guarded(
+                  commands,
+                  settings,
+                  () -> store(create(), List.of(mutating.narrowed(numbered(commands))), Map.of()))
+              .get(0));
     } finally {
       table.commits().writeLock().unlock();
+    }
+  }
+
+  private List<Mutation> guarded(
+      List<Alter.Command> rows, Map<String, Literal> settings, Supplier<List<Mutation>> store) {
+    RowPlaces places = new RowPlaces(table, rows, settings);
+    if (!places.areUsed()) {
+      return store.get();
+    }
+    try {
+      return places.storing(merges.inUse(), store);
+    } finally {
+      lookForWork(); // the parts were reserved meanwhile
     }
   }
 

@@ -1,5 +1,6 @@
 package io.coppice.engine.table;
 
+import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.engine.store.Patches;
 import io.coppice.merge.select.CandidatePart;
 import io.coppice.merge.select.MergePredicate;
@@ -75,8 +76,7 @@ record MergeSurvey(
       }
       // One of level 0 without a mutation keeps no merge from closing its gap.
       List<PartName> others = set.uncoveredInactive(partition);
-      // What a merge writes is as the table is now: it may not be changed once more.
-      List<PartName> waiting = names.stream().filter(present::changes).toList();
+      List<PartName> waiting = waiting(present, names);
       List<TableContents> snapshots = inBackground ? table.publisher().pinned() : List.of();
       predicates.put(
           partition,
@@ -111,5 +111,19 @@ record MergeSurvey(
     return partition.equals(right.name().partition())
         ? byPartition.get(partition).against(left, right)
         : Optional.of("the parts are of two partitions");
+  }
+
+  /** The parts that must be mutated before they are merged. */
+  private static List<PartName> waiting(TableState.Present present, List<PartName> names) {
+    long oldest = names.stream().mapToLong(PartName::dataVersion).min().orElse(0);
+    List<Mutation> byPlace =
+        present.mutations().since(oldest).stream()
+            .filter(one -> names.stream().anyMatch(part -> !part.patch() && one.awaits(part)))
+            .filter(one -> RowPlaces.areIn(one, present.definition()))
+            .toList();
+    // What a merge writes is as the table is now: it may not be changed once more.
+    return names.stream()
+        .filter(part -> present.changes(part) || byPlace.stream().anyMatch(one -> one.awaits(part)))
+        .toList();
   }
 }

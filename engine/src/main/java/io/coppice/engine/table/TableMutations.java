@@ -647,13 +647,15 @@ public final class TableMutations {
   }
 
   /**
-   * Returns when all parts are as the table's definition is now: before that they are not merged.
+   * Returns when all parts have gone through the mutations that keep them from being merged.
    *
    * @throws EngineException as {@link #finish}
    */
   public void finishChanges() throws IOException {
     for (Mutation mutation : mutations.all()) {
-      if (!mutation.ofDefinition().isEmpty()) {
+      if (!mutation.ofDefinition().isEmpty()
+          || (mutation.number() > waiting.finished()
+              && RowPlaces.areIn(mutation, table.definition()))) {
         finish(mutation);
       }
     }

@@ -140,6 +140,7 @@ public final class TableUpdates {
           patch(
               (Alter.Update)
                   new MutationSettings(table.definition(), settings, time).pinned(update),
+              new RowPlaces(table, List.of(update), settings),
               changed);
     } finally {
       table.commits().readLock().unlock();
@@ -173,7 +174,8 @@ public final class TableUpdates {
   }
 
   /** Returns the partitions whose rows need new ids first; the update is done if there are none. */
-  private Set<String> patch(Alter.Update update, ChangedRows changed) throws IOException {
+  private Set<String> patch(Alter.Update update, RowPlaces places, ChangedRows changed)
+      throws IOException {
     TableDefinition now = table.definition();
     RowRules.checkUpdate(now, update);
     UniqueKey.checkUpdate(table, update);
@@ -186,6 +188,7 @@ public final class TableUpdates {
     Disk directory = table.directory();
     try {
       List<WrittenPart> written = write(parts, rows, update, here, directory.within(temporary));
+      places.requireSameParts(); // only now is it known which parts were read
       Set<String> ambiguous =
           ids.ambiguous(
               written.stream()

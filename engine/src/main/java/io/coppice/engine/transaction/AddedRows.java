@@ -55,6 +55,7 @@ final class AddedRows {
   private PartBuilder gathered;
 
   private String temporary;
+  private boolean moved;
 
   AddedRows(AbstractMergeTreeStorage storage, TableState.Present schema, PrivateParts files) {
     this.storage = storage;
@@ -191,6 +192,7 @@ final class AddedRows {
     }
     last.forEach(files::discard);
     last.clear();
+    moved = true;
     partition.add(merged);
     return true;
   }
@@ -212,7 +214,13 @@ final class AddedRows {
 
   void replace(Part part, Optional<Part> successor) {
     List<Part> partition = parts.get(part.name().partition());
+    moved |= successor.filter(next -> TableWrites.rows(next) < TableWrites.rows(part)).isPresent();
     successor.ifPresentOrElse(
         next -> partition.set(partition.indexOf(part), next), () -> partition.remove(part));
+  }
+
+  /** Whether a merge or a DELETE has given rows another block number or offset. */
+  boolean haveMoved() {
+    return moved;
   }
 }

@@ -11,6 +11,7 @@ import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.MutationLookups;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.RowIds;
+import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.table.TableContents;
 import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
@@ -187,6 +188,14 @@ final class TableWrites {
 
   private Predicate<PartName> meant(PartitionId partition) {
     return PartitionIds.meant(schema.definition(), partition, table.allocator());
+  }
+
+  void check(RowPlaces places) throws IOException {
+    if (places.areUsed()) {
+      try (HeldTable now = hold()) {
+        places.checkInTransaction(now.storedParts(), !added.parts().isEmpty(), added.haveMoved());
+      }
+    }
   }
 
   /** Runs a DELETE or UPDATE, and returns how many rows its condition has found. */

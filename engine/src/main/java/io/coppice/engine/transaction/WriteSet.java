@@ -18,6 +18,7 @@ import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.snapshot.LaterAccess;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.table.HeldTable;
+import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.ManagedStorage;
@@ -360,6 +361,7 @@ public final class WriteSet {
     long found = 0;
     writes.table.begin();
     try {
+      writes.check(new RowPlaces(writes.table, commands, settings));
       for (Alter.Command command : commands) {
         if (command instanceof Alter.DropPartition drop) {
           writes.drop(drop.partition());
