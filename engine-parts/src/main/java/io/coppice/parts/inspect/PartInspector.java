@@ -34,6 +34,7 @@ import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.SkipIndexFile;
 import io.coppice.parts.scan.TextIndexFiles;
 import io.coppice.parts.search.TextIndex;
+import io.coppice.parts.set.PartSet;
 import io.coppice.parts.skip.SkipIndex;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
@@ -80,6 +81,7 @@ public final class PartInspector {
           ColumnsSubstreamsFile.NAME,
           DefaultCodecFile.NAME,
           MetadataVersionFile.NAME,
+          PartSet.DROPPED_MARK,
           TxnVersionFile.NAME,
           UuidFile.NAME);
 

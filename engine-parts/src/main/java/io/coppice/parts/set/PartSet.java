@@ -77,6 +77,9 @@ public final class PartSet {
   /** What the new files of a part are called while they take the place of the old ones. */
   static final String REWRITTEN_PREFIX = "rewritten_";
 
+  /** A file in a replica's dropped part. A copy of that part loses it when it enters a table. */
+  @Internal public static final String DROPPED_MARK = "delete-on-destroy.txt";
+
   /** What {@link #expired} reads at most. It leaves larger parts to the cleaner. */
   private static final long QUICK_CHECK_BYTES = 4 << 20;
 
@@ -1075,6 +1078,10 @@ public final class PartSet {
     }
     boolean opened = false;
     try {
+      if (disk.exists(directory + "/" + DROPPED_MARK)) {
+        disk.delete(directory + "/" + DROPPED_MARK);
+        disk.syncDirectory(directory);
+      }
       LoadedPart loaded = opener.open(disk.within(directory), name);
       if (disk.exists(name.text())) {
         throw EngineException.of(

@@ -12,6 +12,7 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.set.PartState;
 import io.coppice.replicated.probe.Probe;
@@ -39,7 +40,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class PartRegistry {
   /** In a dropped part that a scan still reads: after a crash it is no part that ZooKeeper lost. */
-  public static final String DROPPED_MARK = "delete-on-destroy.txt";
+  public static final String DROPPED_MARK = PartSet.DROPPED_MARK;
 
   /** Before the name of a part whose znode may tell of the files that it had before. */
   private static final String REWRITING = "rewriting_";
@@ -240,7 +241,7 @@ public final class PartRegistry {
   private void decideReplacements() throws IOException {
     List<Replacement> found = Replacement.read(local.directory());
     List<Replacement> committed = new ArrayList<>();
-    Set<PartName> uncounted = new HashSet<>();
+    Set<PartName> uncounted = Replacement.marked(local.directory(), local.parts());
     for (Replacement one : found) {
       if (one.newParts().stream().anyMatch(registered::contains)) {
         committed.add(one);
@@ -262,7 +263,11 @@ public final class PartRegistry {
   }
 
   /** Says that all active parts have their znodes, at the beginning of a tenure. */
-  public void recovered() {
+  public void recovered() throws IOException {
+    // Earlier releases could copy a dropped part with its mark.
+    for (PartName part : Replacement.marked(local.directory(), local.parts())) {
+      deleteTemporary(part + "/" + DROPPED_MARK);
+    }
     local.conceal(Set.of());
     endReplacements(List.of());
   }

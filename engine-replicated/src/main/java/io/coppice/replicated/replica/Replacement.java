@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -84,10 +85,10 @@ public record Replacement(PartName range, List<PartName> oldParts, List<PartName
   /**
    * The parts that do not count while ZooKeeper has not told what is committed. They are the new
    * ones, unless the commit is noted, the deletion of the old ones has begun, or a new one was
-   * merged with later inserts.
+   * merged with later inserts. Nor do those count that are {@link #marked}.
    */
   public static Set<PartName> uncounted(Disk directory, PartSet parts) throws IOException {
-    Set<PartName> uncounted = new HashSet<>();
+    Set<PartName> uncounted = marked(directory, parts);
     for (Replacement one : read(directory)) {
       if (one.isMixed(parts)) {
         boolean undone =
@@ -98,6 +99,17 @@ public record Replacement(PartName range, List<PartName> oldParts, List<PartName
       }
     }
     return uncounted;
+  }
+
+  /** The parts that were dropped while a scan read them, and that a start has made active. */
+  static Set<PartName> marked(Disk directory, PartSet parts) throws IOException {
+    Set<PartName> marked = new HashSet<>();
+    for (Part part : parts.active()) {
+      if (directory.exists(part.name() + "/" + PartRegistry.DROPPED_MARK)) {
+        marked.add(part.name());
+      }
+    }
+    return marked;
   }
 
   private boolean isUntouched(Disk directory, PartSet parts) throws IOException {

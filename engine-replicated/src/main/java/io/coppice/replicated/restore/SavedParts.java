@@ -71,7 +71,7 @@ final class SavedParts {
             detach(new Saved(name, PartHeader.of(disk.within(path(name)))), Optional.of("ignored"));
         replica.log(
             Level.WARNING,
-            "part %s of an interrupted REPLACE PARTITION is moved to detached/%s",
+            "part %s of an interrupted DROP or REPLACE PARTITION is moved to detached/%s",
             name,
             kept);
       } else if (!saveMutated(name, forced, between)) {

@@ -11,6 +11,7 @@ import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.fixtures.Sweep;
 import io.coppice.replicated.health.Watermark;
+import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
 import java.io.IOException;
@@ -171,6 +172,57 @@ class InterruptedReplacementsTest extends TwoReplicas {
     assertThat(detached(victim)).containsExactly("ignored_0_0_0_0", "ignored_0_1_1_0");
   }
 
+  /** Regression: a start without ZooKeeper showed them, and a restore kept them. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void droppedRowsThatAReaderHeldStayAway(boolean replacing) {
+    b.stop();
+    a.sql("ALTER TABLE t MODIFY SETTING old_parts_lifetime = 1");
+    try (SimClient reader = a.connect()) {
+      reader.sql("BEGIN");
+      reader.sql("SELECT * FROM t");
+      if (replacing) {
+        a.sql(REPLACE);
+      } else {
+        a.sql("ALTER TABLE t DROP PARTITION 0");
+        NEW.forEach(x -> insert(a, x));
+      }
+      a.sql("OPTIMIZE TABLE t FINAL");
+      seconds(200);
+      a.crash();
+    }
+    world.keeper().setAvailable(false);
+    a.start();
+    assertThat(rows(a)).isEqualTo(NEW);
+    world.loseZnodes();
+    world.keeper().setAvailable(true);
+    seconds(60);
+    a.sql("SYSTEM RESTORE REPLICA t");
+    assertThat(rows(a)).isEqualTo(NEW);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"attached", "copied", "registered"})
+  void aPartThatCountsLosesTheMarkOfADrop(String how) throws IOException {
+    AtomicFile.write(directory(a), "0_0_0_0/" + PartRegistry.DROPPED_MARK, new byte[0]);
+    switch (how) {
+      case "attached" -> {
+        a.sql("ALTER TABLE t DETACH PARTITION 0");
+        a.sql("ALTER TABLE t ATTACH PARTITION 0");
+      }
+      case "copied" -> {
+        a.sql("ALTER TABLE s REPLACE PARTITION 0 FROM t");
+        a.sql(REPLACE);
+      }
+      default -> a.start();
+    }
+    seconds(60);
+    a.stop();
+    world.keeper().setAvailable(false);
+    a.start();
+    assertThat(rows(a)).isEqualTo(OLD);
+  }
+
   /** Regression: the partition read as empty. */
   @Test
   void anOlderZooKeeperHidesNoCommittedRows() throws IOException {
@@ -178,15 +230,21 @@ class InterruptedReplacementsTest extends TwoReplicas {
     ZnodeTree copy = world.keeper().copy();
     Disk directory = directory(a);
     byte[] mark = directory.readAll(Watermark.FILE, 1000);
+    String note;
+    byte[] noted;
     try (SimClient reader = a.connect()) {
       reader.sql("BEGIN TRANSACTION");
       reader.sql("SELECT x FROM t");
       a.sql(REPLACE);
       seconds(5);
+      note = notes(a).get(0);
+      noted = directory.readAll(note, 1000);
     }
     seconds(60);
     a.stop();
     AtomicFile.write(directory, Watermark.FILE, mark); // it may lag
+    AtomicFile.write(directory, note, noted); // a crash may undo its deletion
+    assertThat(directory.exists(note)).isTrue();
     world.restoreZnodes(copy);
     a.start();
     seconds(60);
