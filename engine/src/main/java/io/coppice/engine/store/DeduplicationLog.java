@@ -23,6 +23,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Which blocks of rows a table has taken: {@code deduplication_logs/deduplication_log_N.txt}, lines
@@ -60,6 +61,9 @@ public final class DeduplicationLog implements AutoCloseable {
 
   private final Disk directory;
   private final Map<String, Entry> records = new LinkedHashMap<>();
+
+  /** Records that have left the window. A start with a larger one would find them in the files. */
+  private final Map<String, Entry> expired = new LinkedHashMap<>();
 
   /** For the id of each claim, and each of its notes, how many records of each part have it. */
   private final Map<String, Map<Long, Map<PartName, Integer>>> claims = new HashMap<>();
@@ -195,7 +199,9 @@ public final class DeduplicationLog implements AutoCloseable {
       remember(entry);
     } else if (byFormer.containsKey(former)) {
       byFormer.remove(former).stream()
-          .filter(entry -> entry.equals(records.get(entry.block())))
+          .filter(
+              entry ->
+                  entry.equals(records.getOrDefault(entry.block(), expired.get(entry.block()))))
           .forEach(entry -> remove(entry.block()));
     } else {
       remove(fields[2]);
@@ -216,7 +222,11 @@ public final class DeduplicationLog implements AutoCloseable {
       if (records.size() - oldest.size() < window) {
         return;
       }
-      oldest.forEach(this::remove);
+      for (String block : oldest) {
+        Entry entry = records.get(block);
+        remove(block);
+        expired.put(block, entry);
+      }
     }
   }
 
@@ -233,6 +243,7 @@ public final class DeduplicationLog implements AutoCloseable {
   }
 
   private void remove(String block) {
+    expired.remove(block);
     Entry entry = records.remove(block);
     if (entry != null) {
       count(entry, -1);
@@ -322,7 +333,9 @@ public final class DeduplicationLog implements AutoCloseable {
    */
   public void forget(Predicate<PartName> gone) throws IOException {
     List<Entry> entries =
-        records.values().stream().filter(entry -> gone.test(entry.part())).toList();
+        Stream.concat(expired.values().stream(), records.values().stream())
+            .filter(entry -> gone.test(entry.part()))
+            .toList();
     entries.forEach(entry -> remove(entry.block()));
     unsaved.addAll(entries);
     save();
@@ -444,6 +457,10 @@ public final class DeduplicationLog implements AutoCloseable {
       } else {
         later += files.get(old);
       }
+    }
+    // The files have no more records than this, and they have the newest.
+    while (expired.size() > later) {
+      expired.remove(expired.keySet().iterator().next());
     }
   }
 
