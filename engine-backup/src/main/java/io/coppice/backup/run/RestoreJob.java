@@ -242,24 +242,22 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     try {
       target.awaitDeletes(table.create().name());
       target.beginProducers(table, producers, false);
-      if (producers.partitions().isEmpty()) {
-        target.fillWithoutParts(table);
-      }
+      target.fillWithoutParts(table);
     } catch (EngineException e) {
       rethrowUnlessLag(e);
       operation.warn(
-          "table %s keeps its deduplication ids and producer positions, because this replica lags; if the table is empty, run SYSTEM SYNC REPLICA and restore it again before inserts are sent again: %s"
+          "table %s keeps its deduplication ids and producer positions, because it lags; if it should be empty, wait for its mutations or run SYSTEM SYNC REPLICA, and restore it again before inserts are sent again: %s"
               .formatted(table.create().name().text(), e.getMessage()));
     }
   }
 
-  private void awaitDeletes(TableName table) {
+  private void awaitDeletes(TableName table) throws IOException {
     try {
       target.awaitDeletes(table);
     } catch (EngineException e) {
       rethrowUnlessLag(e);
       operation.warn(
-          "table %s keeps its deduplication ids and producer positions for rows that this replica has yet to delete, so it may drop inserts that are sent again: %s"
+          "table %s keeps its deduplication ids and producer positions for rows that it has yet to delete, so it may drop inserts that are sent again: %s"
               .formatted(table.text(), e.getMessage()));
     }
   }

@@ -320,7 +320,10 @@ final class RestorePlan {
     }
     RestoreTarget.Wanted table =
         new RestoreTarget.Wanted(
-            create, backup.key(source), !parts.isEmpty() && !settings.allowNonEmpty());
+            create,
+            backup.key(source),
+            !parts.isEmpty() && !settings.allowNonEmpty(),
+            item.partitions());
     Optional<RestoreTarget.Producers> producers =
         settings.withData() ? Optional.of(producers(item, parts)) : Optional.empty();
     producers.ifPresent(one -> target.checkProducers(one.text()));

@@ -28,8 +28,14 @@ public interface RestoreTarget {
    * @param create under its new name, with the UUID that it gets if it is created
    * @param key is the same when this table of this backup is restored again
    * @param mustBeEmpty whether rows that the restore did not bring are an error
+   * @param partitions those that the statement names; none for the whole table
    */
-  record Wanted(CreateTable create, String key, boolean mustBeEmpty) {}
+  record Wanted(CreateTable create, String key, boolean mustBeEmpty, List<PartitionId> partitions) {
+    /** A whole table. */
+    public Wanted(CreateTable create, String key, boolean mustBeEmpty) {
+      this(create, key, mustBeEmpty, List.of());
+    }
+  }
 
   /**
    * A verified part on one of the engine's disks.
@@ -252,12 +258,12 @@ public interface RestoreTarget {
   void fill(Wanted table, List<StagedPart> parts, Scratch scratch) throws IOException;
 
   /**
-   * Waits briefly until a replica shows no rows that others have deleted. It fails with
-   * TIMEOUT_EXCEEDED or ABORTED if the replica lags.
+   * Waits briefly until a table shows no rows that are being deleted. It fails with
+   * TIMEOUT_EXCEEDED or ABORTED if the table lags.
    */
-  default void awaitDeletes(TableName name) {}
+  default void awaitDeletes(TableName name) throws IOException {}
 
-  /** Instead of {@link #fill}, for a whole table that has no parts in the backup. */
+  /** Instead of {@link #fill}, if the backup has no parts of what is restored. */
   default void fillWithoutParts(Wanted table) throws IOException {}
 
   /** Waits until a replicated table has fetched what other replicas were given. */

@@ -22,6 +22,7 @@ class ReplayAfterRestoreTest {
       "CREATE TABLE t (k Int32) ENGINE = %s ORDER BY k SETTINGS non_replicated_deduplication_window = 100";
   private static final String BACKUP = "BACKUP TABLE t TO Disk('b', 'x')";
   private static final String RESTORE = "RESTORE TABLE t FROM Disk('b', 'x')";
+  private static final String BESIDE_ROWS = " SETTINGS allow_non_empty_tables = 1";
   private static final String DELETE = "DELETE FROM t WHERE k > 0";
   private static final String LATER = "INSERT INTO t VALUES (2)";
 
@@ -201,6 +202,119 @@ class ReplayAfterRestoreTest {
         assertThat(one.sql("SELECT k FROM t ORDER BY k")).containsExactly("1", "2");
       }
     }
+  }
+
+  /** Regression: ids that had left the window stayed in the files. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLargerWindowRevivesNoForgottenIds(boolean truncating) {
+    String window = "ALTER TABLE t MODIFY SETTING non_replicated_deduplication_window = ";
+    try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 1)) {
+      SimReplica one = world.first();
+      List.of(CREATE.formatted("MergeTree"), window + 2, BACKUP).forEach(one::sql);
+      List.of(insert(1), insert(2), insert(3)).forEach(one::sql);
+      (truncating ? List.of("TRUNCATE TABLE t") : List.of(DELETE, RESTORE)).forEach(one::sql);
+      one.crash();
+      world.restart();
+      List.of(insert(9), window + 100).forEach(one::sql);
+      one.crash();
+      world.restart();
+      List.of(insert(1), insert(2), insert(3), insert(9)).forEach(one::sql);
+      assertThat(one.sql("SELECT k FROM t ORDER BY k")).containsExactly("1", "2", "3", "9");
+    }
+  }
+
+  private static String insert(int k) {
+    return "INSERT INTO t VALUES (%d)".formatted(k);
+  }
+
+  /** Regression: the replay was dropped in silence. */
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void aPlainTableFinishesItsDeleteOrWarns(boolean withParts, boolean stopped) {
+    try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 1)) {
+      SimReplica one = world.first();
+      one.sql(CREATE.formatted("MergeTree"));
+      if (withParts) {
+        one.sql(insert(1));
+      }
+      List.of(BACKUP, LATER).forEach(one::sql);
+      if (stopped) {
+        one.sql("SYSTEM STOP MERGES t");
+      }
+      one.sql(DELETE + " SETTINGS lightweight_deletes_sync = 0");
+      String answer = one.sql(RESTORE + BESIDE_ROWS).get(0);
+      assertThat(answer.contains("keeps its deduplication ids")).isEqualTo(stopped);
+      if (!stopped) {
+        one.sql(LATER);
+        one.sql("ALTER TABLE t DELETE WHERE k = 1 SETTINGS mutations_sync = 1");
+        assertThat(one.sql("SELECT k FROM t")).containsExactly("2");
+      }
+    }
+  }
+
+  private static String restoreOf(String partitions) {
+    return "RESTORE TABLE t PARTITIONS " + partitions + " FROM Disk('b', 'x')" + BESIDE_ROWS;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", "ReplicatedMergeTree('/t', 'r')"})
+  void aNamedPartitionThatTheBackupLacksTakesThem(String engine) {
+    assertThat(
+            rowsAfter(
+                CREATE.formatted(engine + " PARTITION BY k"),
+                insert(1),
+                BACKUP,
+                insert(0),
+                insert(2),
+                insert(3),
+                insert(4),
+                DELETE,
+                restoreOf("0, 1, 2"),
+                restoreOf("3"),
+                insert(0),
+                insert(2),
+                insert(3),
+                insert(4)))
+        .containsExactly("0", "1", "2", "3");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", "ReplicatedMergeTree('/t', 'r')"})
+  void onePartitionAtATime(String engine) {
+    assertThat(
+            rowsAfter(
+                CREATE.formatted(engine + " PARTITION BY intDiv(k, 10)"),
+                insert(1),
+                insert(11),
+                BACKUP,
+                insert(2),
+                insert(12),
+                insert(21),
+                DELETE,
+                restoreOf("0"),
+                restoreOf("1"),
+                insert(2),
+                insert(12),
+                insert(21)))
+        .containsExactly("1", "2", "11", "12", "21");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"SummingMergeTree", "ReplicatedSummingMergeTree('/t', 'r')"})
+  void anotherPartitionKeepsTheIdsOfRowsThatCancelled(String engine) {
+    String cancelling = "INSERT INTO t VALUES (2, -5)";
+    assertThat(
+            rowsAfter(
+                CREATE.formatted(engine + " PARTITION BY k").replace("k Int32", "k Int32, v Int32"),
+                "INSERT INTO t VALUES (1, 1), (2, 5)",
+                cancelling,
+                "OPTIMIZE TABLE t FINAL",
+                BACKUP,
+                "ALTER TABLE t DROP PARTITION 1",
+                restoreOf("1"),
+                cancelling))
+        .containsExactly("1");
   }
 
   @Test

@@ -612,7 +612,8 @@ record TableRestores(
                     requireEmpty(storage);
                   }
                   if (!resuming) {
-                    storage.forgetIdsBeforeRestore(ready.keySet(), ReplicaWaits.FETCH_LIMIT);
+                    storage.forgetIdsBeforeRestore(
+                        ready.keySet(), named(wanted), ReplicaWaits.FETCH_LIMIT);
                   }
                 };
             storage.restoring(() -> storage.restored(wanted.key()).add(ready, admission));
@@ -662,8 +663,19 @@ record TableRestores(
   }
 
   @Override
-  public void awaitDeletes(TableName name) {
-    replicated(name).ifPresent(TableRestores::awaitDeletes);
+  public void awaitDeletes(TableName name) throws IOException {
+    Optional<AbstractMergeTreeStorage> table =
+        find(name).map(Tables::holder).flatMap(Storage::table).map(Table::storage);
+    Optional<ReplicatedStorage> replica = table.flatMap(ReplicatedStorage::from);
+    if (replica.isPresent()) {
+      awaitDeletes(replica.get());
+    } else if (table.isPresent()
+        && !table.get().state().readOnly()
+        && !table.get().mutating().finishWithin(BRIEF_WAIT)
+        && table.get().reader().visibleRowCount() > 0) {
+      throw new EngineException(
+          ErrorCode.TIMEOUT_EXCEEDED, "a mutation is unfinished; see system.mutations");
+    }
   }
 
   private static void awaitDeletes(ReplicatedStorage table) {
@@ -690,8 +702,20 @@ record TableRestores(
   public void fillWithoutParts(Wanted wanted) throws IOException {
     Optional<AbstractMergeTreeStorage> table = existing(wanted).map(Table::storage);
     if (table.isPresent() && !table.get().state().readOnly()) {
-      table.get().state().using(() -> table.get().forgetIdsBeforeRestore(List.of(), BRIEF_WAIT));
+      table
+          .get()
+          .state()
+          .using(() -> table.get().forgetIdsBeforeRestore(List.of(), named(wanted), BRIEF_WAIT));
     }
+  }
+
+  /** Tells the ids of the partitions that the statement names; empty if it names none. */
+  private Optional<Predicate<String>> named(Wanted wanted) {
+    if (wanted.partitions().isEmpty()) {
+      return Optional.empty();
+    }
+    Predicate<PartName> named = inPartitions(wanted.create(), wanted.partitions());
+    return Optional.of(id -> named.test(new PartName(id, 0, 0, 0)));
   }
 
   @Override

@@ -61,6 +61,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.DeclaredProjections;
+import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.time.Duration;
@@ -146,16 +147,22 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
   public abstract RestoredParts restored(String key);
 
   /**
-   * Lets inserts come again where a restore goes back to the time of its backup. That is all of a
-   * table without rows, and else those partitions of the restored parts that have none.
+   * Lets inserts come again where a restore goes back to the time of its backup. That is each
+   * restored partition without rows. A table without rows forgets the other partitions too, unless
+   * the statement leaves them out and their rows may have cancelled each other.
+   *
+   * @param named tells the partitions of the statement, if it has any
    */
-  public void forgetIdsBeforeRestore(Collection<PartName> restored, Duration fetchLimit)
+  public void forgetIdsBeforeRestore(
+      Collection<PartName> restored, Optional<Predicate<String>> named, Duration fetchLimit)
       throws IOException {
     Set<String> coming = restored.stream().map(PartName::partition).collect(Collectors.toSet());
+    Predicate<String> chosen = named.orElse(coming::contains);
+    boolean whole = named.isEmpty() || table.definition().kind() == MergingKind.PLAIN;
     forgetIds(
         () -> {
           Set<String> filled = reader.partitionsWithRows();
-          return id -> filled.isEmpty() || (coming.contains(id) && !filled.contains(id));
+          return id -> (whole && filled.isEmpty()) || (chosen.test(id) && !filled.contains(id));
         },
         fetchLimit);
   }

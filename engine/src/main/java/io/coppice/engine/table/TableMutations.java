@@ -688,6 +688,20 @@ public final class TableMutations {
     }
   }
 
+  /** As {@link #finishAll()}, but begins no part after a time. Returns whether all are done. */
+  public boolean finishWithin(Duration limit) throws IOException {
+    long start = time.monotonicNanos();
+    for (Mutation mutation : unfinished()) {
+      try {
+        finish(mutation, () -> merges.stopped() || time.monotonicNanos() - start > limit.toNanos());
+      } catch (EngineException e) {
+        Cancellation.current().checkWaiting();
+        return !hasUnfinished(); // system.mutations has the reason
+      }
+    }
+    return true;
+  }
+
   /**
    * Runs the mutation of a part in this thread. The statement that waits for it reports a failure.
    */
