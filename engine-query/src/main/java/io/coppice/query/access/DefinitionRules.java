@@ -12,6 +12,7 @@ import io.coppice.language.access.Right;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.parse.TableReferences;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
@@ -385,9 +386,19 @@ public final class DefinitionRules {
       requireReads(alter.table(), command);
     }
     requireLookups(alter);
-    if (access.readsPartOf(path)) {
+    if (!access.readsAll() && hasHiddenValues(alter.table())) {
       context.read().noteHiddenValues(); // it may wait for a mutation that fails on any column
     }
+  }
+
+  /** Whether the columns of a table may have or look up values that the user may not read. */
+  private boolean hasHiddenValues(TableName table) {
+    return !access.has(Privilege.SELECT, path(table))
+        || access.hasPolicy(path(table))
+        || context
+            .find(table)
+            .filter(one -> TableReferences.mayLookUp(one.create().text()))
+            .isPresent();
   }
 
   /** Refuses unless the privilege of a command is granted on a table or the command's columns. */

@@ -6,6 +6,7 @@ import io.coppice.distributed.send.SendErrors;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.ViewFeed;
+import io.coppice.language.access.Privilege;
 import io.coppice.language.parse.TableReferences;
 import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.system.Secrets;
@@ -50,6 +51,21 @@ public final class UserErrors {
               + UniqueKey.DUPLICATE
               + ") |; the text of this error ");
 
+  /** All that precedes the reason why an expression failed in a row. */
+  private static final Pattern BEFORE_REASON = Pattern.compile("(?s)^.* in row \\d+ of \\d+: ");
+
+  /** A printed expression has the result of a subquery as a cast constant, or as a list. */
+  private static final Pattern SUBQUERY_RESULT =
+      Pattern.compile("CAST\\(|\\b(in|\\w+In)\\(| IN [(\\[]");
+
+  /** The id of a partition, alone or in a part's name. It is the key's value, or a hash of that. */
+  private static final Pattern PARTITION_ID =
+      Pattern.compile(
+          "(?<![a-zA-Z0-9.-])(patch-)?[0-9a-f-]++(_\\d{8}(?=(_\\d+){3}))?(?=(_\\d+){3})"
+              + "|(?<=partition )(patch-)?(?=[a-f-]*\\d)[0-9a-f-]++(?!\\w)");
+
+  private static final Pattern OF_TABLE = Pattern.compile("table (\\w+)\\.(\\w+)[ :]");
+
   private static final String HIDDEN =
       "the text of this error may quote a value behind a view or a column that is not granted; a user who may read all tables sees it";
 
@@ -58,10 +74,22 @@ public final class UserErrors {
   /** The error without the values that its statement has read and its user may not. */
   public static EngineException withoutHidden(
       EngineException e, Permissions reader, ReadProgress read) {
-    return !reader.readsAll()
-            && (read.hasHiddenValues() || isOfOtherTables(String.valueOf(e.getMessage())))
-        ? withoutValues(e)
-        : e;
+    boolean hides =
+        !reader.readsAll()
+            && (read.hasHiddenValues() || isOfOtherTables(String.valueOf(e.getMessage())));
+    return withoutPartitions(hides ? withoutValues(e) : e, reader);
+  }
+
+  /** The error without partition ids, unless it is about a table that its user may read in full. */
+  public static EngineException withoutPartitions(EngineException error, Permissions reader) {
+    if (reader.reachesAll() || error.getMessage() == null) {
+      return error;
+    }
+    Matcher table = OF_TABLE.matcher(error.getMessage());
+    List<String> path = table.lookingAt() ? List.of(table.group(1), table.group(2)) : List.of();
+    return reader.has(Privilege.SELECT, path) && !reader.hasPolicy(path)
+        ? error
+        : withMessage(error, PARTITION_ID.matcher(error.getMessage()).replaceAll("[HIDDEN]"));
   }
 
   /** The views and defaults of an insert read without the user's grants. A default is quoted. */
@@ -80,13 +108,19 @@ public final class UserErrors {
           error.code(),
           "a mutation is unfinished, and its reason in system.mutations may quote a value that is not granted. It is retried; KILL MUTATION ends that");
     }
-    Matcher inputs = INPUTS.matcher(String.valueOf(error.getMessage()));
+    String message = String.valueOf(error.getMessage());
+    Matcher inputs = INPUTS.matcher(message);
     boolean plain = quotesNoValue(error.code());
+    String text = HIDDEN;
     if ((plain || error.code() == ErrorCode.VIOLATED_CONSTRAINT) && inputs.find()) {
-      return SendErrors.reworded(
-          error, error.getMessage().substring(0, inputs.start()) + "; " + HIDDEN);
+      text = message.substring(0, inputs.start()) + "; " + HIDDEN;
+    } else if (plain) {
+      text = BEFORE_REASON.matcher(message).replaceFirst("");
     }
-    return plain ? error : SendErrors.reworded(error, HIDDEN);
+    if (SUBQUERY_RESULT.matcher(text).find()) {
+      text = HIDDEN;
+    }
+    return text.equals(message) ? error : SendErrors.reworded(error, text);
   }
 
   private static boolean quotesNoValue(ErrorCode code) {
@@ -104,6 +138,10 @@ public final class UserErrors {
     if (!reader.showsColumns(List.of()) && !PUBLIC_LISTS.contains(error.code())) {
       message = NAMES.matcher(message).replaceFirst("");
     }
+    return withMessage(error, message);
+  }
+
+  private static EngineException withMessage(EngineException error, String message) {
     if (message.equals(error.getMessage())) {
       return error;
     }

@@ -1,16 +1,23 @@
 package io.coppice.query.insert;
 
 import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.engine.DistributedTable;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
+import io.coppice.engine.Storage;
 import io.coppice.engine.StorageInsert;
 import io.coppice.engine.runtime.IoAction;
+import io.coppice.engine.view.Routes;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.ViewFeed;
+import io.coppice.language.statement.TableName;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.ReadProgress;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
 /**
@@ -26,7 +33,31 @@ record RestrictedInsert(StorageInsert into, ReadProgress read) implements Storag
 
   static boolean hasHiddenValues(Context context, InsertRoute route) {
     return !context.access().readsAll()
-        && route.routes().reached(route.version()).stream().anyMatch(ViewFeed::readsOtherTables);
+        && readsOtherTables(context, route.routes(), route.version(), new HashSet<>());
+  }
+
+  private static boolean readsOtherTables(
+      Context context, Routes routes, TableVersion table, Set<TableName> seen) {
+    List<TableVersion> reached = routes.reached(table);
+    return reached.stream().anyMatch(ViewFeed::readsOtherTables)
+        || reached.stream()
+            .flatMap(one -> shardTables(context, one))
+            .filter(seen::add)
+            .flatMap(name -> routes.find(name).stream())
+            .anyMatch(shard -> readsOtherTables(context, routes, shard, seen));
+  }
+
+  /** The tables behind a Distributed table. If it names no database, each replica chooses one. */
+  private static Stream<TableName> shardTables(Context context, TableVersion table) {
+    if (!(table.storage() instanceof DistributedTable distributed)) {
+      return Stream.empty();
+    }
+    TableName remote = distributed.remoteTable();
+    return remote.database().isPresent()
+        ? Stream.of(remote)
+        : context.engine().storages().stream()
+            .map(Storage::name)
+            .filter(name -> name.table().equals(remote.table()));
   }
 
   @Override

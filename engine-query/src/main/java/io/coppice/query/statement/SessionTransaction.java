@@ -96,10 +96,14 @@ public final class SessionTransaction {
   }
 
   private static Transaction begin(Context context) {
-    return context
-        .engine()
-        .transactions()
-        .begin(context.login().map(any -> context.userName()), context.settings());
+    Permissions reader = context.access();
+    Transaction transaction =
+        context
+            .engine()
+            .transactions()
+            .begin(context.login().map(any -> context.userName()), context.settings());
+    transaction.restateErrors(cause -> UserErrors.withoutPartitions(cause, reader));
+    return transaction;
   }
 
   /** Runs a statement in the session's transaction, in one of its own, or without any. */

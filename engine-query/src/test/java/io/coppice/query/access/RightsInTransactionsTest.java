@@ -361,7 +361,12 @@ class RightsInTransactionsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "SET async_insert = 1;", "SET implicit_transaction = 1;"})
+  @ValueSource(
+      strings = {
+        "",
+        "SET async_insert = 1, async_insert_max_query_number = 1; ",
+        "SET implicit_transaction = 1; "
+      })
   void everyErrorOfStoringCountsAsOneWithHiddenValues(String mode) {
     db.admin("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT k, toInt8(77) AS v FROM d.t");
     db.admin(
@@ -424,6 +429,111 @@ class RightsInTransactionsTest {
     db.admin("CREATE TABLE own.t (k UInt32, s String) PARTITION BY k ORDER BY k");
     String sql = statement.formatted("values(joinGet('d.j', 'tenant', toUInt32(3)))");
     assertThat(db.annFails(ErrorCode.ACCESS_DENIED, sql)).contains("SELECT ON d.j");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "BEGIN; UPDATE d.p SET v = 1 WHERE 1",
+        "ALTER TABLE d.p MODIFY COLUMN s UInt8",
+        "SET standard_sql = 1; ALTER TABLE d.p ADD COLUMN n UInt8 MATERIALIZED toUInt8(s)"
+      })
+  void anAlterWithoutSelectQuotesNoValue(String change) {
+    db.admin(
+        "CREATE TABLE d.p (k UInt32, s String, v UInt8, m UInt8 MATERIALIZED if(v = 0, 0, toUInt8(s))) ORDER BY k");
+    db.admin("INSERT INTO d.p VALUES (1, 'hidden', 0); GRANT ALTER ON d.p TO ann");
+    assertHiddenFromAnn(ErrorCode.CANNOT_PARSE_TEXT, change);
+    db.ann("ALTER TABLE d.p ADD COLUMN a Int8 DEFAULT k + 1 AFTER k");
+    db.ann("ALTER TABLE d.p MODIFY COLUMN a Int64; ALTER TABLE d.p RENAME COLUMN a TO b");
+    assertThat(db.admin("SELECT b FROM d.p")).isEqualTo("2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "CANNOT_PARSE_TEXT, SET standard_sql = 1; UPDATE d.a SET r = m",
+    "CANNOT_PARSE_TEXT, BEGIN; DELETE FROM d.a WHERE m = 1",
+    "UNFINISHED, DELETE FROM d.a WHERE m = 1"
+  })
+  void aMutationQuotesNoValueThatAnAliasLooksUp(ErrorCode code, String change) {
+    db.admin("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT * FROM d.t");
+    db.admin(
+        "CREATE TABLE d.a (k UInt32, r UInt32, m UInt8 ALIAS toUInt8(joinGet('d.j', 'tenant', k))) ORDER BY k");
+    db.admin("INSERT INTO d.a VALUES (3, 0); GRANT SELECT, ALTER ON d.a TO ann");
+    assertHiddenFromAnn(code, change);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "ILLEGAL_DIVISION | intDiv(cityHash64(k, %s), {n:UInt8}) AS z FROM d.t | division by zero",
+        "ILLEGAL_DIVISION | k FROM d.t WHERE intDiv(cityHash64(k, %s), {n:UInt8}) > 1 | division by zero",
+        "FUNCTION_THROW_IF_VALUE_IS_NON_ZERO | throwIf(cityHash64(k, %s) > {n:UInt8}, 'why') AS z FROM d.t | why",
+        "ILLEGAL_TYPE_OF_COLUMN_FOR_FILTER | k FROM d.t WHERE concat(tenant, %s, {n:String}) | may quote a value"
+      })
+  void anErrorPrintsNoResultOfAHiddenSubquery(ErrorCode code, String query, String reason) {
+    db.admin(
+        "CREATE VIEW own.p SQL SECURITY NONE AS SELECT "
+            + query.formatted("(SELECT max(tenant) FROM d.t)"));
+    assertThat(db.annFails(code, "SELECT * FROM own.p(n = 0)"))
+        .contains(reason)
+        .doesNotContain("hidden");
+  }
+
+  @Test
+  void anInsertThroughADistributedTableQuotesNoHiddenValue() {
+    db.admin("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT * FROM d.t");
+    db.admin(
+        "CREATE TABLE w (k UInt32, z String DEFAULT joinGet('d.j', 'tenant', k)) ORDER BY toUInt8(z)");
+    db.admin("CREATE TABLE own.near (k UInt32) ENGINE = Distributed(c, '', w)");
+    db.admin("CREATE TABLE own.far (k UInt32) ENGINE = Distributed(c, own, near)");
+    db.admin("GRANT INSERT ON *.* TO ann");
+    assertHiddenFromAnn(ErrorCode.CANNOT_PARSE_TEXT, "INSERT INTO own.near VALUES (3)");
+    assertHiddenFromAnn(ErrorCode.CANNOT_PARSE_TEXT, "INSERT INTO own.far VALUES (3)");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"merge('d', '^t')", "d.p(k = 3)", "cluster(c, d, t)"})
+  void anInsertQuotesNoValueOfAViewsTableFunction(String source) {
+    db.admin("CREATE VIEW d.p AS SELECT * FROM d.t WHERE k = {k:UInt8}");
+    db.admin("CREATE TABLE d.o (z UInt8) ORDER BY z; CREATE TABLE own.s (k UInt32) ORDER BY k");
+    db.admin(
+        "CREATE MATERIALIZED VIEW d.m TO d.o AS SELECT if(k = 3, (SELECT max(tenant) FROM %s), '1') AS z FROM own.s"
+            .formatted(source));
+    assertHiddenFromAnn(ErrorCode.CANNOT_PARSE_TEXT, "INSERT INTO own.s VALUES (3)");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"secret", "(k, -secret)"})
+  void anErrorNamesNoHiddenPartition(String key) {
+    db.admin("CREATE TABLE d.p (k UInt32, secret UInt32, v Int8) ORDER BY k PARTITION BY " + key);
+    db.admin("INSERT INTO d.p VALUES (1, 777123, 0)");
+    db.admin("GRANT SELECT(k, v), INSERT, ALTER UPDATE(v) ON d.p TO ann");
+    String insert = "INSERT INTO d.p SETTINGS parts_to_throw_insert = 1 VALUES (5, 5, 5)";
+    assertThat(db.annFails(ErrorCode.TOO_MANY_PARTS, insert))
+        .contains("parts_to_throw_insert")
+        .doesNotContain("777123");
+
+    String update = "BEGIN; UPDATE d.p SET v = v + 1 WHERE k = 1";
+    Session embedded = db.login("ann");
+    db.run(ann, update);
+    db.run(embedded, update);
+    db.admin(update + "; COMMIT");
+    assertThat(db.fails(ErrorCode.SERIALIZATION_ERROR, ann, "COMMIT"))
+        .contains("part [HIDDEN]_1_1_0");
+    assertThatThrownBy(embedded.transaction().orElseThrow()::commit)
+        .hasMessageContaining("part [HIDDEN]_1_1_0")
+        .hasNoCause();
+
+    db.admin("GRANT SELECT ON d.p TO ann");
+    assertThat(db.annFails(ErrorCode.TOO_MANY_PARTS, insert)).contains("777123");
+    db.admin("CREATE ROW POLICY p ON d.p USING secret = 5 TO ann");
+    assertThat(db.annFails(ErrorCode.TOO_MANY_PARTS, insert)).doesNotContain("777123");
+  }
+
+  private void assertHiddenFromAnn(ErrorCode code, String statements) {
+    assertThat(db.annFails(code, statements)).doesNotContain("hidden");
+    assertThat(db.adminFails(code, statements)).contains("hidden");
   }
 
   private void createDictionaries() {

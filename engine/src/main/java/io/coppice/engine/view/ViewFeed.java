@@ -558,7 +558,11 @@ public final class ViewFeed implements GatheredBlock.Observer {
     return TableReferences.mayLookUp(table.create().text())
         || table
             .view()
-            .filter(links -> links.reads().size() > 1 || ViewShape.of(links.query()).joins)
+            .filter(
+                links -> {
+                  ViewShape shape = ViewShape.of(links.query());
+                  return links.reads().size() > 1 || shape.joins || shape.readsFunction;
+                })
             .isPresent();
   }
 

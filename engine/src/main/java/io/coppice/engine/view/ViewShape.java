@@ -38,6 +38,9 @@ final class ViewShape extends QueryRewriter {
   boolean sorts;
   boolean joins;
 
+  /** Whether it reads a table function or a parameterized view. */
+  boolean readsFunction;
+
   private ViewShape() {}
 
   static ViewShape of(Query.Body query) {
@@ -55,6 +58,7 @@ final class ViewShape extends QueryRewriter {
   @Override
   protected Select.Source source(Select.Source source, NameScope scope) {
     needsBlock |= source instanceof Select.Source.Table table && !tables.add(table.name().text());
+    readsFunction |= source instanceof Select.Source.Function;
     return super.source(source, scope);
   }
 
