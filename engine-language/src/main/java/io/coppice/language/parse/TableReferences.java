@@ -157,10 +157,11 @@ public final class TableReferences {
     CreateTable create = (CreateTable) withLookups(given);
     if (create.view().isPresent()) {
       CreateTable.Source.View view = create.view().get();
+      Query.Body body = ViewColumnNames.kept(given, withTables(view.body(), any -> false));
       create =
           create.from(
               Optional.of(
-                  view.with(withTables(view.body(), any -> false), view.to().map(this::renamed))
+                  view.with(body, view.to().map(this::renamed))
                       .withRefresh(view.refresh().map(one -> one.renamed(this::renamed)))));
     } else if (create.dictionary().isPresent()) {
       create = create.from(Optional.of(renamed(create.dictionary().get())));

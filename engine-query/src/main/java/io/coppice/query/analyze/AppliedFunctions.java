@@ -5,7 +5,7 @@ import io.coppice.language.expression.Expression.Columns;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Lambda;
-import io.coppice.query.exec.ColumnNames;
+import io.coppice.language.rewrite.ColumnNames;
 import io.coppice.query.plan.Expressions;
 import java.util.List;
 

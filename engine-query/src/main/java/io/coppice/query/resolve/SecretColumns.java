@@ -1,13 +1,13 @@
 package io.coppice.query.resolve;
 
 import io.coppice.language.expression.Expression;
+import io.coppice.language.rewrite.ColumnNames;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
-import io.coppice.query.exec.ColumnNames;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.system.Secrets;
 import java.util.HashMap;

@@ -458,6 +458,31 @@ class DependentsTest {
   }
 
   @Test
+  void aViewKeepsTheNameOfAColumnWithoutAnAlias() {
+    List<String> queries =
+        List.of(
+            "SELECT joinGet('d.j', 'card', id) FROM d.t",
+            "SELECT joinGet('d.j', 'card', t.id) FROM d.t",
+            "SELECT * FROM (SELECT lower(joinGet('d.j', 'card', d.t.id)) FROM d.t)",
+            "SELECT concat((SELECT left(max(card), 1) FROM d.t), id) FROM d.t",
+            "SELECT if(id IN (SELECT id FROM d.t), card, '') FROM d.t",
+            "SELECT lower(d.t.card) FROM d.t");
+    try (World world = new World(Place.PLAIN, SEED)) {
+      world.run("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, id) AS SELECT * FROM d.t");
+      for (int i = 0; i < queries.size(); i++) {
+        world.run("CREATE VIEW e.v" + i + " AS " + queries.get(i));
+      }
+      world.run("RENAME TABLE d.j TO d.k, d.t TO d.o; RENAME DATABASE d TO f");
+      world.restart();
+      for (int i = 0; i < queries.size(); i++) {
+        assertThat(world.run("SELECT * FROM e.v" + i))
+            .as(queries.get(i))
+            .containsExactlyInAnyOrder("c1", "c2");
+      }
+    }
+  }
+
+  @Test
   void aFunctionFollowsTheTablesThatItNamesWithTheirDatabase() {
     try (World world = new World(Place.PLAIN, SEED)) {
       world.run("CREATE TABLE e.here ENGINE = MergeTree ORDER BY n AS SELECT 10 AS n");
