@@ -280,7 +280,13 @@ class ReplayAfterRestoreTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"MergeTree", "ReplicatedMergeTree('/t', 'r')"})
+  @ValueSource(
+      strings = {
+        "MergeTree",
+        "ReplicatedMergeTree('/t', 'r')",
+        "ReplacingMergeTree",
+        "AggregatingMergeTree"
+      })
   void onePartitionAtATime(String engine) {
     assertThat(
             rowsAfter(

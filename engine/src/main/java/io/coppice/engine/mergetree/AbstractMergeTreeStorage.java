@@ -61,7 +61,6 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.DeclaredProjections;
-import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
 import java.io.IOException;
 import java.time.Duration;
@@ -158,7 +157,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       throws IOException {
     Set<String> coming = restored.stream().map(PartName::partition).collect(Collectors.toSet());
     Predicate<String> chosen = named.orElse(coming::contains);
-    boolean whole = named.isEmpty() || table.definition().kind() == MergingKind.PLAIN;
+    boolean whole = named.isEmpty() || !table.cancelsRows();
     forgetIds(
         () -> {
           Set<String> filled = reader.partitionsWithRows();
