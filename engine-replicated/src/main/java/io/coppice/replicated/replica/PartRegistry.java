@@ -20,6 +20,7 @@ import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.shared.ListedPart;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -41,6 +42,12 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class PartRegistry {
   /** In a dropped part that a scan still reads: after a crash it is no part that ZooKeeper lost. */
   public static final String DROPPED_MARK = PartSet.DROPPED_MARK;
+
+  /**
+   * The mark's text if a statement has dropped the rows. That of a part which is only set aside is
+   * empty.
+   */
+  public static final String ROWS_DROPPED = "format version: 1\nrows dropped\n";
 
   /** Before the name of a part whose znode may tell of the files that it had before. */
   private static final String REWRITING = "rewriting_";
@@ -264,7 +271,7 @@ public final class PartRegistry {
 
   /** Says that all active parts have their znodes, at the beginning of a tenure. */
   public void recovered() throws IOException {
-    // Earlier releases could copy a dropped part with its mark.
+    // An older ZooKeeper can bring a dropped part back.
     for (PartName part : Replacement.marked(local.directory(), local.parts())) {
       deleteTemporary(part + "/" + DROPPED_MARK);
     }
@@ -420,6 +427,11 @@ public final class PartRegistry {
    * thousands, which neither the end nor the beginning of a tenure should wait for.
    */
   public void forget(Tenure tenure, Collection<PartName> parts) throws IOException {
+    forget(tenure, parts, false);
+  }
+
+  private void forget(Tenure tenure, Collection<PartName> parts, boolean dropped)
+      throws IOException {
     List<String> paths =
         parts.stream().filter(registered::contains).map(tenure.replica().own()::part).toList();
     // Only the form of 18.16 has children, so the first attempt does not look for any.
@@ -445,7 +457,13 @@ public final class PartRegistry {
       Optional<PartSnapshot> read = local.parts().lend(part);
       if (read.isPresent()) {
         try (PartSnapshot held = read.get()) {
-          AtomicFile.write(local.directory(), part.text() + "/" + DROPPED_MARK, new byte[0]);
+          String mark = part.text() + "/" + DROPPED_MARK;
+          if (dropped) {
+            AtomicFile.write(
+                local.directory(), mark, ROWS_DROPPED.getBytes(StandardCharsets.UTF_8));
+          } else if (!local.directory().exists(mark)) {
+            AtomicFile.write(local.directory(), mark, new byte[0]);
+          }
         }
       }
     }
@@ -483,6 +501,7 @@ public final class PartRegistry {
 
   /** Deletes all that is left of the parts in a range, none of which is active. */
   public void purge(Tenure tenure, PartName range) throws IOException {
+
     Set<PartName> gone =
         new TreeSet<>(
             within(
@@ -494,7 +513,7 @@ public final class PartRegistry {
         .takeWhile(name -> name.partition().equals(range.partition()))
         .filter(name -> VirtualParts.holds(range, name))
         .forEach(gone::add);
-    forget(tenure, gone);
+    forget(tenure, gone, true);
     endReplacements(List.of());
   }
 }

@@ -105,7 +105,8 @@ public record Replacement(PartName range, List<PartName> oldParts, List<PartName
   static Set<PartName> marked(Disk directory, PartSet parts) throws IOException {
     Set<PartName> marked = new HashSet<>();
     for (Part part : parts.active()) {
-      if (directory.exists(part.name() + "/" + PartRegistry.DROPPED_MARK)) {
+      String mark = part.name() + "/" + PartRegistry.DROPPED_MARK;
+      if (directory.exists(mark) && directory.readAll(mark, 4096).length > 0) {
         marked.add(part.name());
       }
     }

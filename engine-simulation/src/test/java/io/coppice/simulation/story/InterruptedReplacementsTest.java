@@ -15,6 +15,7 @@ import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -204,7 +205,10 @@ class InterruptedReplacementsTest extends TwoReplicas {
   @ParameterizedTest
   @ValueSource(strings = {"attached", "copied", "registered"})
   void aPartThatCountsLosesTheMarkOfADrop(String how) throws IOException {
-    AtomicFile.write(directory(a), "0_0_0_0/" + PartRegistry.DROPPED_MARK, new byte[0]);
+    AtomicFile.write(
+        directory(a),
+        "0_0_0_0/" + PartRegistry.DROPPED_MARK,
+        PartRegistry.ROWS_DROPPED.getBytes(StandardCharsets.UTF_8));
     switch (how) {
       case "attached" -> {
         a.sql("ALTER TABLE t DETACH PARTITION 0");
@@ -217,6 +221,16 @@ class InterruptedReplacementsTest extends TwoReplicas {
       default -> a.start();
     }
     seconds(60);
+    a.stop();
+    world.keeper().setAvailable(false);
+    a.start();
+    assertThat(rows(a)).isEqualTo(OLD);
+  }
+
+  /** Earlier releases write it, and so does a recovery that sets a merged part aside. */
+  @Test
+  void anEmptyMarkHidesNoRows() throws IOException {
+    AtomicFile.write(directory(a), "0_0_0_0/" + PartRegistry.DROPPED_MARK, new byte[0]);
     a.stop();
     world.keeper().setAvailable(false);
     a.start();
