@@ -456,4 +456,15 @@ class DeduplicatedTransactionsTest {
     run(all);
     assertThat(rows("t")).isEqualTo("[1,2,2,3,3]");
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"DELETE FROM t WHERE 1", "ALTER TABLE t DELETE WHERE 1"})
+  void noViewIsFedByAnInsertWhoseTokenIsLost(String delete) throws IOException {
+    fails(ErrorCode.DUPLICATE_DATA_PART, "BEGIN", NAMED, delete, "COMMIT");
+    requireBoth("[]");
+    run("BEGIN", A, delete, "COMMIT");
+    assertThat(rows("w")).isEqualTo("[1,2,3]");
+    run("DROP TABLE w", "BEGIN", NAMED, delete, "COMMIT");
+    assertThat(rows("t")).isEqualTo("[]");
+  }
 }

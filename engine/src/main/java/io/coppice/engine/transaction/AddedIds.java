@@ -44,6 +44,8 @@ final class AddedIds {
   private final Blocks changed = new Blocks();
   private final List<Predicate<PartName>> droppedPartitions = new ArrayList<>();
 
+  private boolean hadToken;
+
   /** A part of an insert, by the name that it had before any merge. */
   private record Added(
       PartName name, PartIds ids, List<SplitClaim> claims, List<DeduplicationLog.Entry> entries) {}
@@ -99,6 +101,11 @@ final class AddedIds {
 
   boolean dropsPartitions() {
     return !droppedPartitions.isEmpty();
+  }
+
+  /** Whether a retry should be known by a token. A drop is meant to forget ids. */
+  boolean owesToken() {
+    return hadToken && !dropsPartitions();
   }
 
   private void index(Added part) {
@@ -158,6 +165,7 @@ final class AddedIds {
             throw overtaken(); // later statements would neither read nor change these rows
           }
           if (!sifted.fresh().isEmpty()) {
+            hadToken |= insert.isNamed() && !insert.isRecorded();
             insert.noteRecorded();
           }
           repeats.note(insert, !stored.parts(ids).isEmpty(), !sifted.fresh().isEmpty());

@@ -1,6 +1,7 @@
 package io.coppice.engine.transaction;
 
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.engine.EngineObjects;
 import io.coppice.engine.InsertRoute;
@@ -39,6 +40,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.parts.expression.LookupRows;
+import io.coppice.parts.set.Part;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -406,6 +408,7 @@ public final class WriteSet {
       replicas.commit(catalog.routes(), () -> routes.values().forEach(this::requireSame));
       return;
     }
+    requireKnownRetry();
     List<TableCommit> commits = new ArrayList<>();
     List<PlainCommit> prepared = new ArrayList<>();
     try {
@@ -425,6 +428,45 @@ public final class WriteSet {
     } finally {
       commits.forEach(TableCommit::close);
     }
+  }
+
+  /**
+   * Ids go with their parts. One that is left outside the views lets {@link Repeats} stop a retry.
+   */
+  private void requireKnownRetry() throws IOException {
+    List<TableWrites> emptied =
+        tables.values().stream()
+            .filter(one -> one.ids.owesToken() && one.hasChangedRows())
+            .toList();
+    if (emptied.isEmpty()) {
+      return;
+    }
+    List<TableWrites> filled = new ArrayList<>();
+    for (TableWrites writes : tables.values()) {
+      List<Part> parts =
+          writes.added.parts().stream().filter(part -> TableWrites.rows(part) > 0).toList();
+      if (!writes.ids.in(parts).isEmpty()
+          && emptied.stream().noneMatch(one -> feeds(one, writes))) {
+        return;
+      }
+      if (!parts.isEmpty()) {
+        filled.add(writes);
+      }
+    }
+    for (TableWrites source : emptied) {
+      if (filled.stream().anyMatch(target -> feeds(source, target))) {
+        throw EngineException.of(
+            ErrorCode.DUPLICATE_DATA_PART,
+            "table %s cannot keep the token of an insert whose rows the transaction has all deleted, so a retry would feed its views twice. Delete the rows after the commit, or insert without insert_deduplication_token",
+            source.table.name().text());
+      }
+    }
+  }
+
+  private boolean feeds(TableWrites source, TableWrites target) {
+    return !source.equals(target)
+        && catalog.routes().reached(catalog.routes().of(source.storage)).stream()
+            .anyMatch(one -> target.storage.equals(Tables.holder(one.storage())));
   }
 
   private void requireSameDefinitions() {
