@@ -180,7 +180,8 @@ final class TableCommit implements AutoCloseable {
     }
     if (UniqueKey.holds(table.create())
         && !table.create().ttl().isEmpty()
-        && TableWrites.rows(holder) < sources.stream().mapToLong(TableWrites::rows).sum()) {
+        && TableWrites.rows(holder) < sources.stream().mapToLong(TableWrites::rows).sum()
+        && writes.visibleRows(List.of(holder)) < writes.visibleRows(sources)) {
       // The merge could bring back a row whose key an insert has taken since.
       throw writes.conflict("a TTL may have removed rows after the transaction began");
     }

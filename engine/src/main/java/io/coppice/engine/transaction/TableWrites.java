@@ -132,6 +132,22 @@ final class TableWrites {
     return part.loaded().orElseThrow().rowCount();
   }
 
+  /** Counts the rows that no lightweight DELETE hides, in parts that the caller holds. */
+  long visibleRows(List<Part> parts) throws IOException {
+    List<Part> all = new ArrayList<>(parts);
+    all.addAll(patches);
+    long count = 0;
+    try (HeldTable some = held.with(all, () -> {});
+        BatchStream rows =
+            some.scan(any -> true).in(files.surroundings()).columns().open(table.allocator())) {
+      while (rows.next()) {
+        Cancellation.current().check();
+        count += rows.batch().getRowCount();
+      }
+    }
+    return count;
+  }
+
   /** A part with its patches. */
   LoadedPart read(Part part) {
     return schema.seen(part, Patches.of(part.name(), patches, Long.MAX_VALUE));
