@@ -527,4 +527,52 @@ class TransactionsTest {
     assertThat(run(own, KEYS)).isEqualTo("[0,2,3]");
     fails("DELETE FROM u WHERE _block_offset = 3", ErrorCode.NOT_IMPLEMENTED);
   }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "_block_number != 2",
+        "(_block_number, _block_offset) NOT IN (SELECT _block_number, _block_offset FROM u WHERE k > 4)"
+      })
+  void aMergeWaitsForAMutationByIdsThatAreNotStored(String where) throws IOException {
+    run(own, "CREATE TABLE u (k Int32, v Int32) ORDER BY k; " + FILL);
+    run(own, "INSERT INTO u VALUES (5, 0), (6, 0)");
+    run(own, "DELETE FROM u WHERE " + where + " SETTINGS lightweight_deletes_sync = 0");
+    run(own, "OPTIMIZE TABLE u FINAL; DELETE FROM u WHERE k = 9");
+    assertThat(run(own, KEYS)).isEqualTo("[5,6]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "DELETE FROM u WHERE _part != 'all_1_1_0'",
+        "DELETE FROM u WHERE _part_offset = 2",
+        "UPDATE u SET v = 1 WHERE _part_offset = 2"
+      })
+  void aLiteralPlaceDoesNotWaitForAnEarlierMutation(String sql) throws IOException {
+    run(own, WITH_IDS + "; " + FILL);
+    run(own, "ALTER TABLE u DELETE WHERE k = 0 SETTINGS mutations_sync = 0");
+    assertThatThrownBy(() -> own.update(sql)).hasMessageContaining("an earlier mutation");
+    fails("SET standard_sql = 1; " + sql, ErrorCode.NOT_IMPLEMENTED);
+    assertThat(other.update("DELETE FROM u WHERE _block_offset = 2")).isOne();
+    assertThat(run(other, KEYS)).isEqualTo("[2,3]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void deletedRowsAreNotTakenForExpiredOnes(boolean expires) throws IOException {
+    run(
+        own,
+        "SET standard_sql = 1; CREATE TABLE u (k INTEGER PRIMARY KEY, e DateTime NOT NULL) TTL e");
+    run(other, "INSERT INTO u VALUES (1, now() + 10), (2, now() + 9999), (3, now() + 9999)");
+    run(own, "DELETE FROM u WHERE k = 3; BEGIN; UPDATE u SET e = e + INTERVAL '1' DAY WHERE k = 2");
+    time.advance(Duration.ofSeconds(expires ? 20 : 1));
+    run(other, "OPTIMIZE TABLE u FINAL");
+    if (expires) {
+      fails("COMMIT", ErrorCode.SERIALIZATION_ERROR);
+    } else {
+      run(own, "COMMIT");
+    }
+    assertThat(run(other, KEYS)).isEqualTo(expires ? "[2]" : "[1,2]");
+  }
 }

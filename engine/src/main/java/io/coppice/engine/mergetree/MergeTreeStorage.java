@@ -350,6 +350,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       throws IOException {
     UniqueKey.checkAlter(commands);
     Alteration planned = Alteration.of(create(), commands, table.profile(), settings);
+    new RowPlaces(table, rows, settings).checkBeforeWaiting();
     mutating.finishAffected(commands);
     AlterPreflight preflight = new AlterPreflight(table);
     preflight.checkAlter(planned, settings);
@@ -436,6 +437,9 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
           mutating.requireServed();
           Optional<Mutation> mutation = Optional.empty();
           while (mutation.isEmpty()) {
+            if (changed.wanted() && waits) {
+              new RowPlaces(table, commands, settings).checkBeforeWaiting();
+            }
             boolean alone = changed.wanted() && waits && mutating.tryToFinish();
             mutation = storeMutation(commands, settings, alone, changed);
           }

@@ -119,7 +119,7 @@ record MergeSurvey(
     List<Mutation> byPlace =
         present.mutations().since(oldest).stream()
             .filter(one -> names.stream().anyMatch(part -> !part.patch() && one.awaits(part)))
-            .filter(one -> RowPlaces.areIn(one, present.definition()))
+            .filter(one -> RowPlaces.areIn(one, present))
             .toList();
     // What a merge writes is as the table is now: it may not be changed once more.
     return names.stream()

@@ -9,12 +9,14 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.parts.expression.Aliases;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.table.TableDefinition;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,9 +49,26 @@ public final class RowPlaces {
   }
 
   /** Whether a mutation would find other rows after a merge. */
-  static boolean areIn(Mutation mutation, TableDefinition definition) {
+  static boolean areIn(Mutation mutation, TableState.Present table) {
     return mutation.commands().orElse(List.of()).stream()
-        .anyMatch(one -> uses(one, definition, PLACES));
+        .anyMatch(one -> uses(one, table.definition(), places(table)));
+  }
+
+  /** The virtual columns that a merge changes. Row ids are among them unless they are stored. */
+  private static Set<String> places(TableState.Present table) {
+    Map<String, Literal> ofTable = table.entry().create().settings();
+    Set<String> all = new HashSet<>(PLACES);
+    if (!PartKeys.ENABLE_BLOCK_OFFSET_COLUMN.in(ofTable)) { // it stores both
+      all.add(VirtualColumns.BLOCK_OFFSET);
+      if (!PartKeys.ENABLE_BLOCK_NUMBER_COLUMN.in(ofTable)) {
+        all.add(VirtualColumns.BLOCK_NUMBER);
+      }
+    }
+    return all;
+  }
+
+  private Set<String> places() {
+    return places(table.present());
   }
 
   private static boolean uses(
@@ -86,7 +105,7 @@ public final class RowPlaces {
   /** The settings for a statement whose subqueries have run on a snapshot. */
   public Map<String, Literal> afterSubqueries(Supplier<HeldTable> snapshot) {
     if (table.present().history().isPresent()) {
-      if (!using(PLACES).isEmpty()) {
+      if (!using(places()).isEmpty()) {
         throw refusal(
             ErrorCode.NOT_IMPLEMENTED,
             "a replica may rewrite parts after the subquery",
@@ -98,7 +117,7 @@ public final class RowPlaces {
       return settings;
     }
     Map<String, Literal> all = new LinkedHashMap<>(settings);
-    all.put(SEEN, hash(reached(snapshot.get().storedParts(), PLACES)));
+    all.put(SEEN, hash(reached(snapshot.get().storedParts(), places())));
     return all;
   }
 
@@ -109,9 +128,29 @@ public final class RowPlaces {
   /** Throws unless the table has the parts that the subqueries have seen. */
   void requireSameParts() {
     if (settings.containsKey(SEEN)
-        && !settings.get(SEEN).equals(hash(reached(table.partSet().active(), PLACES)))) {
+        && !settings.get(SEEN).equals(hash(reached(table.partSet().active(), places())))) {
       throw overtaken();
     }
+  }
+
+  /** Checks a statement that is about to finish the earlier mutations. */
+  public void checkBeforeWaiting() {
+    requireFirst(table.partSet().active());
+  }
+
+  private void requireFirst(List<Part> parts) {
+    if (!settings.containsKey(SEEN) && areUsed() && !behind(parts).isEmpty()) {
+      throw notFirst();
+    }
+  }
+
+  /** The parts in which an earlier mutation could change what the statement reads. */
+  private List<PartName> behind(List<Part> parts) {
+    Set<String> columns = new HashSet<>(places());
+    columns.remove(VirtualColumns.BLOCK_NUMBER); // only a merge changes it
+    return reached(parts, columns).stream()
+        .filter(part -> !table.mutations().pending(part).isEmpty())
+        .toList();
   }
 
   /** Patches are written first, into a part with a new name. */
@@ -134,9 +173,12 @@ public final class RowPlaces {
     List<Part> active = table.partSet().active();
     requireUnpatched(active);
     if (!settings.containsKey(SEEN)) {
+      if (!inUse.among(behind(active)).isEmpty()) {
+        throw notFirst();
+      }
       return store.get();
     }
-    List<PartName> parts = reached(active, PLACES);
+    List<PartName> parts = reached(active, places());
     if (parts.stream().anyMatch(part -> !table.mutations().pending(part).isEmpty())
         || !inUse.take(parts)) {
       throw overtaken();
@@ -162,6 +204,7 @@ public final class RowPlaces {
    */
   public void checkInTransaction(List<Part> parts, boolean hasAdded, boolean movedAdded) {
     requireUnpatched(parts);
+    requireFirst(parts); // a conflict would be retried with the same values
     boolean keepsIds = !hasAdded && RowIds.of(table).stored();
     if (commands.stream()
         .filter(RowPlaces::isOfRows)
@@ -181,6 +224,13 @@ public final class RowPlaces {
           "the transaction has rewritten rows that it added",
           "Choose the rows by their keys");
     }
+  }
+
+  private EngineException notFirst() {
+    return refusal(
+        ErrorCode.NOT_IMPLEMENTED,
+        "an earlier mutation would rewrite the parts first",
+        "Look the values up again when it has ended");
   }
 
   private EngineException overtaken() {

@@ -655,7 +655,7 @@ public final class TableMutations {
     for (Mutation mutation : mutations.all()) {
       if (!mutation.ofDefinition().isEmpty()
           || (mutation.number() > waiting.finished()
-              && RowPlaces.areIn(mutation, table.definition()))) {
+              && RowPlaces.areIn(mutation, table.present()))) {
         finish(mutation);
       }
     }

@@ -127,6 +127,10 @@ public final class TableUpdates {
   /** Returns false after it has done what must come first: earlier mutations, or new row ids. */
   private boolean attempt(Alter.Update update, Map<String, Literal> settings, ChangedRows changed)
       throws IOException {
+    RowPlaces places = new RowPlaces(table, List.of(update), settings);
+    if (changed.wanted()) {
+      places.checkBeforeWaiting();
+    }
     boolean ordered = changed.wanted() && mutating.tryToFinish();
     Set<String> ambiguous;
     table.commits().readLock().lock();
@@ -140,7 +144,7 @@ public final class TableUpdates {
           patch(
               (Alter.Update)
                   new MutationSettings(table.definition(), settings, time).pinned(update),
-              new RowPlaces(table, List.of(update), settings),
+              places,
               changed);
     } finally {
       table.commits().readLock().unlock();
