@@ -7,7 +7,6 @@ import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Vectors;
@@ -213,16 +212,15 @@ final class PartPruning implements Pruning {
     Set<String> names = new HashSet<>();
     condition.collectNames(names);
     return names.isEmpty()
-        || needsNoKey(condition)
+        || hasHint(condition)
         || !TableKeySpaces.of(table).stored().keySet().containsAll(names)
         || names.stream().anyMatch(indexed::contains);
   }
 
-  /** Only the analysis applies {@code indexHint}, and sees that no row equals NULL. */
-  private static boolean needsNoKey(Expression condition) {
-    return condition instanceof Literal.NullLiteral
-        || condition instanceof FunctionCall call && call.name().equalsIgnoreCase("indexHint")
-        || condition.children().stream().anyMatch(PartPruning::needsNoKey);
+  /** Only the analysis applies {@code indexHint}. */
+  private static boolean hasHint(Expression condition) {
+    return condition instanceof FunctionCall call && call.name().equalsIgnoreCase("indexHint")
+        || condition.children().stream().anyMatch(PartPruning::hasHint);
   }
 
   /** See {@link Scan#partitionTest}. */

@@ -200,6 +200,11 @@ class PruningPeerTest {
             ours = batches.report().granulesAfterIndexes();
             all = batches.report().granules();
           }
+          // A scan below Threshold.SCAN_UNANALYSED_ROWS looks for no contradiction outside the
+          // keys.
+          if (ours == all && scan.explain(allocator).granulesAfterIndexes() == 0) {
+            ours = 0;
+          }
           loses |= ours > granules && losesNaN(name, where);
           lost += loses ? 1 : 0;
           if (ours > granules && !loses) {
