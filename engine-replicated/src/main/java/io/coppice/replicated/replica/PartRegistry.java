@@ -501,7 +501,6 @@ public final class PartRegistry {
 
   /** Deletes all that is left of the parts in a range, none of which is active. */
   public void purge(Tenure tenure, PartName range) throws IOException {
-
     Set<PartName> gone =
         new TreeSet<>(
             within(

@@ -90,7 +90,7 @@ final class Rejoining {
             Level.WARNING,
             "part %s is moved to detached/%s: the restored table does not have its rows. ATTACH PART adds them, unless they were meant to be dropped",
             old,
-            saved.detach(part, awaitsEqual(part) ? Optional.of("clone") : Optional.empty()));
+            saved.detach(old, awaitsEqual(part) ? Optional.of("clone") : Optional.empty()));
       } else if (!reuse(
           part,
           Optional.ofNullable(added.get(RestoreClaim.id(part))).filter(name -> unaltered),
@@ -100,7 +100,7 @@ final class Rejoining {
             Level.WARNING,
             "part %s is moved to detached/%s: %s",
             old,
-            saved.detach(part, Optional.of("clone")),
+            saved.detach(old, Optional.of("clone")),
             before.holding(old).isPresent()
                 ? "the table was restored with its rows"
                 : "the table has no equal part, and may have any of its rows; compare before attaching it");

@@ -210,7 +210,7 @@ public final class Restoration {
           schemaToJoinWith(session);
         }
         replica.shared().ifPresent(shared -> shared.beginWithoutTable(replica, session));
-        saved.save(forced, between);
+        saved.save(forced, !joined(session) && !filled(session), between);
       }
       if (!joined(session)) {
         Membership.join(

@@ -5,11 +5,13 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.object.ObjectDisk;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.parts.format.MetadataVersionFile;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSnapshot;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.replica.FormerSchemasFile;
@@ -51,9 +53,10 @@ final class SavedParts {
    * Saves the active parts, after the ALTERs and mutations that they wait for.
    *
    * @param forced whether a part whose mutations fail is saved without them
-   * @throws EngineException CANNOT_RESTORE_TABLE otherwise
+   * @param first whether the table is about to get its rows from this replica
+   * @throws EngineException CANNOT_RESTORE_TABLE if rows would be wrong or lost, unless forced
    */
-  void save(boolean forced, Runnable between) throws IOException {
+  void save(boolean forced, boolean first, Runnable between) throws IOException {
     delete();
     disk.createDirectories(DIRECTORY);
     Set<PartName> uncounted = Replacement.uncounted(disk, replica.parts());
@@ -63,12 +66,13 @@ final class SavedParts {
       if (part.loaded().orElseThrow().rowCount() == 0) {
         continue;
       }
+      if (!uncounted.contains(name)) {
+        keepSourcesIfDamaged(part, first && !forced, between);
+      }
       if (!disk.exists(name.text())) {
         replica.log(Level.WARNING, "part %s is not restored: its directory has vanished", name);
       } else if (uncounted.contains(name)) {
-        SecondNames.ofDirectory(disk, name.text(), path(name));
-        DetachedName kept =
-            detach(new Saved(name, PartHeader.of(disk.within(path(name)))), Optional.of("ignored"));
+        DetachedName kept = copyToDetached(name, "ignored");
         replica.log(
             Level.WARNING,
             "part %s of an interrupted DROP or REPLACE PARTITION is moved to detached/%s",
@@ -84,6 +88,56 @@ final class SavedParts {
     }
     disk.syncDirectory(DIRECTORY);
     disk.syncDirectory("");
+  }
+
+  /** A restore deletes the outdated parts, which may be the only readable copy of their rows. */
+  private void keepSourcesIfDamaged(Part part, boolean refusing, Runnable between)
+      throws IOException {
+    PartName name = part.name();
+    if (!replica.parts().coversAny(name)
+        || part.loaded().orElseThrow().disk() instanceof ObjectDisk) {
+      return; // an object store has verified each upload
+    }
+    Optional<String> damage =
+        disk.exists(name.text())
+            ? replica.local().damage(name.text(), name, between)
+            : Optional.of("its directory has vanished");
+    if (damage.isEmpty()) {
+      return;
+    }
+    if (refusing) {
+      throw replica.error(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "part %s is damaged: %s. Restore another replica first, or stop the server and move the part"
+              + " to detached/, which brings back the parts that it replaced. %s = 1 detaches those instead",
+          name,
+          damage.get(),
+          ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
+    }
+    for (Part other : replica.parts().partsIn(name.partition())) {
+      PartName source = other.name();
+      Optional<PartSnapshot> lent =
+          !source.equals(name) && name.covers(source)
+              ? replica.parts().lend(source)
+              : Optional.empty();
+      if (lent.isPresent()) {
+        try (PartSnapshot held = lent.get()) {
+          if (disk.exists(source.text())) {
+            DetachedName kept = copyToDetached(source, "covered-by-broken");
+            replica.log(
+                Level.WARNING,
+                "part %s is damaged, and its source is kept as detached/%s",
+                name,
+                kept);
+          }
+        }
+      }
+    }
+  }
+
+  private DetachedName copyToDetached(PartName part, String reason) throws IOException {
+    SecondNames.ofDirectory(disk, part.text(), path(part));
+    return detach(part, Optional.of(reason));
   }
 
   /** False if the part waits for no mutation, or goes without. */
@@ -179,17 +233,17 @@ final class SavedParts {
   }
 
   /** Moves a part to {@code detached/}, and returns its name there. */
-  DetachedName detach(Saved part, Optional<String> reason) throws IOException {
+  DetachedName detach(PartName part, Optional<String> reason) throws IOException {
     disk.createDirectories(DETACHED);
     disk.syncDirectory("");
-    DetachedName name = new DetachedName(reason, part.name(), 0);
+    DetachedName name = new DetachedName(reason, part, 0);
     while (disk.exists(DETACHED + "/" + name)) {
-      name = new DetachedName(reason, part.name(), name.attempt() + 1);
+      name = new DetachedName(reason, part, name.attempt() + 1);
     }
     if (reason.isEmpty()) {
       SetAsideParts.note(disk, name);
     }
-    disk.rename(path(part.name()), DETACHED + "/" + name);
+    disk.rename(path(part), DETACHED + "/" + name);
     disk.syncDirectory(DETACHED);
     disk.syncDirectory(DIRECTORY);
     return name;

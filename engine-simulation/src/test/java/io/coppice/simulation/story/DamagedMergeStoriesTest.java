@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import io.coppice.replicated.probe.Probe;
+import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import java.io.IOException;
@@ -17,6 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica keeps the sources of a damaged merge result, and CHECK TABLE brings its rows back. */
@@ -48,6 +51,58 @@ class DamagedMergeStoriesTest {
       world.run(Duration.ofMinutes(10));
       assertThat(a.sql("SELECT n FROM t ORDER BY n")).containsExactly("1", "2");
       assertThat(a.sql(findings)).isEmpty();
+    }
+  }
+
+  /** Regression: the restore deleted them, and kept only the damaged part. */
+  @ParameterizedTest
+  @CsvSource({"move, false", "move, true", "force, false", "force, true", "peer, false"})
+  void aRestoreKeepsTheSources(String remedy, boolean setAsideWhileRead) throws IOException {
+    try (SimWorld world = new SimWorld(Seeds.seed())) {
+      SimReplica a = world.add("a");
+      SimReplica b = world.add("b");
+      world.everywhere(
+          "CREATE TABLE t (n Int64) ENGINE = ReplicatedMergeTree('/t', '{replica}') ORDER BY n");
+      a.sql("INSERT INTO t VALUES (1)");
+      a.sql("INSERT INTO t VALUES (2)");
+      a.sql("OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 2");
+      b.stop();
+      String merged = a.parts("t").get(0);
+      try (SimClient reader = a.connect()) {
+        reader.sql("BEGIN");
+        reader.sql("SELECT * FROM t");
+        a.damage("t", merged);
+        if (setAsideWhileRead) {
+          a.sql("CHECK TABLE t");
+          world.run(Duration.ofSeconds(20));
+        }
+        a.crash();
+      }
+      world.loseZnodes();
+      a.start();
+      String restore = "SYSTEM RESTORE REPLICA t";
+      assertThat(TwoReplicas.refused(ErrorCode.CANNOT_RESTORE_TABLE, () -> a.sql(restore)))
+          .contains(merged + " is damaged");
+      if (remedy.equals("move")) {
+        Disk directory = a.table("t").directory();
+        a.stop();
+        directory.createDirectories("detached");
+        directory.rename(merged, "detached/" + merged);
+        a.start();
+      } else if (remedy.equals("peer")) {
+        b.start();
+        b.sql(restore);
+      }
+      try (SimClient operator = a.connect()) {
+        operator.sql("SET coppice_allow_row_loss = " + (remedy.equals("force") ? 1 : 0));
+        operator.sql(restore);
+      }
+      a.sql("CHECK TABLE t");
+      world.run(Duration.ofMinutes(10));
+      if (remedy.equals("force")) {
+        attachSources(a);
+      }
+      assertThat(a.sql("SELECT n FROM t ORDER BY n")).containsExactly("1", "2");
     }
   }
 
