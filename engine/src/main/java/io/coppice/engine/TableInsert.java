@@ -593,7 +593,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
           "the table has some of the rows from a different insert, and a materialized view that needs whole blocks would count them again; %s",
           stored
               ? "the table has stored the other rows, but its views lack them"
-              : "nothing was stored. Repeat that insert unchanged and send new rows separately, or set insert_deduplicate = 0 to store all rows again");
+              : "nothing was stored. Repeat that insert unchanged and send new rows separately, or set deduplicate_insert = 'disable' to store all rows again");
     }
     return earlier;
   }

@@ -213,7 +213,7 @@ class ViewsOfPartitionsTest {
             "VALUES (6), (7), (8), (9), (10)")) {
       assertThatThrownBy(() -> insertRows(rows))
           .as(rows)
-          .hasMessageContaining("insert_deduplicate = 0");
+          .hasMessageContaining("deduplicate_insert = 'disable'");
     }
     insertRows(block);
     insertRows("VALUES (6)");
@@ -225,7 +225,7 @@ class ViewsOfPartitionsTest {
     run("ATTACH TABLE whole");
     insertRows(missed);
     insertRows(missed);
-    insertRows("SETTINGS insert_deduplicate = 0 VALUES (1), (7)");
+    insertRows("SETTINGS deduplicate_insert = 'disable' VALUES (1), (7)");
     assertThat(value(counts)).isEqualTo("13\t13");
 
     run("TRUNCATE TABLE t", "TRUNCATE TABLE u");

@@ -295,11 +295,11 @@ class TransactionStoriesTest extends TwoReplicas {
             .mapToObj("INSERT INTO t VALUES (0, %d, 0)"::formatted)
             .toArray(String[]::new);
     assertThat(refused(ErrorCode.LIMIT_EXCEEDED, () -> commit(a, inserts)))
-        .contains("insert_deduplicate = 0");
+        .contains("deduplicate_insert = 'disable'");
     allShow(0, 0);
     commit(
         a,
-        Stream.concat(Stream.of("SET insert_deduplicate = 0"), Stream.of(inserts))
+        Stream.concat(Stream.of("SET deduplicate_insert = 'disable'"), Stream.of(inserts))
             .toArray(String[]::new));
     allShow(3999 * 2000, 0);
   }

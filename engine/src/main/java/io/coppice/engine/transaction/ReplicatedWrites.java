@@ -85,7 +85,7 @@ final class ReplicatedWrites {
     if (bytes > requestLimitBytes - requestLimitBytes / 16) {
       throw EngineException.of(
           ErrorCode.LIMIT_EXCEEDED,
-          "the deduplication ids of the transaction do not fit into one ZooKeeper request of %d bytes; send more rows in each insert, use a producer, or set insert_deduplicate = 0",
+          "the deduplication ids of the transaction do not fit into one ZooKeeper request of %d bytes; send more rows in each insert, use a producer, or set deduplicate_insert = 'disable'",
           requestLimitBytes);
     }
   }
