@@ -16,6 +16,7 @@ import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.engine.view.Tables;
+import io.coppice.engine.view.ViewFeed;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.QueryKeys;
@@ -400,7 +401,7 @@ public final class Lookups {
                 before.memory(),
                 before.change());
           });
-      throw e.within("loading " + table.name().text());
+      throw e.within("loading " + table.name().text() + ViewFeed.WITH_OTHER_TABLES);
     } finally {
       if (!kept) {
         memory.close();

@@ -12,7 +12,6 @@ import io.coppice.language.access.Right;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
-import io.coppice.language.parse.TableReferences;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
@@ -245,6 +244,7 @@ public final class DefinitionRules {
       if (!SystemAccess.showsColumns(access, path(like.table()))) {
         throw access.denied(new Right(Privilege.SHOW_COLUMNS, path(like.table())));
       }
+      find(like.table()).ifPresent(table -> requireLookups(table.create().from(Optional.empty())));
       if (like.withRows()) {
         access.requireWhole(path(like.table()), "CLONE AS");
       }
@@ -395,10 +395,7 @@ public final class DefinitionRules {
   private boolean hasHiddenValues(TableName table) {
     return !access.has(Privilege.SELECT, path(table))
         || access.hasPolicy(path(table))
-        || context
-            .find(table)
-            .filter(one -> TableReferences.mayLookUp(one.create().text()))
-            .isPresent();
+        || context.find(table).filter(SystemAccess::looksUp).isPresent();
   }
 
   /** Refuses unless the privilege of a command is granted on a table or the command's columns. */

@@ -61,7 +61,7 @@ public final class UserErrors {
   /** The id of a partition, alone or in a part's name. It is the key's value, or a hash of that. */
   private static final Pattern PARTITION_ID =
       Pattern.compile(
-          "(?<![a-zA-Z0-9.-])(patch-)?[0-9a-f-]++(_\\d{8}(?=(_\\d+){3}))?(?=(_\\d+){3})"
+          "(?<![a-zA-Z0-9.-]| all_)(patch-)?[0-9a-f-]++(_\\d{8}(?=(_\\d+){3}))?(?=(_\\d+){3})"
               + "|(?<=partition )(patch-)?(?=[a-f-]*\\d)[0-9a-f-]++(?!\\w)");
 
   private static final Pattern OF_TABLE = Pattern.compile("table (\\w+)\\.(\\w+)[ :]");

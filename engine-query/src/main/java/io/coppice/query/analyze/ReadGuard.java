@@ -280,6 +280,9 @@ public final class ReadGuard {
     if (!allColumns && columns.stream().anyMatch(column -> column.expression().isPresent())) {
       context.read().noteHiddenValues();
     }
+    if (policy.isPresent() && canFail(policy.get(), columns, relation)) {
+      context.read().noteHiddenValues();
+    }
     return allColumns && policy.isEmpty()
         ? Optional.empty()
         : Optional.of(
@@ -291,6 +294,15 @@ public final class ReadGuard {
                 policy,
                 relation.types(),
                 () -> policy.isPresent() && blends(context, path, relation, policy.get())));
+  }
+
+  /** Whether a policy, or a column that a read may compute before it, can fail in a hidden row. */
+  private static boolean canFail(
+      Expression policy, List<ColumnDefinition> columns, Relation relation) {
+    return !new SafeCalls(relation.types()).cannotFail(policy)
+        || columns.stream()
+            .flatMap(column -> column.expression().stream())
+            .anyMatch(one -> Expressions.any(one, Expression.Identifier.class::isInstance));
   }
 
   /** A union of tables refuses a condition before FINAL, so it gets one only where that matters. */

@@ -17,6 +17,7 @@ import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.SystemCommand;
 import io.coppice.language.statement.SystemCommand.Kind;
 import io.coppice.language.statement.TableName;
+import io.coppice.query.access.StatementRules;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.Rows;
@@ -118,7 +119,7 @@ final class SystemCommands {
       case RELOAD_USERS -> command("SYSTEM RELOAD USERS", c -> c.configSource().reloadUsers());
 
       case REFRESH_VIEW -> command("SYSTEM VIEWS", c -> c.refresh().request());
-      case WAIT_VIEW -> command("SYSTEM VIEWS", c -> c.refresh().await());
+      case WAIT_VIEW -> command("SYSTEM VIEWS", SystemCommands::awaitRefresh);
       case CANCEL_VIEW -> command("SYSTEM VIEWS", c -> c.refresh().cancel());
       case STOP_VIEW, START_VIEW -> command("SYSTEM VIEWS", c -> c.refresh().stop(stop));
       case STOP_VIEWS, START_VIEWS ->
@@ -182,6 +183,11 @@ final class SystemCommands {
   private static StatementDeclaration<SystemCommand> activity(
       String privilege, Activity activity, boolean stop) {
     return command(privilege, c -> c.replicas().forEach(replica -> replica.stop(activity, stop)));
+  }
+
+  private void awaitRefresh() throws IOException {
+    name().ifPresent(table -> StatementRules.noteHiddenInputs(context, table));
+    refresh().await();
   }
 
   private static StatementDeclaration<SystemCommand> noOp(String privilege) {

@@ -1,7 +1,13 @@
 package io.coppice.query.system;
 
+import io.coppice.engine.Engine;
 import io.coppice.engine.access.Permissions;
+import io.coppice.engine.access.UserAccess;
+import io.coppice.engine.view.Routes;
+import io.coppice.engine.view.TableVersion;
+import io.coppice.engine.view.ViewFeed;
 import io.coppice.language.access.Privilege;
+import io.coppice.language.parse.TableReferences;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,6 +40,13 @@ public final class SystemAccess {
   private static final Pattern OF_ROWS =
       Pattern.compile(
           "total_.*|lifetime_(rows|bytes)|(active_)?parts|.*_bytes|element_count|bytes_allocated|last_exception|serialization_hint");
+
+  /** The columns that have the text of an error. */
+  private static final Pattern FAILURES = Pattern.compile(".*exception|latest_fail_reason");
+
+  /** Stands for an error that its reader may not see. */
+  public static final String HIDDEN_FAILURE =
+      "the text of this error may quote a value that is not granted; a user who may read system.errors sees it";
 
   private enum Rule {
     /** Everybody reads all rows. */
@@ -107,6 +120,41 @@ public final class SystemAccess {
   static boolean seesParts(SystemTables.Asked asked, TableName table) {
     return asked.access().readsAll()
         || seesParts(asked.access(), AccessPaths.of(asked.engine(), table));
+  }
+
+  /** Whether a user sees why the background work of a table has failed. */
+  public static boolean seesFailures(Engine engine, Permissions access, TableName table) {
+    return readsRevealing(access, "errors") || readsAllInputs(engine, access, table);
+  }
+
+  /**
+   * Whether a user may read all values from which a table computes. That is known only of a table
+   * with parts and of the user's own view, and only if nothing looks up other tables.
+   */
+  public static boolean readsAllInputs(Engine engine, Permissions access, TableName name) {
+    List<String> path = AccessPaths.of(engine, name);
+    Routes routes = engine.snapshots().catalog().routes();
+    Optional<TableVersion> found = routes.find(name);
+    if (found.isEmpty() || !access.has(Privilege.SELECT, path) || access.hasPolicy(path)) {
+      return false;
+    }
+    TableVersion table = found.get();
+    if (table.create().view().isPresent()) {
+      return ViewSecurity.of(table.create().view().get())
+              .definer()
+              .equals(access.user().map(UserAccess::name))
+          && routes.reached(table).stream().skip(1).noneMatch(ViewFeed::readsOtherTables);
+    }
+    return table.storage().table().isPresent() && !looksUp(table);
+  }
+
+  /** Whether the definition or a mutation of a table may look up other tables. */
+  public static boolean looksUp(TableVersion table) {
+    return TableReferences.mayLookUp(table.create().text())
+        || table.storage().table().stream()
+            .flatMap(parts -> parts.mutations().stream())
+            .flatMap(mutation -> mutation.commands().stream())
+            .anyMatch(TableReferences::mayLookUp);
   }
 
   /** Whether a system table needs no grant on its columns. */
@@ -197,18 +245,7 @@ public final class SystemAccess {
           switch (RULES.get(name)) {
             case OPEN, GRANTED, REVEALING, ENTITIES -> Optional.of(row);
             case CATALOG -> ofCatalog(asked, name, row);
-            case OF_TABLES ->
-                Optional.of(row)
-                    .filter(
-                        any ->
-                            seesParts(
-                                access,
-                                AccessPaths.of(
-                                    asked.engine(),
-                                    TableName.of(
-                                        row.text("database"),
-                                        row.text(
-                                            name.equals("view_refreshes") ? "view" : "table")))));
+            case OF_TABLES -> ofTable(asked, name, row);
             case OWN ->
                 Optional.of(row)
                     .filter(
@@ -220,6 +257,24 @@ public final class SystemAccess {
       seen.ifPresent(rows::add);
     }
     return rows;
+  }
+
+  private static Optional<SystemRow> ofTable(SystemTables.Asked asked, String name, SystemRow row) {
+    TableName table =
+        TableName.of(
+            row.text("database"), row.text(name.equals("view_refreshes") ? "view" : "table"));
+    if (!seesParts(asked, table)) {
+      return Optional.empty();
+    }
+    // The log outlasts the mutation or the definition that has failed.
+    row.replace(
+        FAILURES,
+        HIDDEN_FAILURE,
+        () ->
+            name.equals("part_log")
+                ? !readsRevealing(asked.access(), "errors")
+                : !seesFailures(asked.engine(), asked.access(), table));
+    return Optional.of(row);
   }
 
   private static Optional<SystemRow> ofCatalog(
@@ -246,6 +301,7 @@ public final class SystemAccess {
     if (!shown) {
       return Optional.empty();
     }
+    row.replace(FAILURES, HIDDEN_FAILURE, () -> !readsRevealing(access, "errors"));
     boolean counted = !access.hasPolicy(table);
     return Optional.of(
         row.only(

@@ -14,8 +14,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -132,6 +134,15 @@ public final class SystemRow {
   SystemRow only(Predicate<String> kept) {
     fields.keySet().removeIf(kept.negate());
     return this;
+  }
+
+  /** Puts a text into those of some columns that are not empty, if a condition holds. */
+  void replace(Pattern columns, String text, BooleanSupplier condition) {
+    fields.replaceAll(
+        (column, field) ->
+            columns.matcher(column).matches() && !field.get().isEmpty() && condition.getAsBoolean()
+                ? () -> escaped(text)
+                : field);
   }
 
   /** Hides the keys and passwords in the definitions and errors that the row quotes. */

@@ -531,6 +531,91 @@ class RightsInTransactionsTest {
     assertThat(db.annFails(ErrorCode.TOO_MANY_PARTS, insert)).doesNotContain("777123");
   }
 
+  @Test
+  void theReasonOfAFailedMutationNeedsItsInputs() {
+    db.admin("ALTER TABLE d.t ADD COLUMN v UInt8; GRANT ALTER UPDATE ON d.t TO ann, bob");
+    db.admin("GRANT SELECT ON system.mutations TO ann, bob; GRANT SELECT ON d.t TO bob");
+    db.adminFails(ErrorCode.UNFINISHED, "UPDATE d.t SET v = if(k = 3, toUInt8(tenant), 0) WHERE 1");
+    String reason = "SELECT latest_fail_reason FROM system.mutations";
+    assertThat(db.ann("KILL MUTATION WHERE latest_fail_reason LIKE '%hidden%' TEST")).isEmpty();
+    assertThat(db.ann("KILL MUTATION WHERE latest_fail_reason != '' TEST")).isNotEmpty();
+    assertThat(db.run(db.login("bob"), reason)).contains("hidden");
+    assertFailureNeedsGrant(reason);
+  }
+
+  @Test
+  void anotherUsersMutationQuotesNoValueThatItLooksUp() {
+    db.admin("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT * FROM d.t");
+    db.admin("CREATE TABLE own.p (k UInt32, v UInt8) ORDER BY k; INSERT INTO own.p VALUES (3, 0)");
+    db.admin("GRANT SELECT ON system.mutations TO ann");
+    db.adminFails(
+        ErrorCode.UNFINISHED, "UPDATE own.p SET v = toUInt8(joinGet('d.j', 'tenant', k)) WHERE 1");
+    assertHiddenFromAnn(ErrorCode.UNFINISHED, "BEGIN; UPDATE own.p SET v = 1 WHERE 1");
+    assertThatThrownBy(() -> db.ann("ALTER TABLE own.p DETACH PARTITION tuple()"))
+        .hasMessageNotContaining("hidden");
+    assertFailureNeedsGrant("SELECT latest_fail_reason FROM system.mutations");
+  }
+
+  @Test
+  void aFailedMutationKeepsTheNameOfAPartWithoutAPartition() {
+    db.ann("CREATE TABLE own.p (k UInt32, s String) ORDER BY k; INSERT INTO own.p VALUES (3, '')");
+    db.ann("UPDATE own.p SET s = 'mine' WHERE 1");
+    assertThat(db.annFails(ErrorCode.UNFINISHED, "DELETE FROM own.p WHERE toUInt8(s)"))
+        .contains("all_1_1_0_2", "mine");
+  }
+
+  @Test
+  void aDictionaryQuotesNoValueOfItsSource() {
+    db.admin(
+        "CREATE DICTIONARY own.x (k UInt64, z UInt8) PRIMARY KEY k SOURCE(CLICKHOUSE(QUERY 'SELECT k, toUInt8(tenant) > 0 AS z FROM d.t WHERE k = 3')) LAYOUT(HASHED()) LIFETIME(0)");
+    assertHiddenFromAnn(ErrorCode.CANNOT_PARSE_TEXT, "SELECT dictGet('own.x', 'z', 3)");
+    assertHiddenFromAnn(ErrorCode.CANNOT_PARSE_TEXT, "SELECT * FROM own.x");
+    assertFailureNeedsGrant("SELECT last_exception FROM system.dictionaries");
+  }
+
+  @Test
+  void anotherUsersRefreshQuotesNoValue() {
+    db.admin(
+        "CREATE MATERIALIZED VIEW own.r REFRESH EVERY 1 HOUR ORDER BY z AS SELECT toUInt8(tenant) > 0 AS z FROM d.t WHERE k = 3");
+    db.admin("GRANT SELECT ON system.view_refreshes TO ann");
+    assertHiddenFromAnn(ErrorCode.REFRESH_FAILED, "SYSTEM WAIT VIEW own.r");
+    assertFailureNeedsGrant("SELECT exception FROM system.view_refreshes");
+  }
+
+  @Test
+  void aMergeAndAPolicyQuoteNoHiddenRow() {
+    db.admin(
+        "CREATE TABLE d.p (k UInt32, s String) ORDER BY k; INSERT INTO d.p VALUES (1, '1'), (3, 'hidden')");
+    db.admin("ALTER TABLE d.p ADD COLUMN z UInt8 DEFAULT toUInt8(s); GRANT OPTIMIZE ON d.p TO ann");
+    assertHiddenFromAnn(ErrorCode.CANNOT_PARSE_TEXT, "OPTIMIZE TABLE d.p FINAL");
+    db.admin("GRANT SELECT ON d.p TO ann; CREATE ROW POLICY p ON d.p USING s = '1' TO ann");
+    assertHiddenFromAnn(ErrorCode.CANNOT_PARSE_TEXT, "SELECT z FROM d.p WHERE z = 1");
+    db.admin("ALTER TABLE d.p DROP COLUMN z");
+    assertThat(db.annFails(ErrorCode.CANNOT_PARSE_TEXT, "SELECT toUInt8(s || 'mine') FROM d.p"))
+        .contains("1mine");
+    db.admin("ALTER ROW POLICY p ON d.p USING toUInt8(s) = 1");
+    assertThat(db.annFails(ErrorCode.CANNOT_PARSE_TEXT, "SELECT k FROM d.p"))
+        .doesNotContain("hidden");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TABLE own.c", "TEMPORARY TABLE c"})
+  void aCopyOfADefinitionNeedsTheGrantsOfItsLookups(String copy) {
+    db.admin("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT * FROM d.t");
+    db.admin(
+        "USE d; CREATE TABLE w (k UInt32, s String DEFAULT joinGet('j', 'tenant', k)) ORDER BY k; GRANT INSERT ON d.w TO ann");
+    String create = "USE own; CREATE " + copy + " AS d.w";
+    assertThat(db.annFails(ErrorCode.ACCESS_DENIED, create)).contains("SELECT ON d.j");
+    db.admin("GRANT SELECT ON d.j TO ann");
+    db.ann(create);
+  }
+
+  private void assertFailureNeedsGrant(String query) {
+    assertThat(db.ann(query)).contains("may quote a value").doesNotContain("hidden");
+    db.admin("GRANT SELECT ON system.errors TO ann");
+    assertThat(db.ann(query)).contains("hidden");
+  }
+
   private void assertHiddenFromAnn(ErrorCode code, String statements) {
     assertThat(db.annFails(code, statements)).doesNotContain("hidden");
     assertThat(db.adminFails(code, statements)).contains("hidden");

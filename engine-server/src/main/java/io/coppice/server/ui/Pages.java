@@ -86,7 +86,8 @@ public final class Pages {
               throw access.denied(
                   "the parts of " + name.text() + " are shown to who may see all of it");
             }
-            yield TableReport.of(engine.table(name));
+            yield TableReport.of(
+                engine.table(name), SystemAccess.seesFailures(engine, access, name));
           }
         };
     return new Body("application/json", Json.MAPPER.writeValueAsBytes(data));

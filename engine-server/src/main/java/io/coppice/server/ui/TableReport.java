@@ -10,6 +10,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.PartName;
 import io.coppice.query.status.TableFigures;
 import io.coppice.query.system.Secrets;
+import io.coppice.query.system.SystemAccess;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -35,7 +36,7 @@ final class TableReport {
         .toList();
   }
 
-  static Map<String, Object> of(Table table) {
+  static Map<String, Object> of(Table table, boolean withFailures) {
     return Map.of(
         "engine",
         table.create().engine().map(engine -> engine.name()).orElse("MergeTree"),
@@ -57,7 +58,7 @@ final class TableReport {
         "mutations",
         table.mutations().stream()
             .filter(mutation -> !mutation.toDo().isEmpty())
-            .map(TableReport::mutation)
+            .map(mutation -> mutation(mutation, withFailures))
             .toList(),
         "disks",
         disks(table),
@@ -115,11 +116,16 @@ final class TableReport {
         "progress", merge.progress().share());
   }
 
-  private static Map<String, Object> mutation(MutationInfo mutation) {
+  private static Map<String, Object> mutation(MutationInfo mutation, boolean withFailures) {
     return Map.of(
         "id", mutation.id(),
         "command", Secrets.mask(String.join(", ", mutation.commands())),
         "parts", mutation.toDo().size(),
-        "failure", Secrets.mask(mutation.failure().map(MutationInfo.Failure::reason).orElse("")));
+        "failure",
+            Secrets.mask(
+                mutation
+                    .failure()
+                    .map(one -> withFailures ? one.reason() : SystemAccess.HIDDEN_FAILURE)
+                    .orElse("")));
   }
 }
