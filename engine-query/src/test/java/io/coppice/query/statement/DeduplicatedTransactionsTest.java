@@ -467,4 +467,34 @@ class DeduplicatedTransactionsTest {
     run("DROP TABLE w", "BEGIN", NAMED, delete, "COMMIT");
     assertThat(rows("t")).isEqualTo("[]");
   }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "%s; TRUNCATE TABLE t",
+        "%s; ALTER TABLE t DROP PARTITION 0, DROP PARTITION 1",
+        "%s; ALTER TABLE t DROP PARTITION 0; ALTER TABLE t REPLACE PARTITION 1 FROM u",
+        "ALTER TABLE t DROP PARTITION 7; %s; DELETE FROM t WHERE 1",
+        "%s; DELETE FROM t WHERE 1; INSERT INTO t SETTINGS insert_deduplication_token = 'b' VALUES (4)",
+        "%s; DELETE FROM t WHERE 1; TRUNCATE TABLE u; INSERT INTO u SETTINGS insert_deduplication_token = 'b' VALUES (4)",
+        "%s; DELETE FROM t WHERE 1; INSERT INTO u VALUES (rand())"
+      })
+  void aLostTokenNeedsAnotherThatARetryWouldFind(String statements) throws IOException {
+    String[] all = {"BEGIN", statements.formatted(NAMED), "COMMIT"};
+    run("CREATE TABLE u AS t; INSERT INTO u VALUES (9)");
+    fails(ErrorCode.DUPLICATE_DATA_PART, all);
+    requireBoth("[]");
+    run("SET coppice_allow_partial_transactions = 1");
+    run(all);
+    run(all);
+    assertThat(rows("w")).startsWith("[1,1,2,2,3,3");
+  }
+
+  @Test
+  void aTokenMayBeLostIfTheViewIsEmptiedToo() throws IOException {
+    for (int attempt = 0; attempt < 2; attempt++) {
+      run("BEGIN", "TRUNCATE TABLE w", NAMED, "TRUNCATE TABLE t", "COMMIT");
+      assertThat(rows("w")).isEqualTo("[1,2,3]");
+    }
+  }
 }

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The deduplication ids that a transaction will write into one plain table. An insert is compared
@@ -44,7 +45,13 @@ final class AddedIds {
   private final Blocks changed = new Blocks();
   private final List<Predicate<PartName>> droppedPartitions = new ArrayList<>();
 
-  private boolean hadToken;
+  /** The new ids of inserts with tokens, also of those whose parts are gone. */
+  private final Set<String> named = new HashSet<>();
+
+  /** Those of them that came before any removal, so that a retry would find them. */
+  private final Set<String> early = new HashSet<>();
+
+  private boolean deletes;
 
   /** A part of an insert, by the name that it had before any merge. */
   private record Added(
@@ -103,9 +110,23 @@ final class AddedIds {
     return !droppedPartitions.isEmpty();
   }
 
-  /** Whether a retry should be known by a token. A drop is meant to forget ids. */
-  boolean owesToken() {
-    return hadToken && !dropsPartitions();
+  /** Notes a DELETE. One that finds no row now may drop the parts of this attempt in a retry. */
+  void noteDelete() {
+    deletes = true;
+  }
+
+  /** Whether an id of a token is in none of some parts. */
+  boolean losesToken(List<Part> kept) {
+    return !idsIn(kept).containsAll(named);
+  }
+
+  /** Whether a retry would find a token in some parts. */
+  boolean revealsRetry(List<Part> kept) {
+    return idsIn(kept).stream().anyMatch(early::contains);
+  }
+
+  private Set<String> idsIn(List<Part> parts) {
+    return in(parts).stream().map(DeduplicationLog.Entry::block).collect(Collectors.toSet());
   }
 
   private void index(Added part) {
@@ -165,7 +186,6 @@ final class AddedIds {
             throw overtaken(); // later statements would neither read nor change these rows
           }
           if (!sifted.fresh().isEmpty()) {
-            hadToken |= insert.isNamed() && !insert.isRecorded();
             insert.noteRecorded();
           }
           repeats.note(insert, !stored.parts(ids).isEmpty(), !sifted.fresh().isEmpty());
@@ -174,7 +194,8 @@ final class AddedIds {
   }
 
   /** Takes the ids of the new parts of an insert, which have got some private names. */
-  TableInsert.Committed add(KnownIds.Sifted sifted, List<PartName> names, List<SplitClaim> claims) {
+  TableInsert.Committed add(
+      InsertScope insert, KnownIds.Sifted sifted, List<PartName> names, List<SplitClaim> claims) {
     List<PartIds> ids = sifted.ofFresh(sifted.ids());
     List<PartName> holders = new ArrayList<>();
     List<List<DeduplicationLog.Entry>> entries = sifted.entriesByPart(names, claims);
@@ -184,11 +205,22 @@ final class AddedIds {
       Added part = new Added(names.get(i), ids.get(i), claims, own);
       added.add(part);
       index(part);
+      if (insert.isNamed()) {
+        noteNamed(part);
+      }
       holders.add(own.get(0).holder());
     }
     TableInsert.Committed known = sifted.named(holders);
     return new TableInsert.Committed(
         sifted.named(names).parts(), known.holders(), 0, known.holdersById());
+  }
+
+  private void noteNamed(Added part) {
+    List<String> ids = part.entries().stream().map(DeduplicationLog.Entry::block).toList();
+    named.addAll(ids);
+    if (!deletes && droppedPartitions.stream().noneMatch(one -> one.test(part.name()))) {
+      early.addAll(ids);
+    }
   }
 
   /** All ids, each with the one of some parts that has its rows by now. */

@@ -65,6 +65,7 @@ public final class PlainStaging implements TableInsert.Commit {
                   writes.ids.sift(scope, names, ids, blocks.allClaims(), all.repeats);
               checkKeys(writes, sifted.ofFresh(written));
               return writes.ids.add(
+                  scope,
                   sifted,
                   writes.added.add(temporary, sifted.ofFresh(written), Optional.empty()),
                   blocks.allClaims());

@@ -33,6 +33,10 @@ final class Repeats {
     requireWhole();
   }
 
+  boolean allowsPartial() {
+    return allowed;
+  }
+
   private void requireWhole() {
     if (dropped && changed && !allowed) {
       throw EngineException.of(

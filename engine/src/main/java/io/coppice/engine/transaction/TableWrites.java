@@ -60,6 +60,7 @@ final class TableWrites {
   final Map<Part, Optional<Part>> changed = new LinkedHashMap<>();
 
   private boolean changedOwn;
+  private boolean truncated;
   private final HeldTable held;
   private final TableState.Present schema;
   private final List<Part> patches;
@@ -200,6 +201,17 @@ final class TableWrites {
     Predicate<PartName> meant = meant(partition);
     rewrite(meant, (part, settings) -> Optional.empty());
     ids.noteDropped(meant);
+    truncated |= partition instanceof PartitionId.All;
+  }
+
+  /** The added parts that have rows left. */
+  List<Part> kept() throws IOException {
+    return added.parts().stream().filter(part -> rows(part) > 0).toList();
+  }
+
+  /** Whether a retry could leave its rows beside those of this attempt. */
+  boolean accumulates() throws IOException {
+    return !truncated && !kept().isEmpty();
   }
 
   private Predicate<PartName> meant(PartitionId partition) {
@@ -220,6 +232,9 @@ final class TableWrites {
     List<Alter.Command> commands =
         new MutationLookups(table, () -> objects)
             .bound("", part -> true, (key, digest) -> digest, List.of(given));
+    if (deletes) {
+      ids.noteDelete();
+    }
     Expression condition = ChangedRows.where(commands.get(0));
     Predicate<PartName> meant =
         TableMutations.partition(given).map(this::meant).orElse(any -> true);

@@ -40,7 +40,6 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.parts.expression.LookupRows;
-import io.coppice.parts.set.Part;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -434,22 +433,22 @@ public final class WriteSet {
    * Ids go with their parts. One that is left outside the views lets {@link Repeats} stop a retry.
    */
   private void requireKnownRetry() throws IOException {
-    List<TableWrites> emptied =
-        tables.values().stream()
-            .filter(one -> one.ids.owesToken() && one.hasChangedRows())
-            .toList();
-    if (emptied.isEmpty()) {
+    List<TableWrites> emptied = new ArrayList<>();
+    for (TableWrites writes : tables.values()) {
+      if (writes.hasChangedRows() && writes.ids.losesToken(writes.kept())) {
+        emptied.add(writes);
+      }
+    }
+    if (emptied.isEmpty() || repeats.allowsPartial()) {
       return;
     }
     List<TableWrites> filled = new ArrayList<>();
     for (TableWrites writes : tables.values()) {
-      List<Part> parts =
-          writes.added.parts().stream().filter(part -> TableWrites.rows(part) > 0).toList();
-      if (!writes.ids.in(parts).isEmpty()
+      if (writes.ids.revealsRetry(writes.kept())
           && emptied.stream().noneMatch(one -> feeds(one, writes))) {
         return;
       }
-      if (!parts.isEmpty()) {
+      if (writes.accumulates()) {
         filled.add(writes);
       }
     }
@@ -457,8 +456,9 @@ public final class WriteSet {
       if (filled.stream().anyMatch(target -> feeds(source, target))) {
         throw EngineException.of(
             ErrorCode.DUPLICATE_DATA_PART,
-            "table %s cannot keep the token of an insert whose rows the transaction has all deleted, so a retry would feed its views twice. Delete the rows after the commit, or insert without insert_deduplication_token",
-            source.table.name().text());
+            "table %s cannot keep the token of an insert whose rows the transaction has removed, so a retry would feed its views twice. Remove the rows after the commit, insert without insert_deduplication_token, or set %s = 1",
+            source.table.name().text(),
+            ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
       }
     }
   }
