@@ -7,6 +7,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.MemoryTable;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Transaction;
+import io.coppice.engine.table.RowPlaces;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.StandardNames;
@@ -30,6 +31,8 @@ import java.util.stream.Stream;
 
 /** The statements that change one table in place: ALTER, DELETE, UPDATE, TRUNCATE and OPTIMIZE. */
 final class TableStatements {
+  private static final int MAX_ATTEMPTS = 10;
+
   private final Context context;
   private final Engine engine;
 
@@ -40,6 +43,10 @@ final class TableStatements {
 
   /** With {@code counts}, this and the next methods report the rows of a DELETE or UPDATE. */
   StatementResult alter(Alter alter, boolean counts) throws IOException {
+    return repeating(alter.table(), alter.commands(), () -> alterOnce(alter, counts));
+  }
+
+  private StatementResult alterOnce(Alter alter, boolean counts) throws IOException {
     new Safeguards(context).check(alter);
     List<Alter.Command> commands =
         alter.commands().stream()
@@ -52,6 +59,27 @@ final class TableStatements {
         commands.size() == 1
             && (commands.get(0) instanceof Alter.Delete || commands.get(0) instanceof Alter.Update);
     return change(resolved, counts && ofRows, engine::alterTable);
+  }
+
+  private interface Attempt {
+    StatementResult run() throws IOException;
+  }
+
+  /** Repeats a statement whose subquery has read parts that have changed since. */
+  private StatementResult repeating(TableName table, List<Alter.Command> commands, Attempt once)
+      throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return once.run();
+      } catch (RowPlaces.Overtaken e) {
+        if (attempt == MAX_ATTEMPTS
+            || commands.size() > 1
+            || !RowPlaces.areLookedUp(commands.get(0), from -> full(from).equals(full(table)))) {
+          throw e;
+        }
+        context.read().cancellation().check();
+      }
+    }
   }
 
   private <S extends Statement> StatementResult change(
@@ -103,6 +131,13 @@ final class TableStatements {
   }
 
   StatementResult delete(DeleteRows delete, boolean counts) throws IOException {
+    return repeating(
+        delete.table(),
+        List.of(new Alter.Delete(delete.partition(), delete.where())),
+        () -> deleteOnce(delete, counts));
+  }
+
+  private StatementResult deleteOnce(DeleteRows delete, boolean counts) throws IOException {
     TableName table = full(delete.table());
     MutationResolver resolver = new MutationResolver(context, table);
     Expression where = resolver.condition(delete.where());
@@ -118,6 +153,10 @@ final class TableStatements {
   }
 
   StatementResult update(UpdateRows update, boolean counts) throws IOException {
+    return repeating(update.table(), List.of(update.update()), () -> updateOnce(update, counts));
+  }
+
+  private StatementResult updateOnce(UpdateRows update, boolean counts) throws IOException {
     TableName table = full(update.table());
     MutationResolver resolver = new MutationResolver(context, table);
     Alter.Update resolved = resolver.resolve(update.update());

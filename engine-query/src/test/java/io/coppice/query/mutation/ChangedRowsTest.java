@@ -203,4 +203,57 @@ class ChangedRowsTest {
     assertThat(session.update(delete + " SETTINGS " + advice)).isEqualTo(1);
     assertThat(session.update("DELETE FROM t WHERE 1")).isEqualTo(4);
   }
+
+  private void fillTwoParts() throws IOException {
+    create(REPLICATED);
+    a.run("INSERT INTO t (k) VALUES (0)", "INSERT INTO t (k) VALUES (2)");
+    b.run("SYSTEM SYNC REPLICA t");
+  }
+
+  private void stopMerges() throws IOException {
+    a.run("SYSTEM STOP MERGES t", "SET alter_sync = 0, mutations_sync = 0");
+    b.run("SYSTEM STOP MERGES t");
+  }
+
+  private void requireKeys(String keys) throws IOException {
+    b.run("SYSTEM START MERGES t");
+    a.run("SYSTEM START MERGES t", "ALTER TABLE t DELETE WHERE k = 8 SETTINGS mutations_sync = 2");
+    for (TestReplica one : List.of(a, b)) {
+      assertThat(one.tsv("SELECT arraySort(groupArray(k)) FROM t")).isEqualTo(keys);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "OPTIMIZE TABLE t PARTITION 0",
+        "ALTER TABLE t UPDATE v = 1 IN PARTITION 0 WHERE 1"
+      })
+  void aReplicaRefusesThePlacesOfPartsThatAreToBeRewritten(String first) throws IOException {
+    fillTwoParts();
+    stopMerges();
+    a.run("INSERT INTO t (k) VALUES (1)", first);
+    for (String where : List.of("_part != '0_0_0_0'", "_part = '0_0_0_0'", "_part_offset = 1")) {
+      a.refuses(ErrorCode.NOT_IMPLEMENTED, "ALTER TABLE t DELETE WHERE " + where);
+    }
+    a.run("ALTER TABLE t DELETE WHERE _part = '1_0_0_0' AND _part_offset = 0");
+    requireKeys("[0,2]");
+  }
+
+  @Test
+  void aReplicaPlansNoMergeBeforeAMutationByPlace() throws IOException {
+    fillTwoParts();
+    stopMerges();
+    a.run("ALTER TABLE t DELETE WHERE _part != '0_0_0_0'", "OPTIMIZE TABLE t FINAL");
+    requireKeys("[0]");
+  }
+
+  @Test
+  void anAlterOfAReplicaDoesNotRenameThePartsThatItNames() throws IOException {
+    fillTwoParts();
+    String delete = ", DELETE WHERE _part != '0_0_0_0'";
+    a.refuses(ErrorCode.NOT_IMPLEMENTED, "ALTER TABLE t MODIFY COLUMN v Int64" + delete);
+    a.run("ALTER TABLE t ADD COLUMN n Int64" + delete);
+    requireKeys("[0]");
+  }
 }

@@ -12,6 +12,7 @@ import io.coppice.engine.AppenderSettings;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.engine.Transaction;
+import io.coppice.engine.background.BackgroundTask;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
@@ -500,7 +501,8 @@ class TransactionsTest {
     // A statement that counts its rows finishes the earlier mutations after its subquery.
     for (String sql : List.of(DISTINCT, DISTINCT.replace("DELETE FROM u", "UPDATE u SET v = 2"))) {
       run(own, pending);
-      assertThatThrownBy(() -> own.update(sql)).hasMessageContaining("after the subquery");
+      assertThatThrownBy(() -> own.update(sql + " AND _part != 'all_1_1_0'"))
+          .hasMessageContaining("after the subquery");
     }
     run(own, later);
     assertThat(engine.table("u").storage().merges().next(true)).isEmpty();
@@ -574,5 +576,44 @@ class TransactionsTest {
       run(own, "COMMIT");
     }
     assertThat(run(other, KEYS)).isEqualTo(expires ? "[2]" : "[1,2]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {DISTINCT, "DELETE FROM u WHERE _part != 'all_1_1_0' OR _part_offset = 0"})
+  void aRunningMergeYieldsToAMutationByPlace(String delete) throws IOException {
+    run(own, WITH_IDS + ("; " + FILL).repeat(12));
+    try (BackgroundTask merge = engine.table("u").storage().merges().next(true).orElseThrow()) {
+      run(own, delete + " SETTINGS lightweight_deletes_sync = 0");
+      try {
+        while (merge.advance()) {}
+      } catch (EngineException e) {
+        merge.failed(e);
+      }
+    }
+    assertThat(run(own, "OPTIMIZE TABLE u FINAL; " + KEYS)).isEqualTo("[0,1,2,3]");
+  }
+
+  @Test
+  void noPatchSeparatesAnOffsetFromAnEarlierMutation() throws IOException {
+    run(own, WITH_IDS + "; " + FILL);
+    run(own, "ALTER TABLE u DELETE WHERE k = 0 SETTINGS mutations_sync = 0");
+    run(own, "UPDATE u SET v = 1 WHERE k = 2");
+    fails("DELETE FROM u WHERE _part_offset = 2", ErrorCode.NOT_IMPLEMENTED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"DELETE FROM u", "ALTER TABLE u DELETE", "UPDATE u SET v = 2"})
+  void onlyAStatementThatLooksItsPlacesUpIsRepeated(String change) throws IOException {
+    String sql = DISTINCT.replace("DELETE FROM u", change);
+    String pending = "ALTER TABLE u UPDATE v = 1 WHERE 1 SETTINGS mutations_sync = 0";
+    run(own, WITH_IDS + ("; " + FILL).repeat(2));
+    run(
+        own,
+        "CREATE TABLE saved ENGINE = Memory AS SELECT _part, _part_offset, k FROM u; " + pending);
+    assertThatThrownBy(() -> own.update(sql.replace("u LIMIT", "saved LIMIT")))
+        .hasMessageContaining("after the subquery");
+    run(own, pending);
+    assertThat(own.update(sql)).isEqualTo(6);
+    assertThat(run(own, KEYS + " WHERE v = 1")).isEqualTo("[0,1,2,3]");
   }
 }

@@ -11,12 +11,14 @@ import io.coppice.coordination.Znode;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.parts.name.PartName;
 import io.coppice.replicated.execute.SchemaFollower;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.queue.QueueInfo;
+import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.BlockLocks;
 import io.coppice.replicated.replica.FormerSchema;
 import io.coppice.replicated.replica.Peer;
@@ -41,6 +43,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** ALTERs of a replicated table's definition, and mutations of its rows. Thread-safe. */
@@ -84,6 +87,20 @@ public final class Alters {
     /** What the last result of {@link #of} needs checked while no replica commits a new part. */
     default Optional<Tenure.Work> lastCheck() {
       return Optional.empty();
+    }
+  }
+
+  /** Parts that nothing may rewrite before a mutation, and the error if something would. */
+  public record Needed(List<PartName> parts, Supplier<EngineException> refusal) {
+    private void require(Tenure tenure) {
+      VirtualParts planned = tenure.queue().virtualParts();
+      MutationList mutations = tenure.log().mutations();
+      for (PartName part : parts) {
+        if (!planned.holding(part).equals(Optional.of(part))
+            || !mutations.pending(part).isEmpty()) {
+          throw refusal.get();
+        }
+      }
     }
   }
 
@@ -145,8 +162,13 @@ public final class Alters {
    *     when it is not known whether it is committed
    */
   public void run(Plan plan, Awaited awaited) {
+    run(plan, Optional.empty(), awaited);
+  }
+
+  /** The same for a mutation that may need some parts as they are. */
+  public void run(Plan plan, Optional<Needed> needed, Awaited awaited) {
     tenures
-        .once("alter the table", CommitMarks.LAST, tenure -> attempt(tenure, plan))
+        .once("alter the table", CommitMarks.LAST, tenure -> attempt(tenure, plan, needed))
         .ifPresent(begun -> await(begun, awaited));
   }
 
@@ -241,7 +263,8 @@ public final class Alters {
     return why.code() == ErrorCode.DUPLICATE_DATA_PART && info.tries() < MAX_DISK_TRIES;
   }
 
-  private Optional<Begun> attempt(Tenure tenure, Plan plan) throws IOException {
+  private Optional<Begun> attempt(Tenure tenure, Plan plan, Optional<Needed> needed)
+      throws IOException {
     tenure.session().sync();
     // Before block numbers are taken: mutations have them in the order in which they are committed.
     int mutationsVersion = tenure.require(Read.data(paths.mutations())).version();
@@ -292,6 +315,11 @@ public final class Alters {
       if (lastCheck.isPresent()) {
         lastCheck.get().run();
         ops.add(opening.orElseThrow());
+      }
+      if (needed.isPresent()) {
+        // Of this and a merge that is being planned, the second fails and looks again.
+        ops.add(Op.set(paths.log(), "", tenure.log().pull()));
+        needed.get().require(tenure);
       }
       int firstOfMutation = ops.size();
       if (!mutation.isEmpty()

@@ -4,6 +4,7 @@ import io.coppice.coordination.Op;
 import io.coppice.merge.select.MergeDecision;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
@@ -75,7 +76,14 @@ public record Optimizing(
   }
 
   private static Predicate<Tenure> awaiting(String partition) {
-    return tenure -> tenure.queue().openIn(partition).isEmpty();
+    return tenure ->
+        tenure.queue().openIn(partition).isEmpty()
+            && tenure.log().unfinished().values().stream()
+                .filter(
+                    mutation ->
+                        tenure.replica().parts().activeIn(partition).stream()
+                            .anyMatch(part -> MutationList.awaits(mutation, part.name())))
+                .noneMatch(tenure.replica().local()::precedesMerges);
   }
 
   private MergeDecision choose(Tenure tenure, Optional<String> one, ReplicaMergePredicate predicate)

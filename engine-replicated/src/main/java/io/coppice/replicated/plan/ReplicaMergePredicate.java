@@ -7,6 +7,7 @@ import io.coppice.merge.select.MergePredicate;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.queue.QueueEntry;
@@ -19,6 +20,7 @@ import io.coppice.replicated.replica.Tenure;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +47,8 @@ record ReplicaMergePredicate(
     MutationList mutations,
     Predicate<PartName> held,
     Collection<PartName> unmerged,
-    Predicate<PartName> changing)
+    Predicate<PartName> changing,
+    Predicate<MutationEntry> precedesMerges)
     implements MergePredicate {
 
   /** Without asking the coordinator: what is not possible by this is not at all. */
@@ -102,6 +105,7 @@ record ReplicaMergePredicate(
         entry -> entry.produces().forEach(part -> part.patchedPartition().ifPresent(patched::add)));
     List<PartName> ranges =
         open.stream().flatMap(entry -> entry.drops().or(entry::clears).stream()).toList();
+    Map<String, Boolean> preceding = new HashMap<>();
     return new ReplicaMergePredicate(
         parts.stream().filter(part -> !part.name().patch()).toList(),
         inUse,
@@ -112,7 +116,10 @@ record ReplicaMergePredicate(
         unmerged,
         part ->
             patched.contains(part.partition())
-                || ranges.stream().anyMatch(range -> !range.disjoint(part)));
+                || ranges.stream().anyMatch(range -> !range.disjoint(part)),
+        mutation ->
+            preceding.computeIfAbsent(
+                mutation.commands(), any -> tenure.replica().local().precedesMerges(mutation)));
   }
 
   /** Why no entry may take a part now. */
@@ -132,6 +139,9 @@ record ReplicaMergePredicate(
 
   @Override
   public Optional<String> against(CandidatePart part) {
+    if (mutations.pending(part.name()).values().stream().anyMatch(precedesMerges)) {
+      return Optional.of("a mutation needs the virtual columns of part " + part.name());
+    }
     return unmerged.contains(part.name())
         ? Optional.of("part " + part.name() + " is the last of a quorum")
         : against(part.name());

@@ -155,6 +155,11 @@ public interface LocalTable {
     return merge(merge, compact, atSeconds, between);
   }
 
+  /** Whether a mutation would find other rows after a merge. */
+  default boolean precedesMerges(MutationEntry mutation) {
+    return false;
+  }
+
   /** Whether the table's settings make the merge of these parts Compact. */
   default boolean mergesToCompact(List<LoadedPart> sources) {
     return false;

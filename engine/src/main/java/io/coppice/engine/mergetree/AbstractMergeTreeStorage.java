@@ -32,6 +32,7 @@ import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.table.PartLog;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.RestoredParts;
+import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.table.SnapshotReader;
 import io.coppice.engine.table.TableCleaner;
 import io.coppice.engine.table.TableMerges;
@@ -457,6 +458,9 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
         definition.add(command);
       }
     }
+    if (!parts.isEmpty() && !rows.isEmpty()) { // commands about parts write the patches
+      new RowPlaces(table, rows, alter.settings()).requireUnpatched(table.partSet().active());
+    }
     for (List<Alter.Command> together : groups(parts)) {
       steps.add(
           together,
@@ -510,9 +514,11 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       List<Alter.Command> definition,
       List<Alter.Command> rows,
       Map<String, Literal> settings) {
-    RowRules.check(
-        table.definition(Alteration.of(create(), definition, table.profile(), settings).create()),
-        rows);
+    Alteration planned = Alteration.of(create(), definition, table.profile(), settings);
+    RowRules.check(table.definition(planned.create()), rows);
+    if (!planned.mutation().isEmpty()) {
+      new RowPlaces(table, rows, settings).checkBeforeRenaming();
+    }
     steps.add(definition, () -> table.using(() -> alterDefinition(definition, settings)));
     steps.add(rows, () -> mutate(rows, settings, ChangeKeys.MUTATIONS_SYNC));
   }

@@ -286,7 +286,7 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       throws IOException {
     context.publications().await(uuid()); // parts behind a hidden one cannot be merged
     mutating.finishChanges();
-    return merges.optimize(options, cleaner);
+    return merges.optimize(options, cleaner, mutating);
   }
 
   @Override
@@ -483,11 +483,10 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     if (!places.areUsed()) {
       return store.get();
     }
-    try {
-      return places.storing(merges.inUse(), store);
-    } finally {
-      lookForWork(); // the parts were reserved meanwhile
-    }
+    places.checkBeforeStoring(merges.inUse());
+    List<Mutation> stored = store.get();
+    merges.cancelYielding();
+    return stored;
   }
 
   private void follow(Mutation mutation, boolean wait, TableMutations.Stored how)

@@ -22,6 +22,7 @@ import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.DetachedHistory;
 import io.coppice.engine.table.MutationLookups;
+import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.table.SharedTables;
 import io.coppice.engine.table.StableColumns;
 import io.coppice.engine.table.TableState;
@@ -331,6 +332,11 @@ final class ReplicaStore implements LocalTable {
   @Override
   public String ensembleName() {
     return engine.replication().orElseThrow().place(table.entry()).ensembleName();
+  }
+
+  @Override
+  public boolean precedesMerges(MutationEntry mutation) {
+    return RowPlaces.areIn(mutation.parsedCommands().orElse(List.of()), table.present());
   }
 
   @Override

@@ -34,6 +34,7 @@ import io.coppice.engine.table.MutationPartitions;
 import io.coppice.engine.table.PartFileRules;
 import io.coppice.engine.table.ReplicaHooks;
 import io.coppice.engine.table.RestoredParts;
+import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.table.StableColumns;
 import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
@@ -883,6 +884,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
           name().text());
     }
     Awaited awaited = awaited(settings, sync);
+    RowPlaces places = new RowPlaces(table, commands, settings);
+    List<PartName> needed = places.needed();
     flushOtherReplicas(settings);
 
     protocol
@@ -908,6 +911,9 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                   namedPartitions(commands),
                   untouchedPartitions(commands));
             },
+            needed.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Alters.Needed(needed, places::notFirst)),
             awaited);
   }
 

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -115,15 +116,21 @@ record MergeSurvey(
 
   /** The parts that must be mutated before they are merged. */
   private static List<PartName> waiting(TableState.Present present, List<PartName> names) {
+    Set<PartName> awaited = awaitedByPlace(present, names);
+    // What a merge writes is as the table is now: it may not be changed once more.
+    return names.stream().filter(part -> present.changes(part) || awaited.contains(part)).toList();
+  }
+
+  /** The parts in which a pending mutation reads virtual columns that a merge would change. */
+  static Set<PartName> awaitedByPlace(TableState.Present present, List<PartName> names) {
     long oldest = names.stream().mapToLong(PartName::dataVersion).min().orElse(0);
     List<Mutation> byPlace =
         present.mutations().since(oldest).stream()
             .filter(one -> names.stream().anyMatch(part -> !part.patch() && one.awaits(part)))
             .filter(one -> RowPlaces.areIn(one, present))
             .toList();
-    // What a merge writes is as the table is now: it may not be changed once more.
     return names.stream()
-        .filter(part -> present.changes(part) || byPlace.stream().anyMatch(one -> one.awaits(part)))
-        .toList();
+        .filter(part -> byPlace.stream().anyMatch(one -> one.awaits(part)))
+        .collect(Collectors.toSet());
   }
 }

@@ -11,11 +11,14 @@ import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.Aliases;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.table.TableDefinition;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,8 +53,12 @@ public final class RowPlaces {
 
   /** Whether a mutation would find other rows after a merge. */
   static boolean areIn(Mutation mutation, TableState.Present table) {
-    return mutation.commands().orElse(List.of()).stream()
-        .anyMatch(one -> uses(one, table.definition(), places(table)));
+    return areIn(mutation.commands().orElse(List.of()), table);
+  }
+
+  /** Whether some commands would find other rows after a merge. */
+  public static boolean areIn(List<Alter.Command> commands, TableState.Present table) {
+    return commands.stream().anyMatch(one -> uses(one, table.definition(), places(table)));
   }
 
   /** The virtual columns that a merge changes. Row ids are among them unless they are stored. */
@@ -154,7 +161,7 @@ public final class RowPlaces {
   }
 
   /** Patches are written first, into a part with a new name. */
-  private void requireUnpatched(List<Part> parts) {
+  public void requireUnpatched(List<Part> parts) {
     List<Part> patches = Patches.among(parts);
     if (reached(parts, NAMES).stream()
         .anyMatch(part -> !Patches.of(part, patches, Long.MAX_VALUE).isEmpty())) {
@@ -166,28 +173,65 @@ public final class RowPlaces {
   }
 
   /**
-   * Stores the mutation, unless a part could be rewritten before it. Later merges leave its parts
-   * alone. The caller has the table exclusively.
+   * Throws if a part could be rewritten before the mutation that is about to be stored. Merges
+   * yield to it. The caller has the table exclusively.
    */
-  public <T> T storing(PartReservations inUse, Supplier<T> store) {
+  public void checkBeforeStoring(PartReservations inUse) {
     List<Part> active = table.partSet().active();
     requireUnpatched(active);
-    if (!settings.containsKey(SEEN)) {
-      if (!inUse.among(behind(active)).isEmpty()) {
-        throw notFirst();
+    if (settings.containsKey(SEEN)) {
+      if (reached(active, places()).stream()
+          .anyMatch(part -> !table.mutations().pending(part).isEmpty())) {
+        throw overtaken();
       }
-      return store.get();
-    }
-    List<PartName> parts = reached(active, places());
-    if (parts.stream().anyMatch(part -> !table.mutations().pending(part).isEmpty())
-        || !inUse.take(parts)) {
-      throw overtaken();
-    }
-    try {
       requireSameParts();
-      return store.get();
-    } finally {
-      inUse.free(parts);
+      return;
+    }
+    // Earlier mutations run in one pass with this one, unless they have begun or a patch follows.
+    List<PartName> behind = behind(active);
+    List<Part> patches = Patches.among(active);
+    if (!inUse.among(behind).isEmpty()
+        || behind.stream().anyMatch(part -> !Patches.of(part, patches, Long.MAX_VALUE).isEmpty())) {
+      throw notFirst();
+    }
+  }
+
+  /** The parts of a replica that nothing may rewrite before the mutation. */
+  public List<PartName> needed() {
+    List<Expression> conditions = using(places()).stream().map(ChangedRows::where).toList();
+    return conditions.isEmpty()
+        ? List.of()
+        : reached(table.partSet().active(), places()).stream()
+            .filter(part -> !conditions.stream().allMatch(where -> excludes(where, part)))
+            .toList();
+  }
+
+  /** Whether a condition demands other values of {@code _part}. */
+  private boolean excludes(Expression where, PartName part) {
+    if (!(where.bare() instanceof Expression.FunctionCall call)) {
+      return false;
+    }
+    List<Expression> arguments = call.arguments();
+    if (call.name().equals("and")) {
+      return arguments.stream().anyMatch(one -> excludes(one, part));
+    }
+    return Set.of("equals", "in").contains(call.name())
+        && arguments.size() == 2
+        && arguments.get(0).equals(Expression.Identifier.of("_part"))
+        && table.definition().column("_part").isEmpty()
+        && arguments.get(1).keyElements().stream()
+            .allMatch(
+                one ->
+                    one instanceof Literal.StringLiteral name && !name.value().equals(part.text()));
+  }
+
+  /** Checks commands that follow a step of their statement which gives the parts new names. */
+  public void checkBeforeRenaming() {
+    if (!using(NAMES).isEmpty()) {
+      throw refusal(
+          ErrorCode.NOT_IMPLEMENTED,
+          "another command would rewrite the parts first",
+          "Send the commands as two statements");
     }
   }
 
@@ -226,18 +270,60 @@ public final class RowPlaces {
     }
   }
 
-  private EngineException notFirst() {
+  /** The refusal of a statement whose parts are to be rewritten before it. */
+  public EngineException notFirst() {
     return refusal(
         ErrorCode.NOT_IMPLEMENTED,
-        "an earlier mutation would rewrite the parts first",
+        "an earlier mutation or merge would rewrite the parts first",
         "Look the values up again when it has ended");
   }
 
   private EngineException overtaken() {
-    return refusal(
-        ErrorCode.ABORTED,
-        "an insert, a merge or a mutation changes the parts after the subquery",
-        "Run the statement again when that has ended");
+    return new Overtaken(
+        refusal(
+            ErrorCode.ABORTED,
+            "an insert, a merge or a mutation changes the parts after the subquery",
+            "Run the statement again when that has ended"));
+  }
+
+  /** The parts have changed after the subqueries. The mutation has changed no row. */
+  public static final class Overtaken extends EngineException {
+    private static final long serialVersionUID = 1;
+
+    private Overtaken(EngineException refusal) {
+      super(refusal.code(), refusal.getMessage());
+    }
+  }
+
+  /**
+   * Whether a command has the virtual columns only in {@code x [NOT] IN (SELECT x FROM its table
+   * …)}, so that it can be repeated. Values that are literals, or come from another table, would be
+   * stale.
+   */
+  public static boolean areLookedUp(Alter.Command written, Predicate<TableName> isOwn) {
+    if (!isOfRows(written)) {
+      return false;
+    }
+    List<String> words = List.of(written.text().split("\\W+", -1));
+    long mentions = words.stream().filter(RowPlaces::isPlace).count();
+    return Collections.frequency(words, "SELECT") == 1
+        && ExpressionRewriter.any(
+            ChangedRows.where(written),
+            one ->
+                one instanceof Expression.FunctionCall call
+                    && Set.of("in", "notIn").contains(call.name())
+                    && call.arguments().get(1).bare() instanceof Expression.Subquery set
+                    && set.body() instanceof Select select
+                    && select.joins().isEmpty()
+                    && select.from().orElse(null) instanceof Select.Source.Table from
+                    && isOwn.test(from.name())
+                    && select.items().equals(call.arguments().get(0).keyElements())
+                    && select.items().stream().map(Expression::text).allMatch(RowPlaces::isPlace)
+                    && mentions == 2L * select.items().size());
+  }
+
+  private static boolean isPlace(String name) {
+    return PLACES.contains(name) || IDS.contains(name);
   }
 
   private EngineException refusal(ErrorCode code, String why, String advice) {

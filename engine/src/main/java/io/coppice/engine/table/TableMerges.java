@@ -246,6 +246,21 @@ public final class TableMerges {
     }
   }
 
+  /** Cancels the merges that a mutation has overtaken: their result could not be used. */
+  public void cancelYielding() {
+    lock.lock();
+    try {
+      running.stream().filter(this::yields).forEach(MergeRun::cancel);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether a mutation has come that needs the names or offsets of the sources. */
+  private boolean yields(MergeRun run) {
+    return !MergeSurvey.awaitedByPlace(table.present(), run.sources()).isEmpty();
+  }
+
   // Choosing
 
   /**
@@ -571,6 +586,13 @@ public final class TableMerges {
     try {
       table.requireThere(run.sources());
       run.rowIds().requireCurrent(table, name);
+      if (yields(run)) {
+        throw EngineException.of(
+            ErrorCode.ABORTED,
+            "table %s: part %s is given up, because a mutation needs the virtual columns of its sources",
+            table.name().text(),
+            name);
+      }
       long covered =
           table.partSet().activeIn(name.partition()).stream()
               .filter(part -> name.covers(part.name()))
@@ -673,35 +695,37 @@ public final class TableMerges {
    */
   @SuppressWarnings("LockNotBeforeTry")
   public // taken only to be waited for
-  Optional<String> optimize(OptimizeOptions options, TableCleaner cleaner) throws IOException {
+  Optional<String> optimize(OptimizeOptions options, TableCleaner cleaner, TableMutations mutating)
+      throws IOException {
     requireAllowed(options);
     // Waits for inserts that were overtaken: all that was acknowledged can be merged then.
     table.commits().writeLock().lock();
     table.commits().writeLock().unlock();
     if (options.partition().isPresent()) {
-      return optimizePartition(options.partition().get(), options, cleaner);
+      return optimizePartition(options.partition().get(), options, cleaner, mutating);
     }
     if (!options.last()) {
-      return merge(options, this::partitions, MergeChooser::optimize);
+      return merge(options, mutating, this::partitions, MergeChooser::optimize);
     }
     List<String> reasons = new ArrayList<>();
     for (String partition : partitions()) {
-      optimizePartition(partition, options, cleaner).ifPresent(reasons::add);
+      optimizePartition(partition, options, cleaner, mutating).ifPresent(reasons::add);
     }
     return reasons.stream().findFirst();
   }
 
   private Optional<String> optimizePartition(
-      String partition, OptimizeOptions options, TableCleaner cleaner) throws IOException {
+      String partition, OptimizeOptions options, TableCleaner cleaner, TableMutations mutating)
+      throws IOException {
     Choice whole =
         (chooser, now) ->
             chooser.wholePartition(now, partition, options.last(), options.skipMerged());
-    Optional<String> reason = merge(options, () -> List.of(partition), whole);
+    Optional<String> reason = merge(options, mutating, () -> List.of(partition), whole);
     if (reason.isEmpty() || table.partSet().uncoveredInactive(partition).isEmpty()) {
       return reason;
     }
     cleaner.cleanNow(); // a dropped part may keep its gap open
-    return merge(options, () -> List.of(partition), whole);
+    return merge(options, mutating, () -> List.of(partition), whole);
   }
 
   private interface Choice {
@@ -709,7 +733,10 @@ public final class TableMerges {
   }
 
   private Optional<String> merge(
-      OptimizeOptions options, Supplier<List<String>> partitions, Choice choice)
+      OptimizeOptions options,
+      TableMutations mutating,
+      Supplier<List<String>> partitions,
+      Choice choice)
       throws IOException {
     while (true) {
       if (stopped()) {
@@ -740,6 +767,7 @@ public final class TableMerges {
         if (complete(run.get())) {
           return Optional.empty();
         }
+        mutating.finishChanges();
         continue;
       }
       if (decision instanceof MergedAlready) {
@@ -757,14 +785,14 @@ public final class TableMerges {
     }
   }
 
-  /** Runs a merge in the calling thread; false if it must begin again to store row ids. */
+  /** Runs a merge in the calling thread; false if it must begin again. */
   private boolean complete(MergeRun run) throws IOException {
     run.task().on(EngineResources::startMergeLane, table.resources().config().threads());
     try {
       pool.run(run);
       return true;
     } catch (EngineException e) {
-      if (e.code().equals(ErrorCode.ABORTED) && run.rowIds().outdated(table)) {
+      if (e.code().equals(ErrorCode.ABORTED) && (run.rowIds().outdated(table) || yields(run))) {
         return false;
       }
       throw e;
