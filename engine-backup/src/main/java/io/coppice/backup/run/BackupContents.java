@@ -3,6 +3,7 @@ package io.coppice.backup.run;
 import io.coppice.backup.cluster.Participant;
 import io.coppice.backup.manifest.BackupChain;
 import io.coppice.backup.manifest.FileInfo;
+import io.coppice.backup.manifest.Manifest;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -93,6 +94,12 @@ final class BackupContents implements Selection.Listing {
         kind,
         wanted,
         numbers);
+  }
+
+  /** Whether it says that it may leave out partitions. */
+  boolean isPartial() {
+    Manifest.Scope scope = chain.manifest().scope();
+    return !scope.wholeTables() && !scope.equals(Manifest.Scope.UNKNOWN);
   }
 
   /** A name for a table's data that is the same on each replica and in each run. */

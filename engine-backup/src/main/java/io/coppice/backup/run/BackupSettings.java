@@ -57,6 +57,12 @@ public final class BackupSettings {
   /** Refuses rows that have not passed each CHECK of the table that gets them. */
   public static final String REQUIRE_CHECKS = "coppice_require_checks";
 
+  /** Lets a table keep the ids of rows that it has yet to delete. */
+  public static final String ALLOW_LAGGING = "coppice_allow_lagging_tables";
+
+  /** Accepts a pending CLEAR of a column that the table of the backup lacks. */
+  public static final String SKIP_UNKNOWN_CLEARS = "coppice_skip_unknown_clears";
+
   private static final String RESUMABLE = "coppice_resumable";
   private static final String TAKE_OVER = "coppice_take_over";
   private static final String NAME_GENERATOR = "data_file_name_generator";
@@ -94,6 +100,8 @@ public final class BackupSettings {
           REQUIRE_CHECKS,
           "shard_num_in_backup",
           "replica_num_in_backup",
+          ALLOW_LAGGING,
+          SKIP_UNKNOWN_CLEARS,
           ALLOW_SEPARATE,
           "coppice_keep_replica_path",
           "coppice_skip_mutations",
@@ -322,6 +330,14 @@ public final class BackupSettings {
 
   boolean allowNonEmpty() {
     return flag("allow_non_empty_tables", false);
+  }
+
+  boolean allowLagging() {
+    return flag(ALLOW_LAGGING, false);
+  }
+
+  boolean skipUnknownClears() {
+    return flag(SKIP_UNKNOWN_CLEARS, false);
   }
 
   boolean allowSeparate() {

@@ -119,6 +119,9 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       barrier.accept("checking tables");
       staged = stage(chain, filledHere(plan, sync), staging);
     }
+    if (!operation.settings().allowLagging()) {
+      refuseLagging(plan, staged.keySet());
+    }
     List<RestorePlan.TablePlan> resumedWithoutParts =
         plan.tables.stream()
             .filter(one -> one.parts().isEmpty() && one.producers().isPresent())
@@ -143,6 +146,31 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       plan.tables.stream()
           .filter(one -> !one.parts().isEmpty())
           .forEach(one -> staging.forget(one.table()));
+    }
+  }
+
+  /** Runs before the first change. An unfinished restore may always go on, with a warning. */
+  private void refuseLagging(RestorePlan plan, Set<TableName> filledHere) throws IOException {
+    for (RestorePlan.TablePlan one : plan.tables) {
+      boolean forgetting =
+          one.parts().isEmpty() ? one.producers().isPresent() : filledHere.contains(one.source());
+      if (!forgetting || one.table().mustBeEmpty() || target.hasRecord(one.table())) {
+        continue;
+      }
+      TableName name = one.table().create().name();
+      try {
+        if (target.mayKeepStaleIds(one.table())) {
+          target.awaitDeletes(name);
+        }
+      } catch (EngineException e) {
+        rethrowUnlessLag(e);
+        throw EngineException.of(
+            ErrorCode.CANNOT_RESTORE_TABLE,
+            "table %s lags, so it could keep the ids of deleted rows and drop inserts that are sent again. Nothing was restored. Wait for its mutations or run SYSTEM SYNC REPLICA, or set %s = 1: %s",
+            name.text(),
+            BackupSettings.ALLOW_LAGGING,
+            e.getMessage());
+      }
     }
   }
 

@@ -323,7 +323,8 @@ final class RestorePlan {
             create,
             backup.key(source),
             !parts.isEmpty() && !settings.allowNonEmpty(),
-            item.partitions());
+            item.partitions(),
+            backup.isPartial());
     Optional<RestoreTarget.Producers> producers =
         settings.withData() ? Optional.of(producers(item, parts)) : Optional.empty();
     producers.ifPresent(one -> target.checkProducers(one.text()));
@@ -355,6 +356,11 @@ final class RestorePlan {
         behind.forEach(
             part -> pending.computeIfAbsent(part, key -> new ArrayList<>()).addAll(commands));
       }
+    }
+    if (!settings.skipUnknownClears()) {
+      pending.values().stream()
+          .distinct()
+          .forEach(commands -> target.checkClears(create, commands));
     }
     return directories.entrySet().stream()
         .map(

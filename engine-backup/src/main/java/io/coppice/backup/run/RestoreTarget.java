@@ -29,11 +29,17 @@ public interface RestoreTarget {
    * @param key is the same when this table of this backup is restored again
    * @param mustBeEmpty whether rows that the restore did not bring are an error
    * @param partitions those that the statement names; none for the whole table
+   * @param partial whether the backup says that it may leave out partitions
    */
-  record Wanted(CreateTable create, String key, boolean mustBeEmpty, List<PartitionId> partitions) {
+  record Wanted(
+      CreateTable create,
+      String key,
+      boolean mustBeEmpty,
+      List<PartitionId> partitions,
+      boolean partial) {
     /** A whole table. */
     public Wanted(CreateTable create, String key, boolean mustBeEmpty) {
-      this(create, key, mustBeEmpty, List.of());
+      this(create, key, mustBeEmpty, List.of(), false);
     }
   }
 
@@ -165,6 +171,9 @@ public interface RestoreTarget {
   /** Throws if a table exists, and has a CHECK that its definition in the backup lacks. */
   default void requireChecks(CreateTable stored) {}
 
+  /** Throws if the pending commands of a part clear a column whose present name is unknown. */
+  default void checkClears(CreateTable stored, List<Alter.Command> pending) {}
+
   /** Throws unless commands can be applied to parts. */
   void checkMutation(List<Alter.Command> commands);
 
@@ -262,6 +271,14 @@ public interface RestoreTarget {
    * TIMEOUT_EXCEEDED or ABORTED if the table lags.
    */
   default void awaitDeletes(TableName name) throws IOException {}
+
+  /**
+   * Whether a table may have ids or positions of rows that unfinished work will delete. It fails
+   * like {@link #awaitDeletes} if a replica cannot tell.
+   */
+  default boolean mayKeepStaleIds(Wanted table) throws IOException {
+    return false;
+  }
 
   /** Instead of {@link #fill}, if the backup has no parts of what is restored. */
   default void fillWithoutParts(Wanted table) throws IOException {}

@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.backup.BackupConfig;
+import io.coppice.backup.BackupFile;
 import io.coppice.backup.BackupOperation;
+import io.coppice.backup.BackupReader;
 import io.coppice.backup.BackupState;
+import io.coppice.backup.BackupWriter;
 import io.coppice.backup.io.DirectoryStore;
 import io.coppice.backup.io.Unfinished;
 import io.coppice.backup.store.Destinations;
@@ -39,6 +42,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
@@ -281,6 +285,39 @@ class BackupStatementsTest {
         .containsExactly("0", "it\\'s", "2", "it\\'s", "1000");
     assertThat(sql("SELECT count() FROM u")).isEqualTo("14");
     assertThat(sql("SELECT countIf(text = toString(k)) FROM v")).isEqualTo("20");
+  }
+
+  /** Earlier releases renamed the column in the parts, but not in the pending CLEAR. */
+  @Test
+  void aPendingClearOfAFormerNameIsRefused() throws IOException {
+    sql("ALTER TABLE d.t RENAME COLUMN s TO text");
+    sql("BACKUP TABLE d.t TO Disk('sim', 'new')");
+    disk.createDirectories("old");
+    try (BackupReader from = new BackupReader(disk.within("new"));
+        BackupWriter to = new BackupWriter(disk.within("old"), new UUID(1, 1))) {
+      for (BackupFile file : from.files("")) {
+        to.add(file.name(), from.bytes(file.name()));
+      }
+      to.add(
+          "data/d/t/mutations/0000000009.txt",
+          ByteText.bytes("block number: 9\ncommands: (CLEAR COLUMN s), (DELETE WHERE k > 3)\n"));
+      to.finish(from.made());
+    }
+    String restore = "RESTORE TABLE d.t AS u FROM Disk('sim', 'old')";
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, restore)).contains("CLEAR COLUMN s");
+    assertThat(sql("EXISTS u")).isEqualTo("0");
+    sql(restore + " SETTINGS coppice_skip_unknown_clears = 1");
+    assertThat(sql("SELECT countIf(text != '') FROM u")).isEqualTo("4");
+  }
+
+  @Test
+  void aPendingClearOfADroppedColumnStopsNoRestore() throws IOException {
+    sql("SYSTEM STOP MERGES");
+    sql("ALTER TABLE d.t CLEAR COLUMN s SETTINGS alter_sync = 0, mutations_sync = 0");
+    sql("ALTER TABLE d.t DROP COLUMN s SETTINGS alter_sync = 0, mutations_sync = 0");
+    sql("BACKUP TABLE d.t TO File('b')");
+    sql("RESTORE TABLE d.t AS u FROM File('b')");
+    assertThat(sql("SELECT count() FROM u")).isEqualTo("10");
   }
 
   private void chain() throws IOException {

@@ -410,6 +410,20 @@ public final class DedupIds {
     return found.changes().isEmpty() ? Optional.empty() : Optional.of(found::commitInPieces);
   }
 
+  /** The partitions that have ids from before this shard's last move. */
+  public static Set<String> partitionsBeforeLastMove(Tenure tenure) {
+    Coordinator session = tenure.session();
+    TablePaths table = tenure.paths();
+    Optional<Znode> count = session.get(table.moveCount());
+    if (count.isEmpty()) {
+      return Set.of();
+    }
+    return Znodes.data(session, table.root(), list(session, table)).values().stream()
+        .filter(id -> id.createdZxid() < count.get().modifiedZxid())
+        .map(Listing::partitionIn)
+        .collect(Collectors.toSet());
+  }
+
   private static List<PartName> whole(List<String> partitions) {
     return partitions.stream()
         .map(id -> new PartName(id, 0, Long.MAX_VALUE, PartName.MAX_LEVEL))

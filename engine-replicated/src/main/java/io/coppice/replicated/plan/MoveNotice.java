@@ -32,13 +32,9 @@ final class MoveNotice implements AutoCloseable {
     this.tables = List.of(tenure.paths(), to);
   }
 
-  static String counter(TablePaths table) {
-    return table.moves() + "/count";
-  }
-
   /** The operation by which the commit of a move counts itself. */
   static Op counting(TablePaths table) {
-    return Op.set(counter(table), FORMAT);
+    return Op.set(table.moveCount(), FORMAT);
   }
 
   static boolean isNotice(String name) {

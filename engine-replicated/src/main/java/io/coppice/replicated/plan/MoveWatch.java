@@ -125,7 +125,7 @@ public final class MoveWatch {
                 List.of(
                     Read.data(moves).watched(release),
                     Read.children(moves),
-                    Read.data(MoveNotice.counter(replica.paths()))));
+                    Read.data(replica.paths().moveCount())));
     List<String> children = Znodes.names(nodes.get(1));
     boolean announced = children.stream().anyMatch(MoveNotice::isNotice);
     boolean registered =

@@ -121,6 +121,11 @@ public record TablePaths(String root) {
     return of("coppice_moves");
   }
 
+  /** Changes with each move from or to this shard. */
+  public String moveCount() {
+    return moves() + "/count";
+  }
+
   /** Where the parts that came from other shards were inserted; created by the first such move. */
   public String movedParts() {
     return of("coppice_moved_parts");

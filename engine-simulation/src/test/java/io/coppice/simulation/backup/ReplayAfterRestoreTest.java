@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.simulation.SimReplica;
 import java.time.Duration;
 import java.util.List;
@@ -23,6 +24,7 @@ class ReplayAfterRestoreTest {
   private static final String BACKUP = "BACKUP TABLE t TO Disk('b', 'x')";
   private static final String RESTORE = "RESTORE TABLE t FROM Disk('b', 'x')";
   private static final String BESIDE_ROWS = " SETTINGS allow_non_empty_tables = 1";
+  private static final String FORCE = "coppice_allow_lagging_tables = 1";
   private static final String DELETE = "DELETE FROM t WHERE k > 0";
   private static final String LATER = "INSERT INTO t VALUES (2)";
 
@@ -70,7 +72,11 @@ class ReplayAfterRestoreTest {
         live.sql(produced);
       }
       live.sql(LATER);
-      assertThat(world.last().sql(RESTORE).get(0))
+      boolean exists = !stopped.equals("REPLICATED SENDS");
+      if (exists) {
+        assertRefused(world.last(), RESTORE);
+      }
+      assertThat(world.last().sql(RESTORE + (exists ? " SETTINGS " + FORCE : "")).get(0))
           .contains("RESTORED", "keeps its deduplication ids");
       live.sql(LATER);
       live.sql(produced);
@@ -94,9 +100,10 @@ class ReplayAfterRestoreTest {
       world.world.settle();
       world.last().sql("SYSTEM STOP MERGES t");
       live.sql(DELETE + " SETTINGS lightweight_deletes_sync = 1");
+      String sql = RESTORE + " SETTINGS allow_non_empty_tables = " + withParts;
+      assertRefused(world.last(), sql);
       var restore =
-          world.world.begin(
-              () -> world.last().sql(RESTORE + " SETTINGS allow_non_empty_tables = " + withParts));
+          world.world.begin(() -> world.last().sql(sql + (catchesUp ? "" : ", " + FORCE)));
       world.world.run(Duration.ofSeconds(catchesUp ? 2 : 30));
       world.last().sql("SYSTEM START MERGES t");
       world.world.runUntil(Duration.ofMinutes(1), restore::done);
@@ -137,7 +144,10 @@ class ReplayAfterRestoreTest {
       live.sql("SYSTEM START MERGES t");
       live.sql("OPTIMIZE TABLE t " + how + " SETTINGS alter_sync = 1");
       assertThat(live.sql("SELECT k FROM t")).isEmpty();
-      var restore = world.world.begin(() -> world.last().sql(RESTORE));
+      assertRefused(world.last(), RESTORE);
+      var restore =
+          world.world.begin(
+              () -> world.last().sql(RESTORE + (catchesUp ? "" : " SETTINGS " + FORCE)));
       world.world.run(Duration.ofSeconds(catchesUp ? 2 : 30));
       world.last().sql("SYSTEM START MERGES t");
       world.world.runUntil(Duration.ofMinutes(1), restore::done);
@@ -224,6 +234,52 @@ class ReplayAfterRestoreTest {
     }
   }
 
+  private static void assertRefused(SimReplica replica, String restore) {
+    assertThatThrownBy(() -> replica.sql(restore))
+        .hasMessageContaining(FORCE)
+        .isInstanceOfSatisfying(
+            EngineException.class,
+            e -> assertThat(e.code()).isEqualTo(ErrorCode.CANNOT_RESTORE_TABLE));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", "ReplicatedMergeTree('/t', 'r')"})
+  void aRefusedRestoreChangesNothing(String engine) {
+    try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 1)) {
+      SimReplica one = world.first();
+      List.of(CREATE.formatted(engine), insert(1), BACKUP, LATER, "SYSTEM STOP MERGES t")
+          .forEach(one::sql);
+      one.sql("ALTER TABLE t DELETE WHERE k > 0 SETTINGS mutations_sync = 0");
+      assertRefused(one, RESTORE + BESIDE_ROWS);
+      assertRefused(one, RESTORE.replace("FROM", "ON CLUSTER grid FROM") + BESIDE_ROWS);
+      List.of("SYSTEM START MERGES t", RESTORE + BESIDE_ROWS, LATER).forEach(one::sql);
+      assertThat(one.sql("SELECT k FROM t ORDER BY k")).containsExactly("1", "2");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "MergeTree | 0 | DELETE",
+        "MergeTree | 100 | UPDATE v = 2",
+        "ReplicatedMergeTree('/t', 'r') | 0 | UPDATE v = 2"
+      })
+  void aMutationThatLeavesNoStaleIdsStopsNoRestore(String engine, String window, String command) {
+    assertThat(
+            rowsAfter(
+                CREATE
+                    .formatted(engine)
+                    .replace("100", window)
+                    .replace("k Int32", "k Int32, v Int32"),
+                "INSERT INTO t VALUES (1, 1)",
+                BACKUP,
+                "SYSTEM STOP MERGES t",
+                "ALTER TABLE t " + command + " WHERE k = 9 SETTINGS mutations_sync = 0",
+                RESTORE + BESIDE_ROWS))
+        .containsExactly("1", "1");
+  }
+
   private static String insert(int k) {
     return "INSERT INTO t VALUES (%d)".formatted(k);
   }
@@ -243,7 +299,10 @@ class ReplayAfterRestoreTest {
         one.sql("SYSTEM STOP MERGES t");
       }
       one.sql(DELETE + " SETTINGS lightweight_deletes_sync = 0");
-      String answer = one.sql(RESTORE + BESIDE_ROWS).get(0);
+      if (stopped) {
+        assertRefused(one, RESTORE + BESIDE_ROWS);
+      }
+      String answer = one.sql(RESTORE + BESIDE_ROWS + (stopped ? ", " + FORCE : "")).get(0);
       assertThat(answer.contains("keeps its deduplication ids")).isEqualTo(stopped);
       if (!stopped) {
         one.sql(LATER);
@@ -321,6 +380,44 @@ class ReplayAfterRestoreTest {
                 restoreOf("1"),
                 cancelling))
         .containsExactly("1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", "SummingMergeTree", "ReplicatedMergeTree('/t', 'r')"})
+  void aPartitionThatTheBackupLacksTakesThemBesideRows(String engine) {
+    for (String first : List.of(insert(1), "SELECT 1")) {
+      assertThat(
+              rowsAfter(
+                  CREATE.formatted(engine + " PARTITION BY k"),
+                  first,
+                  BACKUP,
+                  insert(0),
+                  LATER,
+                  DELETE,
+                  RESTORE + BESIDE_ROWS,
+                  insert(0),
+                  LATER,
+                  "DELETE FROM t WHERE k = 1"))
+          .containsExactly("0", "2");
+    }
+  }
+
+  @Test
+  void aBackupOfOtherPartitionsKeepsTheIdsOfRowsThatCancelled() {
+    String cancelling = "INSERT INTO t VALUES (2, -5)";
+    assertThat(
+            rowsAfter(
+                CREATE
+                    .formatted("SummingMergeTree PARTITION BY k")
+                    .replace("k Int32", "k Int32, v Int32"),
+                "INSERT INTO t VALUES (0, 1), (1, 1), (2, 5)",
+                cancelling,
+                "OPTIMIZE TABLE t FINAL",
+                "BACKUP TABLE t PARTITION 1 TO Disk('b', 'x')",
+                "ALTER TABLE t DROP PARTITION 1",
+                RESTORE + BESIDE_ROWS,
+                cancelling))
+        .containsExactly("0", "1");
   }
 
   @Test

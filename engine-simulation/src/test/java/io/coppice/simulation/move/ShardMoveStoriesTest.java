@@ -11,6 +11,7 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
@@ -20,6 +21,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -101,6 +103,19 @@ class ShardMoveStoriesTest {
     assertThat(rows()).containsExactly("1: 2 0", "3: 1 0", "3: 3 0");
     assertThat(e.sql("SELECT k FROM seen")).isEmpty();
     assertThat(a.sql("SELECT name FROM system.detached_parts")).isEmpty();
+  }
+
+  @Test
+  void aRestoreBesideRowsKeepsTheIdsOfMovedOnes(@TempDir Path directory) {
+    String place = "File('%s')".formatted(directory.toString().replace('\\', '/'));
+    a.sql("BACKUP TABLE t PARTITION 2 TO " + place);
+    a.sql(MOVE);
+    a.sql("INSERT INTO t VALUES (4, 2, 0)");
+    a.sql("DELETE FROM t WHERE k = 4");
+    a.sql("RESTORE TABLE t FROM " + place);
+    b.sql("INSERT INTO t VALUES (3, 0, 0)");
+    a.sql("INSERT INTO t VALUES (4, 2, 0)");
+    assertThat(rows()).containsExactly("1: 2 0", "1: 4 0", "3: 1 0", "3: 3 0");
   }
 
   @Test

@@ -39,6 +39,7 @@ import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Tables;
 import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.PartKeys;
 import io.coppice.language.setting.ReplicaKeys;
 import io.coppice.language.setting.TableKeys;
@@ -49,11 +50,13 @@ import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.protocol.Progress;
+import io.coppice.replicated.log.Action;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.table.ReplicatedTable;
@@ -488,6 +491,29 @@ record TableRestores(
   }
 
   @Override
+  public void checkClears(CreateTable stored, List<Alter.Command> pending) {
+    for (int i = 0; i < pending.size(); i++) {
+      if (pending.get(i) instanceof Alter.ClearElement clear
+          && TableSnapshot.clearsUnknown(definition(stored), clear)
+          && pending.stream().skip(i).noneMatch(later -> takesName(later, clear.name()))) {
+        throw EngineException.of(
+            ErrorCode.CANNOT_RESTORE_TABLE,
+            "the backup has a pending %s, but that column was renamed or dropped. Set %s = 1; if it was renamed, it then has the values that were to be cleared",
+            clear.text(),
+            BackupSettings.SKIP_UNKNOWN_CLEARS);
+      }
+    }
+  }
+
+  /** A backup of ClickHouse has such commands among its mutations. */
+  private static boolean takesName(Alter.Command command, String column) {
+    return (command instanceof Alter.RenameColumn rename && rename.from().equals(column))
+        || (command instanceof Alter.DropElement drop
+            && drop.element() == Alter.Element.COLUMN
+            && drop.name().equals(column));
+  }
+
+  @Override
   public void checkDatabase(CreateDatabase create) {
     engine.ddl().databases().checkRestored(create);
   }
@@ -613,7 +639,7 @@ record TableRestores(
                   }
                   if (!resuming) {
                     storage.forgetIdsBeforeRestore(
-                        ready.keySet(), named(wanted), ReplicaWaits.FETCH_LIMIT);
+                        ready.keySet(), named(wanted), wanted.partial(), ReplicaWaits.FETCH_LIMIT);
                   }
                 };
             storage.restoring(() -> storage.restored(wanted.key()).add(ready, admission));
@@ -663,6 +689,49 @@ record TableRestores(
   }
 
   @Override
+  public boolean mayKeepStaleIds(Wanted wanted) throws IOException {
+    Optional<AbstractMergeTreeStorage> found = existing(wanted).map(Table::storage);
+    if (found.isEmpty()) {
+      return false;
+    }
+    AbstractMergeTreeStorage table = found.get();
+    boolean expires =
+        table.definition().ttl().stream()
+            .anyMatch(
+                rule ->
+                    rule.kind() == TableDefinition.TtlKind.ROWS
+                        || rule.kind() == TableDefinition.TtlKind.ROWS_WHERE);
+    Optional<ReplicatedTable> replica =
+        ReplicatedStorage.from(table).map(ReplicatedStorage::protocol);
+    if (replica.isPresent()) {
+      ReplicaWaits.sync(replica.get(), BRIEF_WAIT);
+      Predicate<QueueEntry> emptying =
+          entry ->
+              entry.action() instanceof Action.MergeParts merge
+                  && (expires || merge.cleanup() || table.state().cancelsRows());
+      if (ReplicaWaits.during(replica.get(), tenure -> tenure.queue().hasOpen(emptying))) {
+        return true;
+      }
+    } else if (!table.state().cancelled().isNeeded()
+        && table.positions().some(any -> true).isEmpty()) {
+      return false;
+    }
+    return table.mutations().stream()
+        .filter(one -> !one.toDo().isEmpty())
+        .flatMap(one -> one.commands().stream())
+        .anyMatch(command -> expires || mayDelete(command));
+  }
+
+  private static boolean mayDelete(String command) {
+    try {
+      return command.contains(VirtualColumns.ROW_EXISTS)
+          || Parser.alterCommands(command).stream().anyMatch(Alter.Delete.class::isInstance);
+    } catch (EngineException e) {
+      return true; // another program wrote it
+    }
+  }
+
+  @Override
   public void awaitDeletes(TableName name) throws IOException {
     Optional<AbstractMergeTreeStorage> table =
         find(name).map(Tables::holder).flatMap(Storage::table).map(Table::storage);
@@ -705,7 +774,12 @@ record TableRestores(
       table
           .get()
           .state()
-          .using(() -> table.get().forgetIdsBeforeRestore(List.of(), named(wanted), BRIEF_WAIT));
+          .using(
+              () ->
+                  table
+                      .get()
+                      .forgetIdsBeforeRestore(
+                          List.of(), named(wanted), wanted.partial(), BRIEF_WAIT));
     }
   }
 

@@ -21,6 +21,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.replica.FormerSchemasFile;
@@ -127,12 +128,20 @@ final class TableSnapshot implements Closeable {
                 all ->
                     all.stream()
                         .filter(command -> !SchemaHistory.keeps(command))
+                        .filter(command -> !clearsUnknown(present.definition(), command))
                         .map(command -> "(" + command.text() + ")")
                         .collect(Collectors.joining(", ")))
             .orElse(text);
     if (!rest.isEmpty()) {
       mutations.put(number, new PendingMutation(number, new TreeMap<>(blocks), rest));
     }
+  }
+
+  /** Whether a command clears a column that has since been dropped or renamed. */
+  static boolean clearsUnknown(TableDefinition table, Alter.Command command) {
+    return command instanceof Alter.ClearElement clear
+        && clear.element() == Alter.Element.COLUMN
+        && TableDependencies.of(table).columnsNamed(clear.name()).isEmpty();
   }
 
   /** The schema version, if the table is a replica with ZooKeeper. */

@@ -148,23 +148,39 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
 
   /**
    * Lets inserts come again where a restore goes back to the time of its backup. That is each
-   * restored partition without rows. A table without rows forgets the other partitions too, unless
-   * the statement leaves them out and their rows may have cancelled each other.
+   * restored partition without rows, also if the backup has no parts of it. A table without rows
+   * forgets the other partitions too, unless the statement leaves them out and their rows may have
+   * cancelled each other.
    *
    * @param named tells the partitions of the statement, if it has any
+   * @param partial whether the backup may leave out partitions that had rows
    */
   public void forgetIdsBeforeRestore(
-      Collection<PartName> restored, Optional<Predicate<String>> named, Duration fetchLimit)
+      Collection<PartName> restored,
+      Optional<Predicate<String>> named,
+      boolean partial,
+      Duration fetchLimit)
       throws IOException {
     Set<String> coming = restored.stream().map(PartName::partition).collect(Collectors.toSet());
     Predicate<String> chosen = named.orElse(coming::contains);
     boolean whole = named.isEmpty() || !table.cancelsRows();
+    boolean alsoAbsent = named.isEmpty() && !(partial && table.cancelsRows());
     forgetIds(
         () -> {
           Set<String> filled = reader.partitionsWithRows();
-          return id -> (whole && filled.isEmpty()) || (chosen.test(id) && !filled.contains(id));
+          if (whole && filled.isEmpty()) {
+            return id -> true;
+          }
+          Set<String> moved = partitionsWithMovedIds();
+          return id ->
+              !filled.contains(id) && (chosen.test(id) || (alsoAbsent && !moved.contains(id)));
         },
         fetchLimit);
+  }
+
+  /** The partitions whose ids may be of rows that another shard has now. */
+  protected Set<String> partitionsWithMovedIds() {
+    return Set.of();
   }
 
   /** Adds restored parts, with the locks that {@link #forgetIdsBeforeRestore} must have first. */

@@ -1094,6 +1094,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   }
 
   @Override
+  protected Set<String> partitionsWithMovedIds() {
+    return ReplicaWaits.during(protocol, DedupIds::partitionsBeforeLastMove);
+  }
+
+  @Override
   protected void forgetIds(CatalogLock.Step<Predicate<String>> choice, Duration fetchLimit)
       throws IOException {
     RestoreIds.forgetInserts(protocol, choice, fetchLimit);
