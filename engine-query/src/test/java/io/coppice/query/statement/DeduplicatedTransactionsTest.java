@@ -497,4 +497,17 @@ class DeduplicatedTransactionsTest {
       assertThat(rows("w")).isEqualTo("[1,2,3]");
     }
   }
+
+  @Test
+  void aTokenMayBeLostIfAllFedPartitionsOfTheViewAreDropped() throws IOException {
+    String drop = "ALTER TABLE w DROP PARTITION ";
+    run(
+        "DROP TABLE w",
+        "CREATE MATERIALIZED VIEW w PARTITION BY k % 2 ORDER BY k AS SELECT k FROM t");
+    fails(ErrorCode.DUPLICATE_DATA_PART, "BEGIN", drop + 0, NAMED, "TRUNCATE TABLE t", "COMMIT");
+    for (int attempt = 0; attempt < 2; attempt++) {
+      run("BEGIN", drop + 0, drop + 1, NAMED, "TRUNCATE TABLE t", "COMMIT");
+      assertThat(rows("w")).isEqualTo("[1,2,3]");
+    }
+  }
 }

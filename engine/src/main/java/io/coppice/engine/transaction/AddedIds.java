@@ -110,6 +110,10 @@ final class AddedIds {
     return !droppedPartitions.isEmpty();
   }
 
+  boolean dropsPartitionOf(PartName part) {
+    return droppedPartitions.stream().anyMatch(one -> one.test(part));
+  }
+
   /** Notes a DELETE. One that finds no row now may drop the parts of this attempt in a retry. */
   void noteDelete() {
     deletes = true;
@@ -139,8 +143,7 @@ final class AddedIds {
   }
 
   boolean counts(PartName part) {
-    return dropped.covering(part).isEmpty()
-        && (droppedPartitions.stream().noneMatch(one -> one.test(part)) || writes.isLater(part));
+    return dropped.covering(part).isEmpty() && (!dropsPartitionOf(part) || writes.isLater(part));
   }
 
   /** A token that comes twice is a repeated statement. Equal rows are two inserts. */
@@ -218,7 +221,7 @@ final class AddedIds {
   private void noteNamed(Added part) {
     List<String> ids = part.entries().stream().map(DeduplicationLog.Entry::block).toList();
     named.addAll(ids);
-    if (!deletes && droppedPartitions.stream().noneMatch(one -> one.test(part.name()))) {
+    if (!deletes && !dropsPartitionOf(part.name())) {
       early.addAll(ids);
     }
   }

@@ -60,7 +60,6 @@ final class TableWrites {
   final Map<Part, Optional<Part>> changed = new LinkedHashMap<>();
 
   private boolean changedOwn;
-  private boolean truncated;
   private final HeldTable held;
   private final TableState.Present schema;
   private final List<Part> patches;
@@ -201,7 +200,6 @@ final class TableWrites {
     Predicate<PartName> meant = meant(partition);
     rewrite(meant, (part, settings) -> Optional.empty());
     ids.noteDropped(meant);
-    truncated |= partition instanceof PartitionId.All;
   }
 
   /** The added parts that have rows left. */
@@ -211,7 +209,7 @@ final class TableWrites {
 
   /** Whether a retry could leave its rows beside those of this attempt. */
   boolean accumulates() throws IOException {
-    return !truncated && !kept().isEmpty();
+    return !kept().stream().map(Part::name).allMatch(ids::dropsPartitionOf);
   }
 
   private Predicate<PartName> meant(PartitionId partition) {
