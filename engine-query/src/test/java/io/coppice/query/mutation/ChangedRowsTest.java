@@ -256,4 +256,17 @@ class ChangedRowsTest {
     a.run("ALTER TABLE t ADD COLUMN n Int64" + delete);
     requireKeys("[0]");
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"OPTIMIZE TABLE t FINAL", "ALTER TABLE t MODIFY COLUMN v Int64"})
+  void aReplicaGuardsThePlacesOfPartsThatItHasYetToFetch(String first) throws IOException {
+    create(REPLICATED);
+    stopMerges();
+    b.run("SYSTEM STOP FETCHES t", "SET mutations_sync = 0");
+    a.run("INSERT INTO t (k) VALUES (0), (1)", "INSERT INTO t (k) VALUES (2)", first);
+    b.refuses(ErrorCode.NOT_IMPLEMENTED, "ALTER TABLE t DELETE WHERE _part != '0_0_0_0'");
+    a.run("INSERT INTO t (k, p) VALUES (3, 7)");
+    b.run("ALTER TABLE t DELETE WHERE _part = '7_0_0_0'", "SYSTEM START FETCHES t");
+    requireKeys("[0,1,2]");
+  }
 }

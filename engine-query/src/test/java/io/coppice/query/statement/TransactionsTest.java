@@ -616,4 +616,22 @@ class TransactionsTest {
     assertThat(own.update(sql)).isEqualTo(6);
     assertThat(run(own, KEYS + " WHERE v = 1")).isEqualTo("[0,1,2,3]");
   }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "DELETE FROM u WHERE _part = '1_13_13_0' AND _part_offset = 0",
+        "ALTER TABLE u DELETE WHERE _part IN ('1_13_13_0', '1_14_14_0')",
+        "ALTER TABLE u DELETE IN PARTITION 1 WHERE _part_offset = 0"
+      })
+  void aMutationByPlaceLeavesTheMergesOfOtherPartsAlone(String delete) throws IOException {
+    run(own, "CREATE TABLE u (k Int32) PARTITION BY k ORDER BY k");
+    run(own, "INSERT INTO u VALUES (0); ".repeat(12) + "INSERT INTO u VALUES (1)");
+    try (BackgroundTask merge = engine.table("u").storage().merges().next(true).orElseThrow()) {
+      run(own, delete + " SETTINGS lightweight_deletes_sync = 0, mutations_sync = 0");
+      while (merge.advance()) {}
+    }
+    assertThat(run(own, "SELECT uniq(_part) < 12 FROM u WHERE k = 0")).isEqualTo("1");
+    assertThat(run(own, "OPTIMIZE TABLE u FINAL; SELECT count() FROM u")).isEqualTo("12");
+  }
 }

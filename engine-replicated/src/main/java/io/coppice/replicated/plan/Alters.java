@@ -12,11 +12,13 @@ import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
 import io.coppice.replicated.execute.SchemaFollower;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.MutationList;
+import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.BlockLocks;
@@ -33,6 +35,7 @@ import io.coppice.replicated.znode.TableSchema;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -170,6 +173,31 @@ public final class Alters {
     tenures
         .once("alter the table", CommitMarks.LAST, tenure -> attempt(tenure, plan, needed))
         .ifPresent(begun -> await(begun, awaited));
+  }
+
+  /** Chooses among the parts that the table has now, also those that are not here yet. */
+  public Needed needed(Predicate<PartName> chosen, Supplier<EngineException> refusal) {
+    Set<PartName> parts = new HashSet<>(partsWithRows());
+    for (QueueEntry entry :
+        tenures.during(
+            tenure -> {
+              tenure.session().sync();
+              tenure.log().pull();
+              return tenure.queue().open(any -> true);
+            })) {
+      parts.addAll(entry.sources());
+      parts.addAll(entry.produces());
+    }
+    parts.addAll(partsWithRows()); // after the queue: a part is active before its entry is done
+    return new Needed(
+        parts.stream().filter(part -> !part.patch() && chosen.test(part)).toList(), refusal);
+  }
+
+  private List<PartName> partsWithRows() {
+    return replica.parts().active().stream()
+        .filter(part -> part.loaded().orElseThrow().rowCount() > 0)
+        .map(Part::name)
+        .toList();
   }
 
   private void await(Begun begun, Awaited awaited) {

@@ -885,7 +885,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     }
     Awaited awaited = awaited(settings, sync);
     RowPlaces places = new RowPlaces(table, commands, settings);
-    List<PartName> needed = places.needed();
+    Optional<Alters.Needed> needed =
+        places.needed().map(read -> protocol.alters().needed(read, places::notFirst));
     flushOtherReplicas(settings);
 
     protocol
@@ -911,9 +912,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                   namedPartitions(commands),
                   untouchedPartitions(commands));
             },
-            needed.isEmpty()
-                ? Optional.empty()
-                : Optional.of(new Alters.Needed(needed, places::notFirst)),
+            needed,
             awaited);
   }
 

@@ -1,6 +1,5 @@
 package io.coppice.engine.table;
 
-import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.engine.store.Patches;
 import io.coppice.merge.select.CandidatePart;
 import io.coppice.merge.select.MergePredicate;
@@ -18,6 +17,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -77,7 +77,7 @@ record MergeSurvey(
       }
       // One of level 0 without a mutation keeps no merge from closing its gap.
       List<PartName> others = set.uncoveredInactive(partition);
-      List<PartName> waiting = waiting(present, names);
+      List<PartName> waiting = waiting(table, present, names);
       List<TableContents> snapshots = inBackground ? table.publisher().pinned() : List.of();
       predicates.put(
           partition,
@@ -115,22 +115,24 @@ record MergeSurvey(
   }
 
   /** The parts that must be mutated before they are merged. */
-  private static List<PartName> waiting(TableState.Present present, List<PartName> names) {
-    Set<PartName> awaited = awaitedByPlace(present, names);
+  private static List<PartName> waiting(
+      TableState table, TableState.Present present, List<PartName> names) {
+    Set<PartName> awaited = awaitedByPlace(table, present, names);
     // What a merge writes is as the table is now: it may not be changed once more.
     return names.stream().filter(part -> present.changes(part) || awaited.contains(part)).toList();
   }
 
   /** The parts in which a pending mutation reads virtual columns that a merge would change. */
-  static Set<PartName> awaitedByPlace(TableState.Present present, List<PartName> names) {
+  static Set<PartName> awaitedByPlace(
+      TableState table, TableState.Present present, List<PartName> names) {
     long oldest = names.stream().mapToLong(PartName::dataVersion).min().orElse(0);
-    List<Mutation> byPlace =
+    List<Predicate<PartName>> byPlace =
         present.mutations().since(oldest).stream()
             .filter(one -> names.stream().anyMatch(part -> !part.patch() && one.awaits(part)))
-            .filter(one -> RowPlaces.areIn(one, present))
+            .map(one -> RowPlaces.neededBy(one, table))
             .toList();
     return names.stream()
-        .filter(part -> byPlace.stream().anyMatch(one -> one.awaits(part)))
+        .filter(part -> byPlace.stream().anyMatch(one -> one.test(part)))
         .collect(Collectors.toSet());
   }
 }

@@ -23,6 +23,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -196,14 +197,22 @@ public final class RowPlaces {
     }
   }
 
-  /** The parts of a replica that nothing may rewrite before the mutation. */
-  public List<PartName> needed() {
-    List<Expression> conditions = using(places()).stream().map(ChangedRows::where).toList();
-    return conditions.isEmpty()
-        ? List.of()
-        : reached(table.partSet().active(), places()).stream()
-            .filter(part -> !conditions.stream().allMatch(where -> excludes(where, part)))
-            .toList();
+  /** The parts that nothing may rewrite before the mutation; empty if it reads no places. */
+  public Optional<Predicate<PartName>> needed() {
+    return using(places()).stream().map(this::allowedBy).reduce(Predicate::or);
+  }
+
+  /** The parts in which a pending mutation would find other rows after a merge. */
+  static Predicate<PartName> neededBy(Mutation mutation, TableState table) {
+    return new RowPlaces(table, mutation.commands().orElse(List.of()), Map.of())
+        .needed()
+        .orElse(any -> false)
+        .and(mutation::awaits);
+  }
+
+  private Predicate<PartName> allowedBy(Alter.Command command) {
+    return ChangedRows.parts(table, command)
+        .and(part -> !excludes(ChangedRows.where(command), part));
   }
 
   /** Whether a condition demands other values of {@code _part}. */

@@ -258,7 +258,7 @@ public final class TableMerges {
 
   /** Whether a mutation has come that needs the names or offsets of the sources. */
   private boolean yields(MergeRun run) {
-    return !MergeSurvey.awaitedByPlace(table.present(), run.sources()).isEmpty();
+    return !MergeSurvey.awaitedByPlace(table, table.present(), run.sources()).isEmpty();
   }
 
   // Choosing
