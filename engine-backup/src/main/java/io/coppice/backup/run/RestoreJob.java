@@ -159,9 +159,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       }
       TableName name = one.table().create().name();
       try {
-        if (target.mayKeepStaleIds(one.table())) {
-          target.awaitDeletes(name);
-        }
+        awaitStaleIds(one.table(), !one.parts().isEmpty());
       } catch (EngineException e) {
         rethrowUnlessLag(e);
         throw EngineException.of(
@@ -170,6 +168,20 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
             name.text(),
             BackupSettings.ALLOW_LAGGING,
             e.getMessage());
+      }
+    }
+  }
+
+  private void awaitStaleIds(RestoreTarget.Wanted table, boolean withParts) throws IOException {
+    if (!target.mayKeepStaleIds(table, withParts)) {
+      return;
+    }
+    try {
+      target.awaitDeletes(table.create().name());
+    } catch (EngineException e) {
+      rethrowUnlessLag(e);
+      if (target.mayKeepStaleIds(table, withParts)) { // the work that is left may be harmless
+        throw e;
       }
     }
   }

@@ -171,6 +171,9 @@ public interface RestoreTarget {
   /** Throws if a table exists, and has a CHECK that its definition in the backup lacks. */
   default void requireChecks(CreateTable stored) {}
 
+  /** Throws if parts could give a table with a unique key two rows with one key. */
+  default void checkUniqueKey(Wanted table) {}
+
   /** Throws if the pending commands of a part clear a column whose present name is unknown. */
   default void checkClears(CreateTable stored, List<Alter.Command> pending) {}
 
@@ -274,9 +277,9 @@ public interface RestoreTarget {
 
   /**
    * Whether a table may have ids or positions of rows that unfinished work will delete. It fails
-   * like {@link #awaitDeletes} if a replica cannot tell.
+   * like {@link #awaitDeletes} if a replica cannot tell. One that gets parts waits for its fetches.
    */
-  default boolean mayKeepStaleIds(Wanted table) throws IOException {
+  default boolean mayKeepStaleIds(Wanted table, boolean withParts) throws IOException {
     return false;
   }
 

@@ -79,16 +79,21 @@ class UniqueKeyTest {
     plain.update("INSERT INTO parted VALUES (1, 1), (2, 2)");
     plain.update("INSERT INTO t VALUES (1, 1)");
     plain.update("ALTER TABLE t DROP CONSTRAINT coppice_unique_primary_key");
+    plain.update("SYSTEM STOP MERGES t");
+    plain.update(
+        "ALTER TABLE t UPDATE v = throwIf(v = 1, 'halt') WHERE 1 SETTINGS mutations_sync = 0");
     plain.update("BACKUP TABLE parted, TABLE t TO " + backup);
     plain.update("TRUNCATE TABLE parted");
     standard.update("CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, v INT)");
     String restore = "RESTORE TABLE parted, TABLE t FROM " + backup;
     assertThatThrownBy(() -> plain.update(restore)).hasMessageContaining("another definition");
+    assertThat(plain.query(Integer.class, "SELECT id FROM parted")).isEmpty();
     plain.update("DROP TABLE t");
+    assertThatThrownBy(() -> plain.update(restore)).hasMessageContaining("halt");
     plain.update("ALTER TABLE parted DROP PARTITION 2");
     assertThatThrownBy(() -> plain.update("INSERT INTO parted VALUES (2, 3)"))
         .hasMessageContaining("RESTORE is unfinished");
-    plain.update(restore);
+    plain.update(restore + " SETTINGS coppice_skip_mutations = 1");
     assertThat(plain.query(Integer.class, "SELECT id FROM parted ORDER BY id"))
         .containsExactly(1, 2);
   }
@@ -309,6 +314,9 @@ class UniqueKeyTest {
     }
     assertThat(ids()).containsExactly(1);
     plain.update("DROP TABLE t");
+    String beside = "RESTORE TABLE t FROM " + backup + " SETTINGS allow_non_empty_tables = 1";
+    assertThatThrownBy(() -> plain.update(beside)).hasMessageContaining("unique");
+    assertThat(plain.query(String.class, "SHOW TABLES")).doesNotContain("t");
     plain.update("RESTORE TABLE t FROM " + backup);
     assertDuplicate(() -> plain.update("INSERT INTO t VALUES (1, 2)"));
   }

@@ -401,27 +401,20 @@ public final class DedupIds {
   /**
    * What deletes the ids that some partitions have now; empty if they have none. It stops where
    * another drop has come between.
+   *
+   * @param alsoMoved tells those that also lose the ids of rows which have moved to another shard
    */
-  public static Optional<Consumer<Coordinator>> deletionIn(Tenure tenure, List<String> partitions) {
+  public static Optional<Consumer<Coordinator>> deletionIn(
+      Tenure tenure, List<String> partitions, Predicate<String> alsoMoved) {
     if (partitions.isEmpty()) {
       return Optional.empty();
     }
-    Found found = findDropped(tenure.session(), origins(tenure, whole(partitions)));
+    Map<String, PartName> staying =
+        MovedParts.sinceLeaving(tenure, partitions.stream().filter(alsoMoved.negate()).toList());
+    List<PartName> ranges =
+        whole(partitions).stream().map(all -> staying.getOrDefault(all.partition(), all)).toList();
+    Found found = findDropped(tenure.session(), origins(tenure, ranges));
     return found.changes().isEmpty() ? Optional.empty() : Optional.of(found::commitInPieces);
-  }
-
-  /** The partitions that have ids from before this shard's last move. */
-  public static Set<String> partitionsBeforeLastMove(Tenure tenure) {
-    Coordinator session = tenure.session();
-    TablePaths table = tenure.paths();
-    Optional<Znode> count = session.get(table.moveCount());
-    if (count.isEmpty()) {
-      return Set.of();
-    }
-    return Znodes.data(session, table.root(), list(session, table)).values().stream()
-        .filter(id -> id.createdZxid() < count.get().modifiedZxid())
-        .map(Listing::partitionIn)
-        .collect(Collectors.toSet());
   }
 
   private static List<PartName> whole(List<String> partitions) {

@@ -14,6 +14,7 @@ import io.coppice.replicated.znode.ZnodeText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,6 +32,9 @@ import java.util.Optional;
  *   for each origin, a line: the block number here, a tab, the part's name there, a tab, and
  *   that table's path, escaped as in a log entry
  * </pre>
+ *
+ * <p>The source has a znode for each partition below {@link TablePaths#movedRanges}. It has the
+ * same first line, and then the range that left last.
  */
 public final class MovedParts {
   private static final String HEAD = "coppice moved parts 1\n";
@@ -73,6 +77,36 @@ public final class MovedParts {
     ops.add(
         Op.create(Op.Kind.CREATE_SEQUENTIAL, directory + "/" + partition + "_", text.toString()));
     return ops;
+  }
+
+  /** The operation by which the transaction of a move records the range that the source loses. */
+  public static Op leaving(Tenure tenure, PartName range) {
+    String directory = tenure.paths().movedRanges();
+    String path = directory + "/" + range.partition();
+    // Each is refused if it is there. The directory is set too, since version 0 means an offer.
+    tenure.multi(List.of(Op.create(tenure.paths().moves(), "")));
+    tenure.multi(List.of(Op.create(directory, ""), Op.set(directory, "")));
+    tenure.multi(List.of(Op.create(path, "")));
+    return Op.set(path, HEAD + range.text());
+  }
+
+  /**
+   * The blocks after the last move, for those partitions that have had one. They are named like a
+   * part, since a range would take the claims of the moved rows along.
+   */
+  static Map<String, PartName> sinceLeaving(Tenure tenure, List<String> partitions) {
+    Map<String, PartName> later = new HashMap<>();
+    Znodes.data(tenure.session(), tenure.paths().movedRanges(), partitions)
+        .forEach(
+            (partition, record) -> {
+              if (record.text().startsWith(HEAD)) {
+                long first = PartName.parse(record.text().substring(HEAD.length())).maxBlock() + 1;
+                later.put(
+                    partition,
+                    new PartName(partition, first, Long.MAX_VALUE, PartName.LEGACY_MAX_LEVEL - 1));
+              }
+            });
+    return later;
   }
 
   private static void append(StringBuilder text, long block, PartName part, TablePaths table) {

@@ -16,6 +16,7 @@ import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.exchange.PartSource;
 import io.coppice.replicated.execute.SchemaFollower;
+import io.coppice.replicated.insert.MovedParts;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.plan.MoveOffer.Reply;
@@ -261,6 +262,7 @@ public final class ShardMove {
       }
       leaving.addAll(List.of(tenure.fence(), Op.set(replica.paths().log(), "")));
       leaving.addAll(List.of(MoveNotice.counting(replica.paths()), MoveNotice.counting(to)));
+      leaving.add(MovedParts.leaving(tenure, range));
       leaving.addAll(locks.release());
       leaving.add(replica.append(replica.entry(new Action.DropRange(range, false))));
       String endpoint = replica.own().of("move-" + range.text());

@@ -126,6 +126,11 @@ public record TablePaths(String root) {
     return moves() + "/count";
   }
 
+  /** Which blocks have left for other shards; created by the first such move. */
+  public String movedRanges() {
+    return moves() + "/left";
+  }
+
   /** Where the parts that came from other shards were inserted; created by the first such move. */
   public String movedParts() {
     return of("coppice_moved_parts");

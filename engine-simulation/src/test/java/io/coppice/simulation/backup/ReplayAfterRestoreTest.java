@@ -280,6 +280,69 @@ class ReplayAfterRestoreTest {
         .containsExactly("1", "1");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree", "ReplicatedMergeTree('/t', 'r')"})
+  void aDeleteInAnotherPartitionStopsNoRestore(String engine) {
+    assertThat(
+            rowsAfter(
+                CREATE.formatted(engine + " PARTITION BY k"),
+                "INSERT INTO t VALUES (1), (2), (3)",
+                BACKUP,
+                "ALTER TABLE t DROP PARTITION 1",
+                "SYSTEM STOP MERGES t",
+                "ALTER TABLE t DELETE WHERE k = 3 SETTINGS mutations_sync = 0",
+                restoreOf("1")))
+        .contains("1", "2");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "MergeTree(%s) TTL d + INTERVAL 1 YEAR | 100 | false",
+        "SummingMergeTree(%s) | 100 | true",
+        "SummingMergeTree(%s) | 0 | false"
+      })
+  void aMergeThatLeavesNoStaleIdsStopsNoRestore(String engine, int window, boolean otherPart) {
+    try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 2)) {
+      world.world.everywhere(
+          "CREATE TABLE t (k Int32, d DateTime MATERIALIZED now()) ENGINE = Replicated%s ORDER BY k SETTINGS replicated_deduplication_window = %d"
+              .formatted(engine.formatted("'/t', '{replica}'"), window));
+      world.last().sql("SYSTEM STOP MERGES t");
+      List.of(insert(1), BACKUP, LATER).forEach(world.first()::sql);
+      world.world.run(Duration.ofSeconds(2));
+      world.first().sql("OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 1");
+      if (otherPart) {
+        world.first().sql(insert(3));
+      }
+      world.last().sql(RESTORE + BESIDE_ROWS);
+      assertThat(world.last().sql("SELECT k FROM t WHERE k = 1")).hasSize(2);
+    }
+  }
+
+  @Test
+  void aPartitionThatIsResumedAsTheWholeTableForgetsTheOtherIds() {
+    try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 1)) {
+      SimReplica one = world.first();
+      one.sql(
+          CREATE.formatted("ReplicatedMergeTree('/t', 'r') PARTITION BY intDiv(k, 10)")
+              + ", remove_empty_parts = 0");
+      List.of(insert(11), insert(21), BACKUP, insert(0), insert(22), DELETE).forEach(one::sql);
+      one.ensemble()
+          .afterNext(
+              ops -> ops.stream().anyMatch(op -> op.path().matches(".*/parts/1_[1-9].*")),
+              one.disk()::crash);
+      assertThatThrownBy(() -> one.sql(restoreOf("1"))).isInstanceOf(EngineException.class);
+      world.world.run(Duration.ofMinutes(1));
+      world.restart();
+      assertThat(one.sql("SELECT k FROM t ORDER BY k")).containsExactly("0", "11");
+      List.of(insert(12), RESTORE + BESIDE_ROWS, insert(0), insert(12), insert(22))
+          .forEach(one::sql);
+      assertThat(one.sql("SELECT k FROM t ORDER BY k"))
+          .containsExactly("0", "11", "12", "21", "22");
+    }
+  }
+
   private static String insert(int k) {
     return "INSERT INTO t VALUES (%d)".formatted(k);
   }

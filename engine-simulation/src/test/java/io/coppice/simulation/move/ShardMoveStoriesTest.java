@@ -118,6 +118,29 @@ class ShardMoveStoriesTest {
     assertThat(rows()).containsExactly("1: 2 0", "1: 4 0", "3: 1 0", "3: 3 0");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRestoreKeepsOnlyTheIdsOfMovedRows(boolean emptied, @TempDir Path directory) {
+    String place = "File('%s')".formatted(directory.toString().replace('\\', '/'));
+    List<String> inserts =
+        List.of(
+            "INSERT INTO t VALUES (4, 2, 0)",
+            "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (5, 0, 0)",
+            "INSERT INTO t SETTINGS insert_deduplication_token = 'b' VALUES (6, 0, 0)");
+    a.sql("BACKUP TABLE t PARTITION 2 TO " + place);
+    List.of(inserts.get(0), inserts.get(1), MOVE, inserts.get(2)).forEach(a::sql);
+    if (emptied) {
+      a.sql(MOVE.replace("PARTITION 0", "PARTITION 1"));
+    }
+    a.sql("DELETE FROM t WHERE k > 3");
+    a.sql("RESTORE TABLE t FROM " + place);
+    b.sql("INSERT INTO t VALUES (3, 0, 0)");
+    inserts.forEach(b::sql);
+    assertThat(rows())
+        .containsExactlyInAnyOrder(
+            emptied ? "3: 2 0" : "1: 2 0", "1: 4 0", "1: 6 0", "3: 1 0", "3: 3 0", "3: 5 0");
+  }
+
   @Test
   void rowsThatComeDuringAMoveStayAndDoNotStopIt() {
     before(

@@ -39,7 +39,6 @@ import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Tables;
 import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.expression.Literal;
-import io.coppice.language.parse.Parser;
 import io.coppice.language.setting.PartKeys;
 import io.coppice.language.setting.ReplicaKeys;
 import io.coppice.language.setting.TableKeys;
@@ -50,13 +49,11 @@ import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.name.PartName;
-import io.coppice.parts.scan.VirtualColumns;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.protocol.Progress;
-import io.coppice.replicated.log.Action;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.table.ReplicatedTable;
@@ -212,6 +209,24 @@ record TableRestores(
           "the rows of the backup may violate a CHECK or a VARCHAR(n) of table %s; restore AS another table and use INSERT … SELECT, or set %s = 0",
           stored.name().text(),
           BackupSettings.REQUIRE_CHECKS);
+    }
+  }
+
+  @Override
+  public void checkUniqueKey(Wanted wanted) {
+    checkUniqueKey(
+        existing(wanted).map(one -> one.storage().state().create()).orElse(wanted.create()),
+        wanted);
+  }
+
+  private static void checkUniqueKey(CreateTable table, Wanted wanted) {
+    if (!wanted.mustBeEmpty()
+        || !UniqueKey.holds(wanted.create())
+        || !wanted.create().primaryKey().equals(table.primaryKey())) {
+      UniqueKey.refuse(
+          table,
+          wanted.create().name(),
+          "a RESTORE beside other rows, or from another definition,");
     }
   }
 
@@ -605,11 +620,7 @@ record TableRestores(
       throws IOException {
     TableState table = storage.state();
     table.refuseIfReadOnly("restore");
-    if (!wanted.mustBeEmpty()
-        || !UniqueKey.holds(wanted.create())
-        || !wanted.create().primaryKey().equals(table.create().primaryKey())) {
-      UniqueKey.refuse(table, "a RESTORE beside other rows, or from another definition,");
-    }
+    checkUniqueKey(table.create(), wanted);
     if (wanted.mustBeEmpty()) {
       requireFillable(storage, wanted); // while a refusal still leaves the staged parts
     }
@@ -637,10 +648,8 @@ record TableRestores(
                   if (wanted.mustBeEmpty() && !resuming) {
                     requireEmpty(storage);
                   }
-                  if (!resuming) {
-                    storage.forgetIdsBeforeRestore(
-                        ready.keySet(), named(wanted), wanted.partial(), ReplicaWaits.FETCH_LIMIT);
-                  }
+                  storage.forgetIdsBeforeRestore(
+                      ready.keySet(), named(wanted), wanted.partial(), ReplicaWaits.FETCH_LIMIT);
                 };
             storage.restoring(() -> storage.restored(wanted.key()).add(ready, admission));
           } finally {
@@ -689,46 +698,15 @@ record TableRestores(
   }
 
   @Override
-  public boolean mayKeepStaleIds(Wanted wanted) throws IOException {
-    Optional<AbstractMergeTreeStorage> found = existing(wanted).map(Table::storage);
-    if (found.isEmpty()) {
-      return false;
-    }
-    AbstractMergeTreeStorage table = found.get();
-    boolean expires =
-        table.definition().ttl().stream()
-            .anyMatch(
-                rule ->
-                    rule.kind() == TableDefinition.TtlKind.ROWS
-                        || rule.kind() == TableDefinition.TtlKind.ROWS_WHERE);
-    Optional<ReplicatedTable> replica =
-        ReplicatedStorage.from(table).map(ReplicatedStorage::protocol);
-    if (replica.isPresent()) {
-      ReplicaWaits.sync(replica.get(), BRIEF_WAIT);
-      Predicate<QueueEntry> emptying =
-          entry ->
-              entry.action() instanceof Action.MergeParts merge
-                  && (expires || merge.cleanup() || table.state().cancelsRows());
-      if (ReplicaWaits.during(replica.get(), tenure -> tenure.queue().hasOpen(emptying))) {
-        return true;
-      }
-    } else if (!table.state().cancelled().isNeeded()
-        && table.positions().some(any -> true).isEmpty()) {
-      return false;
-    }
-    return table.mutations().stream()
-        .filter(one -> !one.toDo().isEmpty())
-        .flatMap(one -> one.commands().stream())
-        .anyMatch(command -> expires || mayDelete(command));
-  }
-
-  private static boolean mayDelete(String command) {
-    try {
-      return command.contains(VirtualColumns.ROW_EXISTS)
-          || Parser.alterCommands(command).stream().anyMatch(Alter.Delete.class::isInstance);
-    } catch (EngineException e) {
-      return true; // another program wrote it
-    }
+  public boolean mayKeepStaleIds(Wanted wanted, boolean withParts) throws IOException {
+    Optional<AbstractMergeTreeStorage> table = existing(wanted).map(Table::storage);
+    Duration limit = withParts ? ReplicaWaits.FETCH_LIMIT : BRIEF_WAIT;
+    table
+        .flatMap(ReplicatedStorage::from)
+        .ifPresent(one -> ReplicaWaits.sync(one.protocol(), limit));
+    return table.isPresent()
+        && new PendingDeletes(table.get(), resources.config().time().wallMillis() / 1000)
+            .mayLeaveStaleIds(named(wanted).orElse(any -> true));
   }
 
   @Override

@@ -150,7 +150,8 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
    * Lets inserts come again where a restore goes back to the time of its backup. That is each
    * restored partition without rows, also if the backup has no parts of it. A table without rows
    * forgets the other partitions too, unless the statement leaves them out and their rows may have
-   * cancelled each other.
+   * cancelled each other. Rows that have moved to another shard keep their ids, unless their
+   * partition is named or gets parts.
    *
    * @param named tells the partitions of the statement, if it has any
    * @param partial whether the backup may leave out partitions that had rows
@@ -171,16 +172,10 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
           if (whole && filled.isEmpty()) {
             return id -> true;
           }
-          Set<String> moved = partitionsWithMovedIds();
-          return id ->
-              !filled.contains(id) && (chosen.test(id) || (alsoAbsent && !moved.contains(id)));
+          return id -> !filled.contains(id) && (alsoAbsent || chosen.test(id));
         },
+        chosen,
         fetchLimit);
-  }
-
-  /** The partitions whose ids may be of rows that another shard has now. */
-  protected Set<String> partitionsWithMovedIds() {
-    return Set.of();
   }
 
   /** Adds restored parts, with the locks that {@link #forgetIdsBeforeRestore} must have first. */
@@ -188,8 +183,13 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     adding.run();
   }
 
-  /** Forgets the deduplication ids of the partitions that a look at the present rows chooses. */
-  protected abstract void forgetIds(CatalogLock.Step<Predicate<String>> choice, Duration fetchLimit)
+  /**
+   * Forgets the deduplication ids of the partitions that a look at the present rows chooses.
+   *
+   * @param alsoMoved tells those that also forget the rows which have moved to another shard
+   */
+  protected abstract void forgetIds(
+      CatalogLock.Step<Predicate<String>> choice, Predicate<String> alsoMoved, Duration fetchLimit)
       throws IOException;
 
   public abstract Optional<String> merge(OptimizeOptions options, Map<String, Literal> settings)

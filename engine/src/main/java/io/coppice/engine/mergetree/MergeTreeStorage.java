@@ -610,7 +610,8 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   }
 
   @Override
-  protected void forgetIds(CatalogLock.Step<Predicate<String>> choice, Duration fetchLimit)
+  protected void forgetIds(
+      CatalogLock.Step<Predicate<String>> choice, Predicate<String> alsoMoved, Duration fetchLimit)
       throws IOException {
     localInserts.forgetIn(choice);
   }

@@ -1093,14 +1093,10 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   }
 
   @Override
-  protected Set<String> partitionsWithMovedIds() {
-    return ReplicaWaits.during(protocol, DedupIds::partitionsBeforeLastMove);
-  }
-
-  @Override
-  protected void forgetIds(CatalogLock.Step<Predicate<String>> choice, Duration fetchLimit)
+  protected void forgetIds(
+      CatalogLock.Step<Predicate<String>> choice, Predicate<String> alsoMoved, Duration fetchLimit)
       throws IOException {
-    RestoreIds.forgetInserts(protocol, choice, fetchLimit);
+    RestoreIds.forgetInserts(protocol, choice, alsoMoved, fetchLimit);
   }
 
   @Override

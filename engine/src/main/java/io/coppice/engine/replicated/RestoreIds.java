@@ -47,7 +47,10 @@ public record RestoreIds(
    * Forgets the ids of inserts in chosen partitions. An insert that comes meanwhile keeps its own.
    */
   static void forgetInserts(
-      ReplicatedTable protocol, CatalogLock.Step<Predicate<String>> choice, Duration fetchLimit)
+      ReplicatedTable protocol,
+      CatalogLock.Step<Predicate<String>> choice,
+      Predicate<String> alsoMoved,
+      Duration fetchLimit)
       throws IOException {
     for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
       Predicate<String> wanted = choice.run();
@@ -56,7 +59,7 @@ public record RestoreIds(
               .filter(wanted)
               .toList();
       Optional<Consumer<Coordinator>> deletion =
-          ReplicaWaits.during(protocol, tenure -> DedupIds.deletionIn(tenure, chosen));
+          ReplicaWaits.during(protocol, tenure -> DedupIds.deletionIn(tenure, chosen, alsoMoved));
       if (deletion.isEmpty()) {
         return;
       }
