@@ -21,6 +21,8 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.parse.TableReferences;
+import io.coppice.language.rewrite.ColumnNames;
+import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateFunction;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DropFunction;
@@ -372,6 +374,10 @@ public final class EngineObjects {
 
   /** In a view, a name that is no table may be one of WITH. */
   private Statement bound(Statement statement, String database) {
+    boolean hasQuery =
+        statement instanceof CreateTable create && create.view().isPresent()
+            || statement instanceof Alter alter
+                && alter.commands().stream().anyMatch(Alter.ModifyQuery.class::isInstance);
     return Parser.replacingCalls(
         statement,
         call ->
@@ -381,8 +387,15 @@ public final class EngineObjects {
                         !(call.arguments().get(0).bare() instanceof Expression.Identifier word)
                             || word.parts().size() == 2
                             || tables.open().stream().anyMatch(table -> table.name().equals(name)))
-                .map(name -> bound(call, name))
+                .map(name -> hasQuery ? withAliasOf(call, bound(call, name)) : bound(call, name))
                 .orElse(call));
+  }
+
+  /** The alias of a lookup's table is a part of the name of a view's column. */
+  private static FunctionCall withAliasOf(FunctionCall written, FunctionCall bound) {
+    List<Expression> arguments = new ArrayList<>(bound.arguments());
+    arguments.set(0, ColumnNames.withAliasOf(written.arguments().get(0), arguments.get(0)));
+    return new FunctionCall(bound.name(), bound.parameters(), arguments, false);
   }
 
   /** Refuses to take a dictionary away from a table whose columns or constraints need it. */

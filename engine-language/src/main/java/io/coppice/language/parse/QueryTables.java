@@ -194,8 +194,14 @@ public final class QueryTables {
    * its former name as its alias.
    */
   public Query.Body following(UnaryOperator<TableName> to) {
+    return following(to, any -> false);
+  }
+
+  /** The same, where the names of some tables are needed though the query does not write them. */
+  Query.Body following(UnaryOperator<TableName> to, Predicate<String> needed) {
     Set<TableName> tables = all();
     Set<String> qualifiers = new HashSet<>();
+    tables.stream().map(TableName::table).filter(needed).forEach(qualifiers::add);
     rewritten(
         node -> {
           List<String> parts = parts(node);
@@ -356,7 +362,7 @@ public final class QueryTables {
         .filter(afterIn);
   }
 
-  /** Whether a name is all of the right side of IN, but for brackets. */
+  /** Whether a name is all of the right side of IN, but for brackets and an alias. */
   private static boolean followsIn(ParserRuleContext name) {
     ParserRuleContext node = name;
     while (node.getParent() != null) {
@@ -367,7 +373,9 @@ public final class QueryTables {
       for (ParseTree child : parent.children) {
         boolean bracket =
             parent instanceof ClickHouseParser.TuplePrimaryContext && child instanceof TerminalNode;
-        if (child != node && !bracket) {
+        boolean alias =
+            parent.getChild(0) == node && parent.getToken(ClickHouseParser.AS, 0) != null;
+        if (child != node && !bracket && !alias) {
           return false;
         }
       }

@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ColumnNames;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
@@ -157,7 +158,13 @@ public final class TableReferences {
     CreateTable create = (CreateTable) withLookups(given);
     if (create.view().isPresent()) {
       CreateTable.Source.View view = create.view().get();
-      Query.Body body = ViewColumnNames.kept(given, withTables(view.body(), any -> false));
+      Query.Body body =
+          ViewColumnNames.kept(
+              given,
+              withTables(
+                  view.body(),
+                  any -> false,
+                  table -> ViewColumnNames.qualifiesColumn(given, table)));
       create =
           create.from(
               Optional.of(
@@ -186,7 +193,7 @@ public final class TableReferences {
   }
 
   private Query.Body renamed(Query.Body query, Predicate<TableName> exists) {
-    return withTables(((Query) withLookups(Query.of(query))).body(), exists);
+    return withTables(((Query) withLookups(Query.of(query))).body(), exists, any -> false);
   }
 
   private static Query.Body query(String text) {
@@ -209,7 +216,8 @@ public final class TableReferences {
     return changed(name(text, before), name(text, after));
   }
 
-  private Query.Body withTables(Query.Body query, Predicate<TableName> exists) {
+  private Query.Body withTables(
+      Query.Body query, Predicate<TableName> exists, Predicate<String> qualifies) {
     QueryTables qualified =
         QueryTables.of(
             before.equals(NO_DATABASE) ? query : QueryTables.of(query).in(before, exists));
@@ -219,7 +227,8 @@ public final class TableReferences {
         .forEach(name -> names.put(name, tables.apply(name)));
     boolean same =
         before.equals(after) && names.keySet().stream().allMatch(one -> one.equals(names.get(one)));
-    Query.Body renamed = same ? query : qualified.following(name -> names.getOrDefault(name, name));
+    Query.Body renamed =
+        same ? query : qualified.following(name -> names.getOrDefault(name, name), qualifies);
     Query.Body result = QueryTables.of(renamed).withTableFunctions(this::tableFunction);
     if (result.text(0).contains(TableFilterText.SETTING)) {
       result = QueryTables.of(result).withTableFilters(entries -> filters(entries, query.text(0)));
@@ -315,7 +324,10 @@ public final class TableReferences {
 
   private static FunctionCall withFirst(FunctionCall call, Optional<String> first) {
     List<Expression> arguments = new ArrayList<>(call.arguments());
-    first.ifPresent(text -> arguments.set(0, new Literal.StringLiteral(text)));
+    first.ifPresent(
+        text ->
+            arguments.set(
+                0, ColumnNames.withAliasOf(arguments.get(0), new Literal.StringLiteral(text))));
     return new FunctionCall(call.name(), call.parameters(), arguments, call.operator());
   }
 

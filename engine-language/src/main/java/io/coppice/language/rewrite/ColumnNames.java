@@ -48,6 +48,16 @@ public final class ColumnNames {
     return expression.text();
   }
 
+  /** The replacement of an argument, with the argument's alias unless that is its name anyway. */
+  public static Expression withAliasOf(Expression argument, Expression replacement) {
+    if (argument instanceof Parenthesized parenthesized) {
+      return withAliasOf(parenthesized.inner(), replacement);
+    }
+    return argument instanceof Aliased aliased && !aliased.alias().equals(of(replacement))
+        ? new Aliased(replacement, aliased.alias())
+        : replacement;
+  }
+
   /** Whether it is made of literals alone, a floating one among them: then all are such. */
   private static boolean floats(FunctionCall array) {
     return array.operator()

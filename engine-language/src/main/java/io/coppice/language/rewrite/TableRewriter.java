@@ -45,11 +45,15 @@ public abstract class TableRewriter extends QueryRewriter {
         && !scope.binds(name)) {
       Optional<Expression> set = set(tableName(name), scope);
       if (set.isPresent()) {
+        Expression named =
+            set.get() instanceof Identifier
+                ? ColumnNames.withAliasOf(call.arguments().get(1), set.get())
+                : set.get();
         Expression right =
             call.arguments().get(1) instanceof Expression.Parenthesized
                     && set.get() instanceof Identifier
-                ? new Expression.Parenthesized(set.get())
-                : set.get();
+                ? new Expression.Parenthesized(named)
+                : named;
         return new FunctionCall(
             call.name(),
             call.parameters(),

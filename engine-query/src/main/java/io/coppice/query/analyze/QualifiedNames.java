@@ -246,7 +246,13 @@ public final class QualifiedNames extends TableRewriter {
     if (place == Place.SERVERS_WITH_DATABASE) {
       return call;
     }
-    return objectName(first, scope).map(name -> withArgument(call, 0, name.text())).orElse(call);
+    List<Expression> arguments = new ArrayList<>(call.arguments());
+    objectName(first, scope)
+        .ifPresent(
+            name ->
+                arguments.set(
+                    0, ColumnNames.withAliasOf(first, new Literal.StringLiteral(name.text()))));
+    return new FunctionCall(call.name(), call.parameters(), arguments, call.operator());
   }
 
   /** The dictionary or table that an argument names; empty if that is known only later. */

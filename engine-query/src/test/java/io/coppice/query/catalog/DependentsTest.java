@@ -27,9 +27,11 @@ import io.coppice.replicated.exchange.InProcessTransport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -44,6 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Walks each kind of dependent through each change of a name. A dependent answers as before, also
@@ -479,6 +482,53 @@ class DependentsTest {
             .as(queries.get(i))
             .containsExactlyInAnyOrder("c1", "c2");
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "untuple((1, joinGet('d.j', 'card', id))) FROM d.t",
+        "untuple((d.t.card, id IN d.s, (SELECT max(card) FROM d.u))) FROM d.t",
+        "untuple((id IN (SELECT id FROM d.u), EXISTS (SELECT 1 FROM d.u))) FROM d.t",
+        "COLUMNS('id') APPLY (x -> joinGet('d.j', 'card', x)) FROM d.t",
+        "* APPLY (x -> joinGet('d.j', 'card', id) || toString(x)) APPLY upper FROM d.t",
+        "COLUMNS('id') APPLY (x -> x IN d.s) FROM d.t",
+        "COLUMNS('id') APPLY (x -> x IN (SELECT id FROM d.u)) FROM d.t",
+        "COLUMNS('id') APPLY (x -> concat(x, d.t.card)) FROM d.t",
+        "* APPLY toString FROM (SELECT joinGet('d.j', 'card', t.id), id IN d.s FROM d.t)",
+        "* APPLY toString FROM (SELECT max(joinGet('d.j', 'card', id)) OVER (PARTITION BY id) FROM d.t)",
+        "untuple((id IN (SELECT 1 FROM d.u), (SELECT 1 FROM d.u LIMIT 1), (SELECT 1 FROM d.u LIMIT 1))) FROM d.t",
+        "* APPLY toString FROM (SELECT lower((SELECT max(card) FROM d.u WHERE u.id = t.id)) FROM d.t)",
+        "id FROM d.t WHERE card IN (SELECT joinGet('d.j', 'card', id) FROM d.u GROUP BY joinGet('d.j', 'card', id))",
+        "* FROM d.t JOIN d.u ON 1",
+        "d.t.card, d.u.card FROM d.t JOIN d.u USING id",
+        "* FROM d.t, e.p(n = 1) AS p"
+      })
+  void aViewKeepsTheNamesOfAnItemThatExpands(String query) {
+    try (World world = new World(Place.PLAIN, SEED)) {
+      world.run("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, id) AS SELECT * FROM d.t");
+      world.run("CREATE TABLE d.s ENGINE = Set AS SELECT id FROM d.t");
+      world.run("CREATE TABLE d.u ORDER BY id AS SELECT * FROM d.t");
+      world.run(
+          "CREATE VIEW e.p AS SELECT joinGet('d.j', 'card', id) FROM d.u WHERE id = {n:UInt8}");
+      world.run("CREATE VIEW e.v AS SELECT " + query);
+      world.run("CREATE MATERIALIZED VIEW e.m ORDER BY () AS SELECT " + query);
+      List<String> rows = world.run("SELECT * FROM e.v");
+      world.run("RENAME TABLE d.j TO d.j2, d.s TO d.s2, d.t TO d.t2, d.u TO d.u2");
+      world.run("RENAME DATABASE d TO f");
+      world.restart();
+      assertThat(world.run("SELECT * FROM e.v")).hasSameElementsAs(rows);
+      String create =
+          world
+              .run(
+                  "SELECT hex(create_table_query) FROM system.tables WHERE database = 'e' AND name = 'v'")
+              .get(0);
+      world.run(
+          "DROP VIEW e.v; " + new String(HexFormat.of().parseHex(create), StandardCharsets.UTF_8));
+      world.run("INSERT INTO f.t2 SELECT * FROM f.u2");
+      assertThat(world.run("SELECT * FROM e.m")).hasSameElementsAs(rows);
+      assertThat(world.run("SELECT * FROM e.v")).hasSameElementsAs(rows);
     }
   }
 
