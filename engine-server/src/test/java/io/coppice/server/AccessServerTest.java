@@ -176,6 +176,51 @@ class AccessServerTest {
   }
 
   @Test
+  void aCopyOnClusterNeedsADefinitionThatCanBeChecked() throws IOException {
+    List<Client> servers = cluster("");
+    Client a = servers.get(0);
+    admin(a, "CREATE USER u IDENTIFIED BY 'hunter2'; GRANT CLUSTER, CREATE, SHOW ON *.* TO u");
+    admin(
+        servers.get(1),
+        "CREATE TABLE j ENGINE = Join(ANY, LEFT, k) AS SELECT 3 AS k, 'hidden' AS s; CREATE TABLE w (k UInt8, s String DEFAULT joinGet('j', 's', k)) ORDER BY k");
+    refused(ErrorCode.ACCESS_DENIED, a, "CREATE TABLE copy ON CLUSTER c AS w", USER);
+    a.sql("CREATE TABLE t ON CLUSTER c (k UInt8) ORDER BY k", USER);
+    a.sql("CREATE TABLE copy ON CLUSTER c AS t", USER);
+  }
+
+  @Test
+  void theFailuresOfHostsAndQueuesQuoteNoValue() throws IOException {
+    Client a = cluster("").get(0);
+    admin(
+        a,
+        "CREATE USER u IDENTIFIED BY 'hunter2'; GRANT CLUSTER, SYSTEM, ALTER, SHOW ON *.* TO u; GRANT SELECT ON system.replication_queue TO u");
+    admin(
+        a,
+        "CREATE TABLE r (s String) ENGINE = ReplicatedMergeTree('/r', 'a') ORDER BY (); INSERT INTO r VALUES ('hidden')");
+    admin(
+        a,
+        "CREATE MATERIALIZED VIEW m REFRESH EVERY 1 HOUR ORDER BY z AS SELECT toUInt8(s) AS z FROM r");
+    refused(ErrorCode.UNFINISHED, a, "DELETE FROM r WHERE toUInt8(s)", ADMIN);
+    for (String sql :
+        List.of(
+            "SELECT * FROM system.replication_queue",
+            "SYSTEM WAIT VIEW m ON CLUSTER c",
+            "SYSTEM SYNC REPLICA r ON CLUSTER c",
+            "ALTER TABLE r ON CLUSTER c UPDATE s = '' WHERE 1 SETTINGS mutations_sync = 1")) {
+      assertThat(
+              a.sql(
+                  sql,
+                  USER[0],
+                  USER[1],
+                  "receive_timeout=1",
+                  "distributed_ddl_output_mode=never_throw"))
+          .as(sql)
+          .contains("may quote a value")
+          .doesNotContain("hidden");
+    }
+  }
+
+  @Test
   void theLimitsOfAUserHoldOnCluster() throws IOException {
     Client a = cluster("").get(0);
     admin(

@@ -32,6 +32,7 @@ import io.coppice.query.context.Context;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.shard.Trees;
 import io.coppice.query.system.SystemAccess;
+import io.coppice.query.system.SystemTables;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -243,6 +244,12 @@ public final class DefinitionRules {
     if (create.source().orElse(null) instanceof CreateTable.Source.Like like) {
       if (!SystemAccess.showsColumns(access, path(like.table()))) {
         throw access.denied(new Right(Privilege.SHOW_COLUMNS, path(like.table())));
+      }
+      if (elsewhere
+          && find(like.table()).isEmpty()
+          && !path(like.table()).get(0).equals(SystemTables.DATABASE)) {
+        // Its lookups and its engine cannot be checked here.
+        access.requireReadsAll("a copy of " + like.table().text() + ", which this server lacks,");
       }
       find(like.table()).ifPresent(table -> requireLookups(table.create().from(Optional.empty())));
       if (like.withRows()) {

@@ -236,14 +236,14 @@ public final class StatementRules {
 
   public void optimize(OptimizeTable optimize) {
     require("OPTIMIZE", optimize.table());
-    noteHiddenInputs(context, optimize.table());
+    noteHiddenInputs(optimize.table());
     if (optimize.deduplicate()) {
       access.requireNotPart(path(optimize.table()), "DEDUPLICATE");
     }
   }
 
   /** For a statement that fails with the error of a table's own work, such as a merge. */
-  public static void noteHiddenInputs(Context context, TableName table) {
+  public void noteHiddenInputs(TableName table) {
     if (!context.access().readsAll()
         && !SystemAccess.readsAllInputs(
             context.engine(), context.access(), table.in(context.database()))) {

@@ -10,6 +10,7 @@ import io.coppice.language.access.Privilege;
 import io.coppice.language.parse.TableReferences;
 import io.coppice.query.exec.ReadProgress;
 import io.coppice.query.system.Secrets;
+import io.coppice.query.system.SystemAccess;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -64,6 +65,11 @@ public final class UserErrors {
           "(?<![a-zA-Z0-9.-]| all_)(patch-)?[0-9a-f-]++(_\\d{8}(?=(_\\d+){3}))?(?=(_\\d+){3})"
               + "|(?<=partition )(patch-)?(?=[a-f-]*\\d)[0-9a-f-]++(?!\\w)");
 
+  /** Where an error of a full spool or of SYNC REPLICA begins to quote a stored failure. */
+  private static final Pattern STORED_FAILURE =
+      Pattern.compile(
+          "(?s)(, whose last error is: | entries are left after \\d+ s: queue-\\d+ has failed: ).*");
+
   private static final Pattern OF_TABLE = Pattern.compile("table (\\w+)\\.(\\w+)[ :]");
 
   private static final String HIDDEN =
@@ -77,7 +83,19 @@ public final class UserErrors {
     boolean hides =
         !reader.readsAll()
             && (read.hasHiddenValues() || isOfOtherTables(String.valueOf(e.getMessage())));
-    return withoutPartitions(hides ? withoutValues(e) : e, reader);
+    return withoutPartitions(withoutStoredFailure(hides ? withoutValues(e) : e, reader), reader);
+  }
+
+  private static EngineException withoutStoredFailure(EngineException error, Permissions reader) {
+    return reader.readsAll()
+            || error.getMessage() == null
+            || SystemAccess.readsRevealing(reader, "errors")
+        ? error
+        : withMessage(
+            error,
+            STORED_FAILURE
+                .matcher(error.getMessage())
+                .replaceFirst("$1" + SystemAccess.HIDDEN_FAILURE));
   }
 
   /** The error without partition ids, unless it is about a table that its user may read in full. */
@@ -92,9 +110,13 @@ public final class UserErrors {
         : withMessage(error, PARTITION_ID.matcher(error.getMessage()).replaceAll("[HIDDEN]"));
   }
 
-  /** The views and defaults of an insert read without the user's grants. A default is quoted. */
+  /**
+   * The views and defaults of an insert read without the user's grants. A default is quoted. A
+   * flush sends the rows of other users.
+   */
   private static boolean isOfOtherTables(String message) {
     return message.contains(ViewFeed.WITH_OTHER_TABLES)
+        || message.contains("can't flush ")
         || (COMPUTED.matcher(message).find() && TableReferences.mayLookUp(message));
   }
 

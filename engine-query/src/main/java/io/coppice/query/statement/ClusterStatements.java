@@ -10,6 +10,7 @@ import io.coppice.distributed.ddl.DdlStatements;
 import io.coppice.distributed.ddl.EntryState;
 import io.coppice.distributed.ddl.HostId;
 import io.coppice.distributed.ddl.HostResult;
+import io.coppice.distributed.ddl.HostStatus;
 import io.coppice.distributed.ddl.LossPermissions;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.language.expression.Expression;
@@ -34,6 +35,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.query.Caller;
+import io.coppice.query.access.UserErrors;
 import io.coppice.query.context.Context;
 import io.coppice.query.context.DefinerLimits;
 import io.coppice.query.exec.Rows;
@@ -171,7 +173,19 @@ final class ClusterStatements {
   private Optional<Rows> await(String name, List<HostId> hosts, List<HostResult> results) {
     results.addAll(node().await(name, hosts, timeout, output.onlyActive(), this::note));
     output.check(name, results, timeout);
-    return output.rows(results, context.allocator());
+    return output.rows(results, this::shown, context.allocator());
+  }
+
+  /** The text of a host's status, with no more than the same error would show if it were thrown. */
+  private String shown(HostStatus status) {
+    if (status.code() == 0) {
+      return status.message();
+    }
+    EngineException error =
+        new EngineException(ErrorCode.ofNumber(status.code()), status.message());
+    return UserErrors.of(
+            UserErrors.withoutHidden(error, context.access(), context.read()), context.access())
+        .getMessage();
   }
 
   /** The initiator's own shard, or the first one if it is not in the cluster. */

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BigIntVector;
@@ -107,7 +108,8 @@ enum DdlOutput {
   }
 
   /** A row for each host; status and error are NULL for one that has not finished. */
-  Optional<Rows> rows(List<HostResult> results, BufferAllocator allocator) {
+  Optional<Rows> rows(
+      List<HostResult> results, Function<HostStatus, String> text, BufferAllocator allocator) {
     if (name().startsWith("NONE")) {
       return Optional.empty();
     }
@@ -128,7 +130,7 @@ enum DdlOutput {
       if (result.status().isPresent()) {
         ((BigIntVector) vectors.get(2)).setSafe(row, result.status().get().code());
         ((VarCharVector) vectors.get(3))
-            .setSafe(row, ByteText.bytes(result.status().get().message()));
+            .setSafe(row, ByteText.bytes(text.apply(result.status().get())));
       } else {
         vectors.get(2).setNull(row);
         vectors.get(3).setNull(row);

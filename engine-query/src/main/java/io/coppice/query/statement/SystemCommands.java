@@ -17,7 +17,6 @@ import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.SystemCommand;
 import io.coppice.language.statement.SystemCommand.Kind;
 import io.coppice.language.statement.TableName;
-import io.coppice.query.access.StatementRules;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.FixedRows;
 import io.coppice.query.exec.Rows;
@@ -119,7 +118,7 @@ final class SystemCommands {
       case RELOAD_USERS -> command("SYSTEM RELOAD USERS", c -> c.configSource().reloadUsers());
 
       case REFRESH_VIEW -> command("SYSTEM VIEWS", c -> c.refresh().request());
-      case WAIT_VIEW -> command("SYSTEM VIEWS", SystemCommands::awaitRefresh);
+      case WAIT_VIEW -> command("SYSTEM VIEWS", c -> c.refresh().await());
       case CANCEL_VIEW -> command("SYSTEM VIEWS", c -> c.refresh().cancel());
       case STOP_VIEW, START_VIEW -> command("SYSTEM VIEWS", c -> c.refresh().stop(stop));
       case STOP_VIEWS, START_VIEWS ->
@@ -177,17 +176,18 @@ final class SystemCommands {
   private static StatementDeclaration.Builder<SystemCommand> needing(String name, DdlLog log) {
     Privilege privilege = Privilege.named(name);
     return declare(SystemCommand.class, Effect.CHANGE, log)
-        .needs((rules, statement) -> rules.system(privilege, statement.table()));
+        .needs(
+            (rules, statement) -> {
+              rules.system(privilege, statement.table());
+              if (statement.kind().equals(Optional.of(Kind.WAIT_VIEW))) {
+                statement.table().ifPresent(rules::noteHiddenInputs);
+              }
+            });
   }
 
   private static StatementDeclaration<SystemCommand> activity(
       String privilege, Activity activity, boolean stop) {
     return command(privilege, c -> c.replicas().forEach(replica -> replica.stop(activity, stop)));
-  }
-
-  private void awaitRefresh() throws IOException {
-    name().ifPresent(table -> StatementRules.noteHiddenInputs(context, table));
-    refresh().await();
   }
 
   private static StatementDeclaration<SystemCommand> noOp(String privilege) {

@@ -1,6 +1,7 @@
 package io.coppice.query.system;
 
 import io.coppice.engine.Engine;
+import io.coppice.engine.MutationInfo;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.UserAccess;
 import io.coppice.engine.view.Routes;
@@ -41,8 +42,9 @@ public final class SystemAccess {
       Pattern.compile(
           "total_.*|lifetime_(rows|bytes)|(active_)?parts|.*_bytes|element_count|bytes_allocated|last_exception|serialization_hint");
 
-  /** The columns that have the text of an error. */
-  private static final Pattern FAILURES = Pattern.compile(".*exception|latest_fail_reason");
+  /** The columns that have the text of an error that may quote a value. */
+  private static final Pattern FAILURES =
+      Pattern.compile("(?!zookeeper_).*exception|latest_fail_reason");
 
   /** Stands for an error that its reader may not see. */
   public static final String HIDDEN_FAILURE =
@@ -148,13 +150,29 @@ public final class SystemAccess {
     return table.storage().table().isPresent() && !looksUp(table);
   }
 
-  /** Whether the definition or a mutation of a table may look up other tables. */
+  /** Whether the definition or a mutation of a table may compute with values of other tables. */
   public static boolean looksUp(TableVersion table) {
     return TableReferences.mayLookUp(table.create().text())
         || table.storage().table().stream()
             .flatMap(parts -> parts.mutations().stream())
-            .flatMap(mutation -> mutation.commands().stream())
-            .anyMatch(TableReferences::mayLookUp);
+            .anyMatch(SystemAccess::looksUp);
+  }
+
+  private static boolean looksUp(MutationInfo mutation) {
+    // The failure may be that of an earlier mutation, which has been killed since.
+    String failure = mutation.failure().map(MutationInfo.Failure::reason).orElse("");
+    return TableReferences.mayLookUp(failure)
+        || SubqueryResults.mayBeQuotedIn(failure)
+        || mutation.commands().stream()
+            .anyMatch(
+                command ->
+                    TableReferences.mayLookUp(command)
+                        || !mutation.toDo().isEmpty() && SubqueryResults.mayBeIn(command));
+  }
+
+  /** A mutation's command as a user sees it. Nothing records which tables its subqueries read. */
+  public static String shownCommand(Permissions access, String command) {
+    return readsRevealing(access, "errors") ? command : SubqueryResults.masked(command);
   }
 
   /** Whether a system table needs no grant on its columns. */
@@ -265,6 +283,9 @@ public final class SystemAccess {
             row.text("database"), row.text(name.equals("view_refreshes") ? "view" : "table"));
     if (!seesParts(asked, table)) {
       return Optional.empty();
+    }
+    if (name.equals("mutations") && asked.wants("command")) {
+      row.set("command", shownCommand(asked.access(), row.text("command")));
     }
     // The log outlasts the mutation or the definition that has failed.
     row.replace(

@@ -596,6 +596,8 @@ class RightsInTransactionsTest {
     db.admin("ALTER ROW POLICY p ON d.p USING toUInt8(s) = 1");
     assertThat(db.annFails(ErrorCode.CANNOT_PARSE_TEXT, "SELECT k FROM d.p"))
         .doesNotContain("hidden");
+    db.admin("DROP ROW POLICY p ON d.p; GRANT SELECT ON system.part_log TO ann");
+    assertFailureNeedsGrant("SELECT exception FROM system.part_log");
   }
 
   @ParameterizedTest
@@ -608,6 +610,54 @@ class RightsInTransactionsTest {
     assertThat(db.annFails(ErrorCode.ACCESS_DENIED, create)).contains("SELECT ON d.j");
     db.admin("GRANT SELECT ON d.j TO ann");
     db.ann(create);
+  }
+
+  @Test
+  void aMutationHidesTheResultsOfItsSubqueries() {
+    db.admin("CREATE TABLE d.p (k UInt32, v UInt8) ORDER BY k; INSERT INTO d.p VALUES (3, 0)");
+    db.admin("GRANT SELECT ON system.mutations TO ann, bob; GRANT SELECT ON d.p TO ann, bob");
+    db.admin("GRANT ALTER UPDATE(v), ALTER DELETE ON d.p TO ann");
+    db.admin("DELETE FROM d.p WHERE k IN (1, 2) AND toString(k) IN (SELECT tenant FROM d.t)");
+    db.adminFails(
+        ErrorCode.UNFINISHED,
+        "UPDATE d.p SET v = toUInt8(concat(k, (SELECT max(tenant) FROM d.t))) WHERE 1");
+    String commands = "SELECT command FROM system.mutations";
+    assertThat(db.ann(commands)).contains("(UPDATE v = ", "k IN (1, 2)").doesNotContain("hidden");
+    assertThat(db.ann("KILL MUTATION WHERE command LIKE '%hidden%' TEST")).isEmpty();
+    assertThat(db.ann("KILL MUTATION WHERE 1 TEST")).contains("[HIDDEN]").doesNotContain("hidden");
+    db.fails(ErrorCode.ACCESS_DENIED, db.login("bob"), "KILL MUTATION WHERE 1");
+    assertHiddenFromAnn(ErrorCode.UNFINISHED, "DELETE FROM d.p WHERE 1");
+    assertFailureNeedsGrant("SELECT latest_fail_reason FROM system.mutations");
+    assertThat(db.ann(commands)).contains("hidden");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"joinGet('d.j', 'tenant', k)", "concat(k, (SELECT max(tenant) FROM d.t))"})
+  void theFailureOfAKilledMutationStaysHidden(String value) {
+    db.admin("CREATE TABLE d.j ENGINE = Join(ANY, LEFT, k) AS SELECT * FROM d.t");
+    db.admin("CREATE TABLE own.p (k UInt32, v UInt8) ORDER BY k; INSERT INTO own.p VALUES (3, 0)");
+    db.admin("GRANT SELECT ON system.mutations TO ann");
+    db.adminFails(ErrorCode.UNFINISHED, "UPDATE own.p SET v = toUInt8(" + value + ") WHERE 1");
+    db.annFails(ErrorCode.UNFINISHED, "UPDATE own.p SET v = 1 WHERE 1");
+    db.ann("SYSTEM STOP MERGES own.p; KILL MUTATION WHERE mutation_id = 'mutation_2.txt'");
+    assertThat(db.ann("SELECT * FROM system.mutations")).isNotEmpty().doesNotContain("hidden");
+  }
+
+  @Test
+  void aSpoolQuotesNoRowOfAnotherUser() {
+    db.admin("CREATE TABLE d.o (s String) ORDER BY toUInt8(s); GRANT INSERT, SYSTEM ON *.* TO ann");
+    db.admin(
+        "CREATE TABLE d.b AS d.o ENGINE = Distributed(c, d, o) SETTINGS bytes_to_throw_insert = 1");
+    String insert = "SET prefer_localhost_replica = 0; INSERT INTO d.b VALUES ";
+    db.admin("SYSTEM STOP DISTRIBUTED SENDS d.b; " + insert + "('hidden')");
+    assertThat(
+            db.annFails(ErrorCode.DISTRIBUTED_BROKEN_BATCH_FILES, "SYSTEM FLUSH DISTRIBUTED d.b"))
+        .doesNotContain("hidden");
+    db.admin(insert + "('1'); DROP TABLE d.o; SYSTEM START DISTRIBUTED SENDS d.b");
+    assertThat(db.annFails(ErrorCode.DISTRIBUTED_TOO_MANY_PENDING_BYTES, insert + "('2')"))
+        .contains("bytes_to_throw_insert", "may quote a value")
+        .doesNotContain("hidden");
   }
 
   private void assertFailureNeedsGrant(String query) {

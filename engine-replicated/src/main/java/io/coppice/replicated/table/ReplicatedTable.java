@@ -367,7 +367,7 @@ public final class ReplicatedTable {
                           + " "
                           + first
                               .failure()
-                              .map(Throwable::getMessage)
+                              .map(why -> "has failed: " + why.getMessage())
                               .orElse(first.postponeReason()))
               .orElseGet(restarter::reason));
     }

@@ -87,7 +87,7 @@ public final class Pages {
                   "the parts of " + name.text() + " are shown to who may see all of it");
             }
             yield TableReport.of(
-                engine.table(name), SystemAccess.seesFailures(engine, access, name));
+                engine.table(name), access, SystemAccess.seesFailures(engine, access, name));
           }
         };
     return new Body("application/json", Json.MAPPER.writeValueAsBytes(data));

@@ -4,6 +4,7 @@ import io.coppice.engine.Engine;
 import io.coppice.engine.MergeInfo;
 import io.coppice.engine.MutationInfo;
 import io.coppice.engine.Table;
+import io.coppice.engine.access.Permissions;
 import io.coppice.engine.storage.MoveInfo;
 import io.coppice.engine.storage.Volume;
 import io.coppice.language.statement.TableName;
@@ -36,7 +37,7 @@ final class TableReport {
         .toList();
   }
 
-  static Map<String, Object> of(Table table, boolean withFailures) {
+  static Map<String, Object> of(Table table, Permissions access, boolean withFailures) {
     return Map.of(
         "engine",
         table.create().engine().map(engine -> engine.name()).orElse("MergeTree"),
@@ -58,7 +59,7 @@ final class TableReport {
         "mutations",
         table.mutations().stream()
             .filter(mutation -> !mutation.toDo().isEmpty())
-            .map(mutation -> mutation(mutation, withFailures))
+            .map(mutation -> mutation(mutation, access, withFailures))
             .toList(),
         "disks",
         disks(table),
@@ -116,10 +117,15 @@ final class TableReport {
         "progress", merge.progress().share());
   }
 
-  private static Map<String, Object> mutation(MutationInfo mutation, boolean withFailures) {
+  private static Map<String, Object> mutation(
+      MutationInfo mutation, Permissions access, boolean withFailures) {
     return Map.of(
         "id", mutation.id(),
-        "command", Secrets.mask(String.join(", ", mutation.commands())),
+        "command",
+            Secrets.mask(
+                mutation.commands().stream()
+                    .map(one -> SystemAccess.shownCommand(access, one))
+                    .collect(Collectors.joining(", "))),
         "parts", mutation.toDo().size(),
         "failure",
             Secrets.mask(

@@ -122,6 +122,18 @@ class AccessStoriesTest {
         });
   }
 
+  @Test
+  void aMonitoringUserSeesWhyAReplicaIsReadOnly() {
+    b.sql("CREATE TABLE r (k UInt8) ENGINE = ReplicatedMergeTree('/r', 'b') ORDER BY k");
+    b.sql("GRANT SHOW TABLES ON *.*, SELECT ON system.replicas TO u");
+    b.sql("DETACH TABLE r");
+    a.sql("SYSTEM DROP REPLICA 'b' FROM ZKPATH '/r'");
+    b.sql("ATTACH TABLE r");
+    String query =
+        "SELECT 1 FROM system.replicas WHERE zookeeper_exception != '' AND zookeeper_exception NOT LIKE '%may quote%'";
+    assertThat(rowCount(login("u", "pw"), query)).isEqualTo(1);
+  }
+
   private List<Fact> findings() {
     return b.call(TIMEOUT, engine -> ServerStatus.findings(engine).get(FindingKind.STALE_ACCESS));
   }

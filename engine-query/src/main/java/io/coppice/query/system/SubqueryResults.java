@@ -1,0 +1,61 @@
+package io.coppice.query.system;
+
+import io.coppice.base.error.EngineException;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Parser;
+import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.TableName;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Finds the results of subqueries in a mutation's command. {@code MutationResolver} stores them as
+ * constant calls of {@code CAST} and {@code tuple}. Such a call counts also if a user wrote it.
+ * Stateless.
+ */
+final class SubqueryResults {
+  private static final String HIDDEN = "[HIDDEN]";
+
+  private static final Pattern QUOTED = Pattern.compile("\\bCAST\\(['\\d-]|( IN|,) tuple\\(");
+
+  private SubqueryResults() {}
+
+  /** Whether an error quotes an expression that may have one. */
+  static boolean mayBeQuotedIn(String error) {
+    return QUOTED.matcher(error).find();
+  }
+
+  static boolean mayBeIn(String command) {
+    return !masked(command).equals(command);
+  }
+
+  /** The command without them. It keeps its kind and columns, by which KILL checks privileges. */
+  static String masked(String command) {
+    if (!command.contains("CAST(") && !command.contains("tuple(")) {
+      return command;
+    }
+    try {
+      Alter given = new Alter(TableName.of("t"), Parser.alterCommands(command), Map.of());
+      Alter masked = (Alter) Parser.replacingCalls(given, SubqueryResults::masked);
+      if (masked.equals(given)) {
+        return command;
+      }
+      String text =
+          masked.commands().stream().map(Alter.Command::text).collect(Collectors.joining(", "));
+      return command.startsWith("(") ? "(" + text + ")" : text;
+    } catch (EngineException notUnderstood) {
+      return HIDDEN;
+    }
+  }
+
+  private static Expression masked(Expression.FunctionCall call) {
+    return (call.name().equals("CAST") || call.name().equals("tuple"))
+            && !call.arguments().isEmpty()
+            && ExpressionRewriter.freeNames(call).isEmpty()
+        ? new Literal.StringLiteral(HIDDEN)
+        : call;
+  }
+}
