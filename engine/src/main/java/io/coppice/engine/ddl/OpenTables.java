@@ -35,7 +35,8 @@ import java.util.stream.Stream;
 
 /**
  * Opens the tables of the catalog, holds them by name, and retires them. Guarded by the {@link
- * CatalogLock}; lookups use {@link TableRegistry}.
+ * CatalogLock}; lookups use {@link TableRegistry}. With assertions on, that compares each
+ * publication with all open tables.
  */
 public final class OpenTables {
   private static final System.Logger LOG = System.getLogger(Engine.class.getName());

@@ -25,7 +25,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Finds the next background merge of a plain table. It looks only at the partitions that its {@link
- * PartitionAgenda} has awake. One thread searches at a time; any thread may ask {@link #isIdle}.
+ * PartitionAgenda} has awake. It finds the deadline of a sleep by asking the chooser about a later
+ * time. A hindered partition is tried every five seconds. The pool passes by a table whose
+ * partitions all sleep. One thread searches at a time; any thread may ask {@link #isIdle}.
  */
 final class MergeSearch {
   /** The best merge is chosen among so many partitions that have one. They take turns. */

@@ -40,7 +40,8 @@ import java.util.function.Predicate;
 
 /**
  * Moves a table's parts between its disks, by statement and in the background. Nothing waits for a
- * move: if its part is merged, mutated or dropped meanwhile, the copy is given up. Thread-safe.
+ * move: if its part is merged, mutated or dropped meanwhile, the copy is given up. It looks at the
+ * parts after a change, at the next TTL, or when a disk is full. Thread-safe.
  */
 public final class TableMoves implements WorkSource {
   /** How often a statement begins again because merges and mutations have replaced a part. */
