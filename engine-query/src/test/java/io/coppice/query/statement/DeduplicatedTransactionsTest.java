@@ -510,4 +510,18 @@ class DeduplicatedTransactionsTest {
       assertThat(rows("w")).isEqualTo("[1,2,3]");
     }
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TRUNCATE TABLE w", "ALTER TABLE w DROP PARTITION tuple()"})
+  void overlappingAttemptsThatLoseTheirTokenConflict(String drop) throws IOException {
+    String reload = String.join("; ", "BEGIN", drop, NAMED, "TRUNCATE TABLE t");
+    Session first = own;
+    run(reload);
+    own = new Session(engine);
+    run(reload, "COMMIT");
+    own = first;
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    run(reload, "COMMIT");
+    assertThat(rows("w")).isEqualTo("[1,2,3]");
+  }
 }

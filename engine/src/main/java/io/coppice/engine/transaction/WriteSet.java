@@ -442,23 +442,25 @@ public final class WriteSet {
     if (emptied.isEmpty() || repeats.allowsPartial()) {
       return;
     }
-    List<TableWrites> filled = new ArrayList<>();
     for (TableWrites writes : tables.values()) {
       if (writes.ids.revealsRetry(writes.kept())
           && emptied.stream().noneMatch(one -> feeds(one, writes))) {
         return;
       }
-      if (writes.accumulates()) {
-        filled.add(writes);
-      }
     }
     for (TableWrites source : emptied) {
-      if (filled.stream().anyMatch(target -> feeds(source, target))) {
-        throw EngineException.of(
-            ErrorCode.DUPLICATE_DATA_PART,
-            "table %s cannot keep the token of an insert whose rows the transaction has removed, so a retry would feed its views twice. Remove the rows after the commit, insert without insert_deduplication_token, or set %s = 1",
-            source.table.name().text(),
-            ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
+      for (TableWrites target : tables.values()) {
+        if (!feeds(source, target)) {
+          continue;
+        }
+        if (target.accumulates()) {
+          throw EngineException.of(
+              ErrorCode.DUPLICATE_DATA_PART,
+              "table %s cannot keep the token of an insert whose rows the transaction has removed, so a retry would feed its views twice. Remove the rows after the commit, insert without insert_deduplication_token, or set %s = 1",
+              source.table.name().text(),
+              ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
+        }
+        target.kept().forEach(part -> target.reloaded.add(part.name().partition()));
       }
     }
   }
