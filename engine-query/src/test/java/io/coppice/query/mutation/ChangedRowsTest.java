@@ -269,4 +269,26 @@ class ChangedRowsTest {
     b.run("ALTER TABLE t DELETE WHERE _part = '7_0_0_0'", "SYSTEM START FETCHES t");
     requireKeys("[0,1,2]");
   }
+
+  @Test
+  void aMutationKeepsTheTableNameOfItsStatement() throws IOException {
+    fillTwoParts();
+    stopMerges();
+    a.run("ALTER TABLE t UPDATE v = length(_table) WHERE 1, DELETE WHERE _table != 't'");
+    b.run("RENAME TABLE t TO other", "SYSTEM START MERGES other");
+    b.run("ALTER TABLE other DELETE WHERE v != 1 SETTINGS mutations_sync = 1");
+    b.run("RENAME TABLE other TO t");
+    requireKeys("[0,2]");
+  }
+
+  @Test
+  void aLateReplicaReadsAVirtualColumnThatIsHiddenByNow() throws IOException {
+    fillTwoParts();
+    b.run("SYSTEM STOP MERGES t", "SYSTEM STOP FETCHES t");
+    a.run("ALTER TABLE t DELETE WHERE _part NOT LIKE '0%' SETTINGS mutations_sync = 1");
+    b.refuses(ErrorCode.BAD_ARGUMENTS, "ALTER TABLE t ADD COLUMN _part String");
+    a.run("ALTER TABLE t ADD COLUMN _part String");
+    b.run("ALTER TABLE t ADD COLUMN n Int32 SETTINGS alter_sync = 0");
+    requireKeys("[0,2]");
+  }
 }

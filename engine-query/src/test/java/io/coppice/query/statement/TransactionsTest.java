@@ -634,4 +634,40 @@ class TransactionsTest {
     assertThat(run(own, "SELECT uniq(_part) < 12 FROM u WHERE k = 0")).isEqualTo("1");
     assertThat(run(own, "OPTIMIZE TABLE u FINAL; SELECT count() FROM u")).isEqualTo("12");
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"_part != 'all_1_1_0' OR k = 1", "_part_offset = 2"})
+  void aLaterPatchAndAlterKeepEarlierMutationsInOnePass(String where) throws IOException {
+    run(own, WITH_IDS.replace("v Int32", "v Int32, x Int32 MATERIALIZED 1") + "; " + FILL);
+    run(own, "SET mutations_sync = 0; ALTER TABLE u DELETE WHERE k = 0");
+    run(own, "ALTER TABLE u DELETE WHERE " + where);
+    run(own, "UPDATE u SET v = 5 WHERE 1; ALTER TABLE u UPDATE v = v + 1 WHERE 1");
+    run(own, "ALTER TABLE u UPDATE v = v * 2 WHERE 1; ALTER TABLE u MODIFY COLUMN x Int64");
+    assertThat(run(own, KEYS + " WHERE v = 12")).isEqualTo("[2,3]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ALTER TABLE u REPLACE PARTITION tuple() FROM u",
+        "BEGIN; ALTER TABLE u REPLACE PARTITION tuple() FROM u",
+        "ALTER TABLE u DETACH PARTITION tuple(), ATTACH PARTITION tuple()"
+      })
+  void anAlterDoesNotRenumberThePartsThatItNames(String first) throws IOException {
+    run(own, WITH_IDS + "; " + FILL);
+    fails(first + ", DELETE WHERE _part != 'all_1_1_0'", ErrorCode.NOT_IMPLEMENTED);
+    assertThat(run(other, KEYS)).isEqualTo("[0,0,1,2,3]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ADD COLUMN _part_offset Int32", "RENAME COLUMN v TO _part_offset"})
+  void noColumnHidesAVirtualOneFromAPendingMutation(String change) throws IOException {
+    String delete = "ALTER TABLE u DELETE WHERE _part_offset = 0";
+    run(own, WITH_IDS + "; " + FILL);
+    fails(delete + ", " + change, ErrorCode.BAD_ARGUMENTS);
+    run(own, delete + " SETTINGS mutations_sync = 0");
+    fails("ALTER TABLE u " + change, ErrorCode.BAD_ARGUMENTS);
+    run(own, "OPTIMIZE TABLE u FINAL; ALTER TABLE u " + change);
+    assertThat(run(own, KEYS)).isEqualTo("[0,1,2,3]");
+  }
 }

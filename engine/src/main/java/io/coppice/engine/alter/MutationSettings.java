@@ -7,6 +7,7 @@ import io.coppice.expression.compile.PinnedSettings;
 import io.coppice.expression.setting.SettingEffects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
@@ -29,6 +30,8 @@ import java.util.stream.Stream;
  * rewritten commands change the rows that a SELECT of the session finds. Confined to one thread.
  */
 public final class MutationSettings {
+  private static final Expression.Identifier TABLE = Expression.Identifier.of("_table");
+
   private final TableDefinition table;
   private final Surroundings session;
   private final Map<String, DataType> types = new LinkedHashMap<>();
@@ -81,7 +84,7 @@ public final class MutationSettings {
 
   private Expression condition(Expression written) {
     // The mutation then needs no index, which may be dropped or replaced before it ends.
-    Expression condition = TextIndexes.bind(table, written, session);
+    Expression condition = TextIndexes.bind(table, withTableName(written), session);
     return withDocumentTexts(
         hasDefaults()
             ? session.fixed(condition)
@@ -90,12 +93,23 @@ public final class MutationSettings {
   }
 
   private CreateTable.Assignment pinned(CreateTable.Assignment assignment) {
+    Expression value = withTableName(assignment.expression());
     return new CreateTable.Assignment(
         assignment.column(),
         withDocumentTexts(
             hasDefaults() || !types.containsKey(assignment.column())
-                ? session.fixed(assignment.expression())
-                : pinned(expanded(assignment.expression()), Optional.of(assignment.column()))));
+                ? session.fixed(value)
+                : pinned(expanded(value), Optional.of(assignment.column()))));
+  }
+
+  /** The table may have another name later, or on another replica. */
+  private Expression withTableName(Expression expression) {
+    return table.column(TABLE.name()).isPresent()
+            || !ExpressionRewriter.any(expression, TABLE::equals)
+        ? expression
+        : ExpressionRewriter.replaceNames(
+            expression,
+            name -> name.equals(TABLE) ? new Literal.StringLiteral(table.name()) : name);
   }
 
   private Expression expanded(Expression expression) {

@@ -240,6 +240,7 @@ public final class RowRules {
         .filter(
             command ->
                 needed.contains(changed(command))
+                    || hidesVirtual(table, command, earlier)
                     || !Collections.disjoint(needed, dependencies.columnsNamed(changed(command))))
         .findFirst();
   }
@@ -357,6 +358,9 @@ public final class RowRules {
       Supplier<TableDefinition> after,
       Command command,
       List<Command> rows) {
+    if (hidesVirtual(before, command, rows)) {
+      return true;
+    }
     if (!waits(command)) {
       return takesName(before, command, rows) && after.get().column(changed(command)).isPresent();
     }
@@ -365,6 +369,18 @@ public final class RowRules {
             after.get(), name -> before.column(name).map(ColumnDefinition::type), command, rows)
         || (command instanceof Alter.ClearElement
             && affecting(after.get(), List.of(command), rows).isPresent());
+  }
+
+  /** Whether a command gives a column the name of a virtual one that earlier commands read. */
+  private static boolean hidesVirtual(
+      TableDefinition table, Command command, List<Command> earlier) {
+    String name =
+        command instanceof Alter.AddColumn add
+            ? add.column().name()
+            : command instanceof Alter.RenameColumn rename ? rename.to() : "";
+    return name.startsWith("_")
+        && Scan.virtualColumns(table).containsKey(name)
+        && named(table, earlier).contains(name);
   }
 
   /** The name of what a command renames, drops, clears or modifies; empty for other commands. */

@@ -475,7 +475,9 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       }
     }
     if (!parts.isEmpty() && !rows.isEmpty()) { // commands about parts write the patches
-      new RowPlaces(table, rows, alter.settings()).requireUnpatched(table.partSet().active());
+      RowPlaces places = new RowPlaces(table, alter.commands(), alter.settings());
+      places.requireUnpatched(table.partSet().active());
+      places.requireSameBlocks();
     }
     for (List<Alter.Command> together : groups(parts)) {
       steps.add(

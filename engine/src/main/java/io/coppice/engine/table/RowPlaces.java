@@ -236,7 +236,23 @@ public final class RowPlaces {
 
   /** Checks commands that follow a step of their statement which gives the parts new names. */
   public void checkBeforeRenaming() {
-    if (!using(NAMES).isEmpty()) {
+    requireUnused(NAMES);
+  }
+
+  /** Throws if the statement also brings the table's own parts back with new block numbers. */
+  public void requireSameBlocks() {
+    boolean detaches = commands.stream().anyMatch(Alter.DetachPartition.class::isInstance);
+    for (Alter.Command command : commands) {
+      if ((detaches && command instanceof Alter.AttachPartition)
+          || (command instanceof Alter.ReplacePartition copy && copy.from().equals(table.name()))) {
+        requireUnused(NAMES);
+        requireUnused(Set.of(VirtualColumns.BLOCK_NUMBER));
+      }
+    }
+  }
+
+  private void requireUnused(Set<String> columns) {
+    if (!using(columns).isEmpty()) {
       throw refusal(
           ErrorCode.NOT_IMPLEMENTED,
           "another command would rewrite the parts first",
@@ -257,6 +273,7 @@ public final class RowPlaces {
    */
   public void checkInTransaction(List<Part> parts, boolean hasAdded, boolean movedAdded) {
     requireUnpatched(parts);
+    requireSameBlocks();
     requireFirst(parts); // a conflict would be retried with the same values
     boolean keepsIds = !hasAdded && RowIds.of(table).stored();
     if (commands.stream()

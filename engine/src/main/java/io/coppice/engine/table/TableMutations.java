@@ -393,6 +393,7 @@ public final class TableMutations {
     List<MutationChain.Step> steps = new ArrayList<>();
     steps.add(new MutationChain.Step(due.part().text(), List.of(), MutationChain.ofColumns(all)));
     long reached = due.part().dataVersion();
+    int start = 0;
     int end = 0;
     for (Mutation mutation : due.mutations()) {
       List<Part> before =
@@ -404,9 +405,12 @@ public final class TableMutations {
                     .text(),
                 before.stream().map(present::seen).toList(),
                 List.of()));
+        start = end;
+      } else if (steps.size() > 1) {
+        // It joins the mutation before it, so that it sees the same part name and offsets.
+        steps.remove(steps.size() - 1);
       }
       reached = mutation.number();
-      int start = end;
       end += commands(List.of(mutation), due.part(), present).size();
       steps.add(
           new MutationChain.Step(
