@@ -409,12 +409,39 @@ public final class DedupIds {
     if (partitions.isEmpty()) {
       return Optional.empty();
     }
-    Map<String, PartName> staying =
-        MovedParts.sinceLeaving(tenure, partitions.stream().filter(alsoMoved.negate()).toList());
-    List<PartName> ranges =
-        whole(partitions).stream().map(all -> staying.getOrDefault(all.partition(), all)).toList();
+    List<PartName> moved =
+        partitions.stream().allMatch(alsoMoved)
+            ? List.of()
+            : MovedParts.elsewhere(tenure.session(), tenure.paths());
+    Map<String, List<PartName>> kept =
+        moved.stream()
+            .filter(part -> !alsoMoved.test(part.partition()))
+            .sorted(Comparator.comparingLong(PartName::minBlock))
+            .collect(Collectors.groupingBy(PartName::partition));
+    List<PartName> ranges = new ArrayList<>();
+    for (String id : partitions) {
+      ranges.addAll(kept.containsKey(id) ? around(id, kept.get(id)) : whole(List.of(id)));
+    }
     Found found = findDropped(tenure.session(), origins(tenure, ranges));
     return found.changes().isEmpty() ? Optional.empty() : Optional.of(found::commitInPieces);
+  }
+
+  /**
+   * The blocks of a partition outside some sorted parts. They are named like parts, since a range
+   * would take all claims along.
+   */
+  private static List<PartName> around(String partition, List<PartName> parts) {
+    long level = PartName.LEGACY_MAX_LEVEL - 1;
+    List<PartName> gaps = new ArrayList<>();
+    long next = 0;
+    for (PartName part : parts) {
+      if (next < part.minBlock()) {
+        gaps.add(new PartName(partition, next, part.minBlock() - 1, level));
+      }
+      next = Math.max(next, part.maxBlock() + 1);
+    }
+    gaps.add(new PartName(partition, next, Long.MAX_VALUE, level));
+    return gaps;
   }
 
   private static List<PartName> whole(List<String> partitions) {

@@ -4,6 +4,7 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
+import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.replica.CoordinatorClock;
 import io.coppice.replicated.replica.ReplicaSettings;
@@ -14,10 +15,11 @@ import io.coppice.replicated.znode.ZnodeText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Records where the parts that came from other shards were inserted. Their deduplication ids stay
@@ -33,8 +35,8 @@ import java.util.Optional;
  *   that table's path, escaped as in a log entry
  * </pre>
  *
- * <p>The source has a znode for each partition below {@link TablePaths#movedRanges}. It has the
- * same first line, and then the range that left last.
+ * <p>An origin finds these records by the empty znodes below {@link TablePaths#moveTargets}. Each
+ * is named by the path of a table that may have got its rows, escaped like a file name.
  */
 public final class MovedParts {
   private static final String HEAD = "coppice moved parts 1\n";
@@ -79,34 +81,57 @@ public final class MovedParts {
     return ops;
   }
 
-  /** The operation by which the transaction of a move records the range that the source loses. */
-  public static Op leaving(Tenure tenure, PartName range) {
-    String directory = tenure.paths().movedRanges();
-    String path = directory + "/" + range.partition();
-    // Each is refused if it is there. The directory is set too, since version 0 means an offer.
+  /** Before a move, names its target at each table where the rows may have been inserted. */
+  public static void noteTarget(Tenure tenure, PartName range, TablePaths target) {
+    Set<TablePaths> tables = new LinkedHashSet<>(List.of(tenure.paths()));
+    within(tenure.session(), tenure.paths(), List.of(range))
+        .forEach(one -> tables.add(one.table()));
+    tables.remove(target);
+    // Each is refused if it is there, or if its table is gone.
     tenure.multi(List.of(Op.create(tenure.paths().moves(), "")));
-    tenure.multi(List.of(Op.create(directory, ""), Op.set(directory, "")));
-    tenure.multi(List.of(Op.create(path, "")));
-    return Op.set(path, HEAD + range.text());
+    for (TablePaths table : tables) {
+      String directory = table.moveTargets();
+      tenure.multi(
+          List.of(Op.create(directory, ""), Op.set(directory, ""))); // version 0 is an offer
+      tenure.multi(List.of(Op.create(directory + "/" + FileNames.escape(target.root()), "")));
+    }
+  }
+
+  /** The parts of a table that other shards have a record of. A shard that is lost has none. */
+  static List<PartName> elsewhere(Coordinator session, TablePaths table) {
+    for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+      List<Target> targets = targets(session, table);
+      List<PartName> parts = new ArrayList<>();
+      for (Target target : targets) {
+        Znodes.data(session, target.table().movedParts(), target.records()).values().stream()
+            .flatMap(record -> parse(record).stream())
+            .filter(one -> one.table().equals(table) && one.zxid() > target.zxid())
+            .forEach(one -> parts.add(one.part()));
+      }
+      if (targets.isEmpty() || targets.equals(targets(session, table))) { // no rows have moved on
+        return parts;
+      }
+    }
+    throw Znodes.overtaken("find the moved rows of " + table.root());
   }
 
   /**
-   * The blocks after the last move, for those partitions that have had one. They are named like a
-   * part, since a range would take the claims of the moved rows along.
+   * A table that may have got rows.
+   *
+   * @param zxid of its znode at the origin; older records may be of an earlier table at that path
    */
-  static Map<String, PartName> sinceLeaving(Tenure tenure, List<String> partitions) {
-    Map<String, PartName> later = new HashMap<>();
-    Znodes.data(tenure.session(), tenure.paths().movedRanges(), partitions)
+  private record Target(TablePaths table, long zxid, List<String> records) {}
+
+  private static List<Target> targets(Coordinator session, TablePaths table) {
+    List<Target> targets = new ArrayList<>();
+    Znodes.data(session, table.moveTargets())
         .forEach(
-            (partition, record) -> {
-              if (record.text().startsWith(HEAD)) {
-                long first = PartName.parse(record.text().substring(HEAD.length())).maxBlock() + 1;
-                later.put(
-                    partition,
-                    new PartName(partition, first, Long.MAX_VALUE, PartName.LEGACY_MAX_LEVEL - 1));
-              }
+            (name, node) -> {
+              TablePaths target = new TablePaths(FileNames.unescape(name));
+              List<String> records = names(session, target).stream().sorted().toList();
+              targets.add(new Target(target, node.createdZxid(), records));
             });
-    return later;
+    return targets;
   }
 
   private static void append(StringBuilder text, long block, PartName part, TablePaths table) {

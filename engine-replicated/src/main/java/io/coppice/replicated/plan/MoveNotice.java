@@ -16,7 +16,7 @@ import java.util.List;
  *
  * <pre>
  *   count                      its version grows with each move from or to this shard
- *   left/PARTITION             the blocks that have left; see MovedParts
+ *   targets_v1/PATH            a table that may have got rows; see MovedParts
  *   notice-ID                  ephemeral; its creation also changes the parent's version
  *   reader-NAME:EPOCH:VERSION  ephemeral: a replica has kept the count since that version
  * </pre>

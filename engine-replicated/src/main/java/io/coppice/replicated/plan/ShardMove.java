@@ -262,7 +262,7 @@ public final class ShardMove {
       }
       leaving.addAll(List.of(tenure.fence(), Op.set(replica.paths().log(), "")));
       leaving.addAll(List.of(MoveNotice.counting(replica.paths()), MoveNotice.counting(to)));
-      leaving.add(MovedParts.leaving(tenure, range));
+      MovedParts.noteTarget(tenure, range, to);
       leaving.addAll(locks.release());
       leaving.add(replica.append(replica.entry(new Action.DropRange(range, false))));
       String endpoint = replica.own().of("move-" + range.text());

@@ -126,9 +126,9 @@ public record TablePaths(String root) {
     return moves() + "/count";
   }
 
-  /** Which blocks have left for other shards; created by the first such move. */
-  public String movedRanges() {
-    return moves() + "/left";
+  /** Which shards may have got rows of this one; created by the first such move. */
+  public String moveTargets() {
+    return moves() + "/targets_v1";
   }
 
   /** Where the parts that came from other shards were inserted; created by the first such move. */

@@ -4,16 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.coppice.base.seed.Seeds;
+import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.replicated.replica.Znodes;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -122,6 +126,57 @@ class MovedIdsStoriesTest {
     move(e, 0, 2);
     e.sql("TRUNCATE TABLE t");
     assertThat(stored(a, 1, 0)).isZero();
+  }
+
+  /** Backs up the first shard, and returns the statement that restores it. */
+  private String backUp(Path directory) {
+    String place = "File('%s')".formatted(directory.toString().replace('\\', '/'));
+    a.sql("BACKUP TABLE t TO " + place);
+    return "RESTORE TABLE t FROM " + place;
+  }
+
+  @Test
+  void aRestoreFreesTheRowsOfALostShard(@TempDir Path directory) {
+    String restore = backUp(directory);
+    for (int k = 1; k <= 3; k++) {
+      stored(a, k, 0);
+      move(a, 0, k == 2 ? 2 : 3);
+    }
+    e.stop();
+    a.call(
+        Duration.ofMinutes(1),
+        engine -> {
+          Coordinator session = a.ensemble().session();
+          return session.multi(Znodes.deletion(session, List.of("/t/3")));
+        });
+    a.sql(restore);
+    assertThat(List.of(stored(a, 1, 0), stored(a, 2, 0), stored(a, 3, 0)))
+        .containsExactly(1L, 0L, 1L);
+  }
+
+  @Test
+  void aRestoreFreesRowsThatWereDeletedBeforeAMove(@TempDir Path directory) {
+    String restore = backUp(directory);
+    stored(a, 1, 0);
+    a.sql("ALTER TABLE t DELETE WHERE k = 1 SETTINGS mutations_sync = 2");
+    world.run(Duration.ofMinutes(2));
+    stored(a, 2, 0);
+    move(a, 0, 3);
+    a.sql(restore);
+    assertThat(List.of(stored(a, 1, 0), stored(a, 2, 0))).containsExactly(1L, 0L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aRestoreFollowsRowsPastADroppedShard(int shard, @TempDir Path directory) {
+    String restore = backUp(directory);
+    stored(a, 1, 0);
+    move(a, 0, 3);
+    move(e, 0, shard);
+    e.sql("DROP TABLE t SYNC");
+    a.sql("DELETE FROM t WHERE k = 1");
+    a.sql(restore);
+    assertThat(stored(a, 1, 0)).isEqualTo(shard == 1 ? 1 : 0);
   }
 
   @Test
