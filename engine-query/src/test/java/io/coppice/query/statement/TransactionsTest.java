@@ -670,4 +670,19 @@ class TransactionsTest {
     run(own, "OPTIMIZE TABLE u FINAL; ALTER TABLE u " + change);
     assertThat(run(own, KEYS)).isEqualTo("[0,1,2,3]");
   }
+
+  @Test
+  void noCommandAboutPartsOvertakesADelete() throws IOException {
+    String delete = "ALTER TABLE u DELETE WHERE 1, ";
+    String replace = delete + "REPLACE PARTITION tuple() FROM source";
+    run(
+        own,
+        WITH_IDS + "; " + FILL + "; CREATE TABLE source AS u; INSERT INTO source VALUES (7, 0)");
+    fails(replace, ErrorCode.BAD_ARGUMENTS);
+    fails(replace.replace("REPLACE", "ATTACH"), ErrorCode.BAD_ARGUMENTS);
+    fails(delete + "MOVE PARTITION tuple() TO TABLE source", ErrorCode.BAD_ARGUMENTS);
+    assertThat(run(own, "BEGIN; " + replace + "; COMMIT; " + KEYS)).isEqualTo("[7]");
+    run(own, replace + " SETTINGS allow_nondeterministic_mutations = 1, mutations_sync = 1");
+    assertThat(run(own, KEYS)).isEqualTo("[]");
+  }
 }

@@ -459,6 +459,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     List<Alter.Command> parts = new ArrayList<>();
     for (Alter.Command command : alter.commands()) {
       if (PartitionCommands.serves(command)) {
+        requireOrder(command, rows, alter.settings());
         parts.add(command);
       } else if (RowRules.serves(command)) {
         rows.add(command);
@@ -492,6 +493,29 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       steps.add(rows, () -> mutate(rows, alter.settings(), ChangeKeys.MUTATIONS_SYNC, changed));
     }
     steps.run();
+  }
+
+  /** Commands about parts run first, so none may carry rows past an earlier DELETE or UPDATE. */
+  private void requireOrder(
+      Alter.Command command, List<Alter.Command> earlier, Map<String, Literal> settings) {
+    boolean carriesRows =
+        command instanceof Alter.AttachPartition
+            || command instanceof Alter.ReplacePartition
+            || command instanceof Alter.DetachPartition
+            || command instanceof Alter.MovePartitionToTable
+            || command instanceof Alter.MovePartitionToShard
+            || command instanceof Alter.FreezePartition;
+    if (carriesRows
+        && earlier.stream()
+            .anyMatch(one -> one instanceof Alter.Delete || one instanceof Alter.Update)
+        && !ChangeKeys.ALLOW_NONDETERMINISTIC_MUTATIONS.in(settings)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "table %s: %s would run before the DELETE or UPDATE ahead of it; send them as two statements, or set %s = 1",
+          name().text(),
+          command.text(),
+          ChangeKeys.ALLOW_NONDETERMINISTIC_MUTATIONS);
+    }
   }
 
   /** Whether a command about the definition changes what earlier ones of its statement mean. */
