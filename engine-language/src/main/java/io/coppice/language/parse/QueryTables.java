@@ -19,11 +19,13 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.antlr.v4.runtime.CharStreams;
 import org.antlr.v4.runtime.CommonTokenStream;
 import org.antlr.v4.runtime.ParserRuleContext;
 import org.antlr.v4.runtime.tree.ParseTree;
 import org.antlr.v4.runtime.tree.TerminalNode;
+import org.antlr.v4.runtime.tree.Trees;
 
 /**
  * The tables that a query names. It works on the parse tree of the query's text, so it finds them
@@ -202,27 +204,91 @@ public final class QueryTables {
     Set<TableName> tables = all();
     Set<String> qualifiers = new HashSet<>();
     tables.stream().map(TableName::table).filter(needed).forEach(qualifiers::add);
+    // Another table has their short name, so they take their full name as an alias.
+    Set<ClickHouseParser.SourceContext> namesakes = new HashSet<>();
     rewritten(
         node -> {
-          List<String> parts = parts(node);
-          if (parts.size() > 1) {
+          List<String> parts = qualifier(node, tables);
+          if (!parts.isEmpty()) {
             qualifiers.add(parts.get(0));
+          }
+          if (parts.size() > 1) {
+            TableName name = TableName.of(parts.get(0), parts.get(1));
+            source(name, node)
+                .filter(own -> !own.equals(source(name.table(), node).orElse(own)))
+                .ifPresent(namesakes::add);
           }
           return Optional.empty();
         });
+    boolean parameterized = isParameterized(text);
+    for (ClickHouseParser.SourceContext source : sources(root)) {
+      if (source.tableName() == null || source.getChildCount() > 1) {
+        continue;
+      }
+      TableName name = QueryBuilder.tableName(source.tableName());
+      if (!tables.contains(name)) {
+        continue;
+      }
+      List<ClickHouseParser.SourceContext> earlier =
+          sources(select(source)).stream()
+              .filter(one -> select(one) == select(source))
+              .takeWhile(one -> one != source)
+              .toList();
+      // A parameterized view stores no columns, so any may be named after a joined table.
+      if (parameterized && !earlier.isEmpty()) {
+        qualifiers.add(name.table());
+      }
+      // A join names the columns of the second table of a name after its database too.
+      if ((parameterized || needed.test(dotted(name)))
+          && earlier.stream().anyMatch(one -> isNamesake(one, name))) {
+        namesakes.add(source);
+        qualifiers.add(name.table());
+      }
+    }
+    namesakes.removeIf(
+        source -> {
+          TableName name = QueryBuilder.tableName(source.tableName());
+          return to.apply(name).equals(name) || !qualifiers.contains(name.table());
+        });
+    // A new name must not capture the columns of another table.
+    qualifiers.addAll(
+        tables.stream()
+            .filter(name -> qualifiers.contains(to.apply(name).table()))
+            .map(TableName::table)
+            .toList());
     return rewritten(
         node -> {
-          List<String> parts = parts(node);
-          if (parts.size() > 2 && tables.contains(TableName.of(parts.get(0), parts.get(1)))) {
-            TableName table =
-                qualifiers.contains(parts.get(1))
-                    ? TableName.of(parts.get(1))
-                    : to.apply(TableName.of(parts.get(0), parts.get(1)));
+          List<String> parts = qualifier(node, tables);
+          if (parts.size() > 1 && tables.contains(TableName.of(parts.get(0), parts.get(1)))) {
+            TableName name = TableName.of(parts.get(0), parts.get(1));
+            TableName table = to.apply(name);
+            if (source(name, node).filter(namesakes::contains).isPresent()) {
+              table = TableName.of(dotted(name));
+            } else if (qualifiers.contains(name.table()) && !table.table().equals(name.table())) {
+              table = TableName.of(name.table());
+            }
+            List<String> column = parts(node).stream().skip(2).toList();
             return Optional.of(
-                table.text() + "." + new Identifier(parts.subList(2, parts.size())).text());
+                table.text() + (column.isEmpty() ? "" : "." + new Identifier(column).text()));
+          }
+          Optional<String> alias =
+              parts.stream()
+                  .findFirst()
+                  .filter(any -> !namesakes.isEmpty())
+                  .flatMap(name -> source(name, node))
+                  .filter(namesakes::contains)
+                  .map(source -> dotted(QueryBuilder.tableName(source.tableName())));
+          if (alias.isPresent()) {
+            return Optional.of(
+                new Identifier(Stream.concat(alias.stream(), parts(node).stream().skip(1)).toList())
+                    .text());
           }
           if (node instanceof ClickHouseParser.SourceContext source && source.tableName() != null) {
             TableName name = QueryBuilder.tableName(source.tableName());
+            if (namesakes.contains(source)) {
+              return Optional.of(
+                  to.apply(name).text() + " AS " + Identifiers.backQuote(dotted(name)));
+            }
             return Optional.of(name)
                 .filter(tables::contains)
                 .map(to)
@@ -289,7 +355,10 @@ public final class QueryTables {
 
   /** Whether a query has parameters without values. */
   public static boolean isParameterized(Query.Body query) {
-    String text = query.text(0);
+    return isParameterized(query.text(0));
+  }
+
+  private static boolean isParameterized(String text) {
     return text.contains("{")
         && Placeholder.tokens(text, Dialect.CLICKHOUSE).stream()
             .anyMatch(token -> token instanceof Placeholder place && !place.name.isEmpty());
@@ -299,6 +368,78 @@ public final class QueryTables {
     return node instanceof ClickHouseParser.CompoundNameContext name
         ? TreeBuilder.parts(name)
         : List.of();
+  }
+
+  /** The parts of a name before its last one, or all of them before {@code .*}. */
+  private List<String> qualifier(ParserRuleContext node, Set<TableName> tables) {
+    List<String> parts = parts(node);
+    if (parts.isEmpty()) {
+      return parts;
+    }
+    ParserRuleContext around = node.getParent();
+    while (around.getChildCount() == 1) {
+      around = around.getParent();
+    }
+    if (!(around instanceof ClickHouseParser.MemberValueContext)
+        || !around.getChild(2).getText().equals("*")) {
+      return parts.subList(0, parts.size() - 1);
+    }
+    // There, a database and its table are printed as one name.
+    return tables.stream()
+        .filter(name -> name.database().isPresent() && parts.equals(List.of(dotted(name))))
+        .filter(name -> source(name, node).isPresent())
+        .map(name -> List.of(name.database().orElseThrow(), name.table()))
+        .findFirst()
+        .orElse(parts);
+  }
+
+  private static String dotted(TableName name) {
+    return name.database().map(database -> database + ".").orElse("") + name.table();
+  }
+
+  /** Whether a source is another table that goes by the same name. */
+  private static boolean isNamesake(ClickHouseParser.SourceContext source, TableName table) {
+    return source.tableName() != null
+        && !QueryBuilder.tableName(source.tableName()).equals(table)
+        && TreeBuilder.named(source.getStop()).equals(table.table());
+  }
+
+  private static List<ClickHouseParser.SourceContext> sources(ParserRuleContext within) {
+    return Trees.findAllRuleNodes(within, ClickHouseParser.RULE_source).stream()
+        .map(ClickHouseParser.SourceContext.class::cast)
+        .toList();
+  }
+
+  /** The SELECT around a node, or else the whole query. */
+  private ParserRuleContext select(ParserRuleContext node) {
+    ParserRuleContext around = node.getParent();
+    while (around != root && !(around instanceof ClickHouseParser.SelectContext)) {
+      around = around.getParent();
+    }
+    return around;
+  }
+
+  /** The source that the full name of a table means at a place. */
+  private Optional<ClickHouseParser.SourceContext> source(
+      TableName table, ParserRuleContext place) {
+    return nearest(
+        place,
+        one -> one.getChildCount() == 1 && QueryBuilder.tableName(one.tableName()).equals(table));
+  }
+
+  /** The source that an alias, or the short name of a table, means at a place. */
+  private Optional<ClickHouseParser.SourceContext> source(String name, ParserRuleContext place) {
+    return nearest(place, one -> TreeBuilder.named(one.getStop()).equals(name));
+  }
+
+  private Optional<ClickHouseParser.SourceContext> nearest(
+      ParserRuleContext place, Predicate<ClickHouseParser.SourceContext> wanted) {
+    ParserRuleContext select = select(place);
+    return sources(select).stream()
+        .filter(one -> select(one) == select && one.tableName() != null)
+        .filter(wanted)
+        .findFirst()
+        .or(() -> select == root ? Optional.empty() : nearest(select, wanted));
   }
 
   private static String aliased(

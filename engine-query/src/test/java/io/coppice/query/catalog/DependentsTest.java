@@ -532,6 +532,49 @@ class DependentsTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "* FROM d.t, d.u",
+        "t.* FROM d.t",
+        "d.u.*, d.t.* FROM d.t, d.u",
+        "upper(d.u.card) FROM d.t, d.u",
+        "* FROM d.t, e.t",
+        "e.t.* FROM d.t JOIN e.t ON d.t.id = e.t.id",
+        "t.card AS a, e.t.card AS b FROM d.t, e.t",
+        "untuple((d.t.card, e.t.card)), upper(e.t.card) FROM d.t, e.t",
+        "t.id, EXISTS (SELECT 1 FROM e.t WHERE e.t.card = d.t.card) AS x FROM d.t",
+        "* FROM d.t, e.t2"
+      })
+  void aViewKeepsTheColumnsOfEachJoinedTable(String query) {
+    try (World world = new World(Place.PLAIN, SEED)) {
+      for (String table : List.of("d.u", "e.t", "e.t2")) {
+        world.run(
+            "CREATE TABLE %s ORDER BY id AS SELECT id, '%1$s' AS card FROM d.t".formatted(table));
+      }
+      world.run("CREATE VIEW e.v AS SELECT " + query);
+      world.run("CREATE VIEW e.p AS SELECT " + query + " WHERE {n:UInt8}");
+      world.run("CREATE MATERIALIZED VIEW e.m ORDER BY () AS SELECT " + query);
+      List<String> rows = world.run("SELECT * FROM e.v");
+      String describe = "DESCRIBE (SELECT * FROM e.p(n = 1))";
+      List<String> columns = world.run(describe);
+      for (String rename :
+          List.of(
+              "TABLE d.t TO d.t2",
+              "TABLE d.u TO d.u2, e.t TO d.w",
+              "DATABASE d TO f",
+              "TABLE f.w TO e.t")) {
+        world.run("RENAME " + rename);
+        assertThat(world.run("SELECT * FROM e.v")).hasSameElementsAs(rows);
+        assertThat(world.run("SELECT * FROM e.p(n = 1)")).hasSameElementsAs(rows);
+        assertThat(world.run(describe)).isEqualTo(columns);
+      }
+      world.restart();
+      world.run("INSERT INTO f.t2 SELECT * FROM f.t2");
+      assertThat(world.run("SELECT * FROM e.m")).hasSameElementsAs(rows);
+    }
+  }
+
   @Test
   void aFunctionFollowsTheTablesThatItNamesWithTheirDatabase() {
     try (World world = new World(Place.PLAIN, SEED)) {
