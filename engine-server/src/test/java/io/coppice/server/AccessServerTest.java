@@ -205,6 +205,7 @@ class AccessServerTest {
         List.of(
             "SELECT * FROM system.replication_queue",
             "SYSTEM WAIT VIEW m ON CLUSTER c",
+            "SYSTEM WAIT DDL 'query-0000000000'",
             "SYSTEM SYNC REPLICA r ON CLUSTER c",
             "ALTER TABLE r ON CLUSTER c UPDATE s = '' WHERE 1 SETTINGS mutations_sync = 1")) {
       assertThat(

@@ -41,6 +41,7 @@ import io.coppice.query.context.DefinerLimits;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.settings.Settings;
 import io.coppice.query.system.Secrets;
+import io.coppice.query.system.SystemAccess;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -167,6 +168,9 @@ final class ClusterStatements {
                         ErrorCode.BAD_ARGUMENTS,
                         "the DDL queue has no entry '%s'; system.distributed_ddl_queue lists them",
                         name));
+    if (!SystemAccess.readsRevealing(context.access(), "distributed_ddl_queue")) {
+      context.read().noteHiddenValues(); // the entry may have read any table
+    }
     return await(name, entry.hosts(), new ArrayList<>());
   }
 

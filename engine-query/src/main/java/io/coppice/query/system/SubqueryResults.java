@@ -7,8 +7,8 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -19,14 +19,7 @@ import java.util.stream.Collectors;
 final class SubqueryResults {
   private static final String HIDDEN = "[HIDDEN]";
 
-  private static final Pattern QUOTED = Pattern.compile("\\bCAST\\(['\\d-]|( IN|,) tuple\\(");
-
   private SubqueryResults() {}
-
-  /** Whether an error quotes an expression that may have one. */
-  static boolean mayBeQuotedIn(String error) {
-    return QUOTED.matcher(error).find();
-  }
 
   static boolean mayBeIn(String command) {
     return !masked(command).equals(command);
@@ -52,10 +45,21 @@ final class SubqueryResults {
   }
 
   private static Expression masked(Expression.FunctionCall call) {
-    return (call.name().equals("CAST") || call.name().equals("tuple"))
+    return (call.name().equals("CAST") && !isPlainCast(call)
+                || call.name().equals("tuple") && !call.operator())
             && !call.arguments().isEmpty()
             && ExpressionRewriter.freeNames(call).isEmpty()
         ? new Literal.StringLiteral(HIDDEN)
         : call;
+  }
+
+  /** A scalar subquery is Nullable if its type can be, so this is a parameter or a user's text. */
+  private static boolean isPlainCast(Expression.FunctionCall cast) {
+    if (cast.arguments().size() != 2
+        || !(cast.arguments().get(1) instanceof Literal.StringLiteral name)) {
+      return false;
+    }
+    DataType type = Parser.type(name.value());
+    return !type.nullable() && !type.isContainer() && type.canBecomeNullable();
   }
 }

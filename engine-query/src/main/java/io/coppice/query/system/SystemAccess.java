@@ -159,15 +159,11 @@ public final class SystemAccess {
   }
 
   private static boolean looksUp(MutationInfo mutation) {
-    // The failure may be that of an earlier mutation, which has been killed since.
-    String failure = mutation.failure().map(MutationInfo.Failure::reason).orElse("");
-    return TableReferences.mayLookUp(failure)
-        || SubqueryResults.mayBeQuotedIn(failure)
-        || mutation.commands().stream()
-            .anyMatch(
-                command ->
-                    TableReferences.mayLookUp(command)
-                        || !mutation.toDo().isEmpty() && SubqueryResults.mayBeIn(command));
+    return mutation.commands().stream()
+        .anyMatch(
+            command ->
+                TableReferences.mayLookUp(command)
+                    || !mutation.toDo().isEmpty() && SubqueryResults.mayBeIn(command));
   }
 
   /** A mutation's command as a user sees it. Nothing records which tables its subqueries read. */

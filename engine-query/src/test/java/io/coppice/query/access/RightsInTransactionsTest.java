@@ -642,6 +642,47 @@ class RightsInTransactionsTest {
     db.annFails(ErrorCode.UNFINISHED, "UPDATE own.p SET v = 1 WHERE 1");
     db.ann("SYSTEM STOP MERGES own.p; KILL MUTATION WHERE mutation_id = 'mutation_2.txt'");
     assertThat(db.ann("SELECT * FROM system.mutations")).isNotEmpty().doesNotContain("hidden");
+    assertThat(db.admin("SELECT latest_fail_reason FROM system.mutations")).isEmpty();
+  }
+
+  @Test
+  void theFailureOfADroppedPartStaysHidden() {
+    db.admin(
+        "CREATE TABLE own.p (k UInt32) PARTITION BY k ORDER BY k; INSERT INTO own.p VALUES (3)");
+    db.admin("GRANT SELECT ON system.mutations TO ann");
+    db.adminFails(
+        ErrorCode.UNFINISHED,
+        "DELETE FROM own.p WHERE toUInt8(concat(k, assumeNotNull((SELECT max(tenant) FROM d.t))))");
+    db.ann("ALTER TABLE own.p DROP PARTITION 3");
+    assertThat(db.ann("SELECT * FROM system.mutations")).isNotEmpty().doesNotContain("hidden");
+  }
+
+  @Test
+  void aMutationShowsItsParametersAndCasts() {
+    db.admin(
+        "CREATE TABLE own.p (k UInt32, s String) ORDER BY k; GRANT SELECT ON system.mutations TO ann");
+    db.ann(
+        "SET param_s = 'job'; ALTER TABLE own.p DELETE WHERE s = {s:String} AND k IN (2::UInt8, 3) AND k < now()");
+    String commands = "SELECT command FROM system.mutations";
+    assertThat(db.ann(commands + " WHERE command LIKE '%job%'")).isEqualTo(db.admin(commands));
+    for (String condition :
+        List.of(
+            "s = CAST((SELECT max(tenant) FROM d.t) AS String)",
+            "s = (SELECT max(tenant) FROM d.t)::String",
+            "s = concat(now(), assumeNotNull((SELECT toLowCardinality(max(tenant)) FROM d.t)))",
+            "s = toString((SELECT max(tenant)::Dynamic FROM d.t))",
+            "s = (SELECT maxSimpleState(tenant) FROM d.t)",
+            "s = finalizeAggregation((SELECT maxState(tenant) FROM d.t))",
+            "s > ALL (SELECT tenant FROM d.t)",
+            "s IN (SELECT tenant FROM d.t)",
+            "(k, s) IN d.t",
+            "(k, s) = (SELECT * FROM d.t WHERE k = 3)",
+            "has((SELECT groupArray(tenant) FROM d.t), s)")) {
+      db.admin("ALTER TABLE own.p DELETE WHERE " + condition);
+      assertThat(db.ann(commands)).doesNotContain("hidden");
+    }
+    db.admin("GRANT SELECT ON *.* TO ann");
+    assertThat(db.ann(commands)).isEqualTo(db.admin(commands));
   }
 
   @Test

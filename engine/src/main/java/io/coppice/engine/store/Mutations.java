@@ -330,8 +330,9 @@ public final class Mutations {
   public void failed(Collection<Long> numbers, Failure failure) {
     lock.lock();
     try {
-      for (long number : numbers) {
-        if (known.containsKey(number)) {
+      // Otherwise the cause may be one that has been killed meanwhile.
+      if (known.keySet().containsAll(numbers)) {
+        for (long number : numbers) {
           failures.put(number, failure);
         }
       }
@@ -367,7 +368,7 @@ public final class Mutations {
       if (mutation != null) {
         directory.delete(mutation.file());
         known.remove(number);
-        failures.remove(number);
+        failures.clear(); // a part goes through several at once, so any may be of this one
         kills.incrementAndGet();
         syncKill(mutation);
         deletePartitions(mutation);

@@ -980,6 +980,7 @@ public final class TableMutations {
         parts.stream().filter(mutation::awaits).toList(),
         mutations
             .failure(mutation.number())
+            .filter(failure -> parts.contains(failure.part()))
             .map(
                 failure ->
                     new MutationInfo.Failure(
