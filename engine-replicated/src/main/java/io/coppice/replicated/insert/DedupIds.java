@@ -409,12 +409,13 @@ public final class DedupIds {
     if (partitions.isEmpty()) {
       return Optional.empty();
     }
-    List<PartName> moved =
+    List<MovedParts.Origin> moved =
         partitions.stream().allMatch(alsoMoved)
             ? List.of()
             : MovedParts.elsewhere(tenure.session(), tenure.paths());
     Map<String, List<PartName>> kept =
         moved.stream()
+            .map(MovedParts.Origin::part)
             .filter(part -> !alsoMoved.test(part.partition()))
             .sorted(Comparator.comparingLong(PartName::minBlock))
             .collect(Collectors.groupingBy(PartName::partition));

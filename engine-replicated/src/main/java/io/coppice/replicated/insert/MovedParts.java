@@ -7,6 +7,7 @@ import io.coppice.coordination.Znode;
 import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.replica.CoordinatorClock;
+import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
@@ -15,11 +16,13 @@ import io.coppice.replicated.znode.ZnodeText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Records where the parts that came from other shards were inserted. Their deduplication ids stay
@@ -66,7 +69,7 @@ public final class MovedParts {
     List<Op> ops = new ArrayList<>();
     for (Map.Entry<String, Znode> record :
         records(tenure.session(), source, names(tenure.session(), source), partition).entrySet()) {
-      for (Origin earlier : parse(record.getValue())) {
+      for (Origin earlier : ofPresentTables(tenure.session(), parse(record.getValue()))) {
         blocks.forEach(
             (part, block) -> {
               if (holds(part, earlier)) {
@@ -79,6 +82,21 @@ public final class MovedParts {
     ops.add(
         Op.create(Op.Kind.CREATE_SEQUENTIAL, directory + "/" + partition + "_", text.toString()));
     return ops;
+  }
+
+  /**
+   * Leaves out dropped tables. A new table at the same path gives their part names to other rows.
+   */
+  private static List<Origin> ofPresentTables(Coordinator session, List<Origin> origins) {
+    Map<String, Optional<Znode>> blocks = new HashMap<>();
+    return origins.stream()
+        .filter(
+            one ->
+                blocks
+                    .computeIfAbsent(one.table().blocks(), session::get)
+                    .filter(node -> node.createdZxid() < one.zxid())
+                    .isPresent())
+        .toList();
   }
 
   /** Before a move, names its target at each table where the rows may have been inserted. */
@@ -97,22 +115,45 @@ public final class MovedParts {
     }
   }
 
-  /** The parts of a table that other shards have a record of. A shard that is lost has none. */
-  static List<PartName> elsewhere(Coordinator session, TablePaths table) {
+  /** The parts of a table that other shards still have. A shard that is lost has none. */
+  static List<Origin> elsewhere(Coordinator session, TablePaths table) {
     for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
       List<Target> targets = targets(session, table);
-      List<PartName> parts = new ArrayList<>();
+      List<Origin> parts = new ArrayList<>();
       for (Target target : targets) {
+        Map<String, List<PartName>> held = partsByPartition(session, target.table());
         Znodes.data(session, target.table().movedParts(), target.records()).values().stream()
             .flatMap(record -> parse(record).stream())
             .filter(one -> one.table().equals(table) && one.zxid() > target.zxid())
-            .forEach(one -> parts.add(one.part()));
+            .filter(
+                one ->
+                    held.getOrDefault(one.part().partition(), List.of()).stream()
+                        .anyMatch(part -> holds(part, one)))
+            .forEach(parts::add);
       }
       if (targets.isEmpty() || targets.equals(targets(session, table))) { // no rows have moved on
         return parts;
       }
     }
     throw Znodes.overtaken("find the moved rows of " + table.root());
+  }
+
+  /** The parts that any replica has, also one that is down. */
+  private static Map<String, List<PartName>> partsByPartition(
+      Coordinator session, TablePaths table) {
+    return Znodes.names(session.read(List.of(Read.children(table.replicas()))).get(0)).stream()
+        .flatMap(name -> session.read(List.of(Read.children(table.replica(name).parts()))).stream())
+        .flatMap(node -> Replica.partNames(Znodes.names(node)).stream())
+        .collect(Collectors.groupingBy(PartName::partition));
+  }
+
+  /** Whether a partition has ids of rows that another shard has now. */
+  public static boolean haveIds(Tenure tenure, String partition) {
+    return DedupIds.anyLeft(
+        tenure.session(),
+        elsewhere(tenure.session(), tenure.paths()).stream()
+            .filter(one -> one.part().partition().equals(partition))
+            .toList());
   }
 
   /**

@@ -14,6 +14,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.replicated.execute.Detaching;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.DroppedIds;
+import io.coppice.replicated.insert.MovedParts;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.LogEntry;
@@ -639,6 +640,12 @@ public final class Partitions {
                     .anyMatch(one -> one.part().partition().equals(partition))) {
               throw unforgettable(
                   partition, "it has detached parts, or objects that are not deleted yet");
+            }
+            if (!forced && MovedParts.haveIds(tenure, partition)) {
+              throw unforgettable(
+                  partition,
+                  "a retry would double the rows that have moved to another shard. Wait until they leave the deduplication window, or set %s = 1"
+                      .formatted(ChangeKeys.COPPICE_ALLOW_ROW_LOSS));
             }
             // Only now is it known that the ids guard no rows.
             PartName range = new PartName(partition, 0, lock.number(), PartName.MAX_LEVEL);

@@ -180,6 +180,55 @@ class MovedIdsStoriesTest {
   }
 
   @Test
+  void aRestoreFreesRowsThatWereDeletedAfterAMove(@TempDir Path directory) {
+    String restore = backUp(directory);
+    for (int k = 1; k <= 2; k++) {
+      stored(a, k, k);
+      move(a, k, 3);
+    }
+    e.sql("ALTER TABLE t DELETE WHERE k = 1 SETTINGS mutations_sync = 2");
+    world.run(Duration.ofMinutes(2));
+    e.stop();
+    a.sql(restore);
+    assertThat(List.of(stored(a, 1, 1), stored(a, 2, 2))).containsExactly(1L, 0L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void rowsOfADroppedTableDoNotStandForThoseOfANewOne(boolean replay, @TempDir Path directory) {
+    String restore = backUp(directory);
+    stored(a, 1, 0);
+    move(a, 0, 3);
+    List.of(a, grid.machine("b")).forEach(one -> one.sql("DROP TABLE t SYNC"));
+    a.sql(restore);
+    stored(a, 9, 1);
+    move(a, 1, 2);
+    stored(a, 2, 0);
+    move(e, 0, 2);
+    if (replay) {
+      List.of("DELETE FROM t WHERE k = 2", restore).forEach(a::sql);
+    } else {
+      c.sql("TRUNCATE TABLE t");
+    }
+    stored(a, 2, 0);
+    assertThat(a.sql("SELECT k FROM t")).containsExactly("2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPartitionIsNotForgottenWhileItsMovedRowsHaveIds(boolean forced) {
+    String forget = "ALTER TABLE t FORGET PARTITION 0";
+    a.sql("ALTER TABLE t MODIFY SETTING replicated_deduplication_window_seconds = 300");
+    stored(a, 1, 0);
+    move(a, 0, 3);
+    world.run(Duration.ofMinutes(2));
+    assertThat(catchThrowable(() -> a.sql(forget))).hasMessageContaining("another shard");
+    assertThat(stored(a, 1, 0)).isZero();
+    world.run(Duration.ofMinutes(forced ? 0 : 10));
+    a.sql(forget + (forced ? " SETTINGS coppice_allow_row_loss = 1" : ""));
+  }
+
+  @Test
   void theRecordOfAMoveStaysAsLongAsItsIds() {
     String window = "ALTER TABLE t MODIFY SETTING replicated_deduplication_window_seconds%s = %d";
     world.everywhere(window.formatted("", 300));

@@ -142,8 +142,8 @@ public final class ReplicatedPartitions {
   }
 
   /** FORGET PARTITION. */
-  void forget(PartitionId partition) {
-    protocol.partitions().forget(id(partition));
+  void forget(PartitionId partition, boolean forced) {
+    protocol.partitions().withForced(forced).forget(id(partition));
   }
 
   /** FETCH PARTITION and FETCH PART. */

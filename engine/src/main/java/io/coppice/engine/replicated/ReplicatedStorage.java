@@ -1068,7 +1068,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     } else if (command instanceof Alter.FetchPartition fetch) {
       partitions.fetch(fetch);
     } else {
-      partitions.forget(((Alter.ForgetPartition) command).partition());
+      partitions.forget(((Alter.ForgetPartition) command).partition(), forced);
     }
   }
 
