@@ -212,7 +212,7 @@ public final class DdlStatements {
     } else if (statement instanceof Drop s) {
       s.names().forEach(name -> steps.add(s.of(List.of(name))));
     } else if (statement instanceof Alter s) {
-      groups(s, replicated, onRows).stream()
+      groups(s.commands(), replicated, onRows).stream()
           .filter(group -> !group.isEmpty())
           .forEach(group -> steps.add(new Alter(s.table(), group, s.settings())));
     } else {
@@ -221,13 +221,34 @@ public final class DdlStatements {
     return steps;
   }
 
+  /**
+   * The commands from the first that brings, takes or copies rows after a DELETE or UPDATE. They
+   * run as a statement of their own, because commands about parts otherwise run first.
+   */
+  public static List<Alter.Command> afterMutation(List<Alter.Command> commands) {
+    return commands.stream()
+        .dropWhile(one -> !(one instanceof Alter.Delete || one instanceof Alter.Update))
+        .dropWhile(one -> !carriesRows(one))
+        .toList();
+  }
+
+  private static boolean carriesRows(Alter.Command command) {
+    return command instanceof Alter.AttachPartition
+        || command instanceof Alter.ReplacePartition
+        || command instanceof Alter.DetachPartition
+        || command instanceof Alter.MovePartitionToTable
+        || command instanceof Alter.MovePartitionToShard
+        || command instanceof Alter.FreezePartition;
+  }
+
   private static List<List<Alter.Command>> groups(
-      Alter alter, boolean replicated, Predicate<Alter.Command> onRows) {
+      List<Alter.Command> commands, boolean replicated, Predicate<Alter.Command> onRows) {
     List<List<Alter.Command>> groups = new ArrayList<>();
     List<Alter.Command> local = new ArrayList<>();
     List<Alter.Command> definition = new ArrayList<>();
     List<Alter.Command> rows = new ArrayList<>();
-    for (Alter.Command command : alter.commands()) {
+    List<Alter.Command> rest = afterMutation(commands);
+    for (Alter.Command command : commands.subList(0, commands.size() - rest.size())) {
       if (command instanceof Alter.MovePartitionToShard) {
         throw new EngineException(
             ErrorCode.BAD_ARGUMENTS,
@@ -249,6 +270,9 @@ public final class DdlStatements {
       }
     }
     groups.addAll(List.of(local, definition, rows));
+    if (!rest.isEmpty()) {
+      groups.addAll(groups(rest, replicated, onRows));
+    }
     return groups;
   }
 

@@ -13,6 +13,7 @@ import io.coppice.distributed.ddl.HostResult;
 import io.coppice.distributed.ddl.HostStatus;
 import io.coppice.distributed.ddl.LossPermissions;
 import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.table.RowPlaces;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
@@ -44,6 +45,7 @@ import io.coppice.query.system.Secrets;
 import io.coppice.query.system.SystemAccess;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -242,7 +244,13 @@ final class ClusterStatements {
 
   /** The statement as all hosts must see it: with its database, and a new table's UUID. */
   private Statement normalized(Statement given, Cluster cluster, int version) {
-    DdlStatements.steps(given, false, RowRules::serves); // refuses what no host would run
+    // It refuses what no host would run.
+    List<Statement> steps = DdlStatements.steps(given, false, RowRules::serves);
+    if (given instanceof Alter alter) {
+      Map<String, Literal> settings = new LinkedHashMap<>(context.settings());
+      settings.putAll(alter.settings());
+      RowPlaces.checkSteps(steps.stream().map(Alter.class::cast).toList(), settings);
+    }
     if (StatementDeclarations.of(given).log() == DdlLog.NONE) {
       throw EngineException.of(ErrorCode.BAD_ARGUMENTS, "%s takes no ON CLUSTER", given.text());
     }

@@ -291,4 +291,37 @@ class ChangedRowsTest {
     b.run("ALTER TABLE t ADD COLUMN n Int32 SETTINGS alter_sync = 0");
     requireKeys("[0,2]");
   }
+
+  @Test
+  void aMutationByRowIdPrecedesTheMergeOfAReplicaThatStoresNoIds() throws IOException {
+    fillTwoParts();
+    a.run(
+        "ALTER TABLE t MODIFY SETTING enable_block_number_column = 1, enable_block_offset_column = 1");
+    stopMerges();
+    a.run("ALTER TABLE t DELETE WHERE _block_offset = 1", "OPTIMIZE TABLE t FINAL");
+    b.run("SYSTEM START MERGES t", "ALTER TABLE t DELETE WHERE k = 8 SETTINGS mutations_sync = 1");
+    requireKeys("[0,2]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree ORDER BY k", REPLICATED})
+  void partitionCommandsFollowTheMutationsAheadOfThem(String engine) throws IOException {
+    create(engine);
+    a.run(
+        "CREATE TABLE s AS t ENGINE = " + engine.replace("/t", "/s") + " PARTITION BY p",
+        "INSERT INTO t (k) VALUES (0), (1), (2), (3), (5)",
+        "INSERT INTO s (k) VALUES (4)",
+        "SET mutations_sync = 0");
+    String part = a.tsv("SELECT _part FROM t WHERE k = 1");
+    a.run(
+        "ALTER TABLE t DELETE WHERE k = 5, DETACH PART '" + part + "'",
+        "ALTER TABLE t UPDATE v = 1 WHERE 1, ATTACH PARTITION 1",
+        "ALTER TABLE t DELETE WHERE k = 1, MOVE PARTITION 1 TO TABLE s",
+        "ALTER TABLE t DELETE WHERE k > 0, ATTACH PARTITION 0 FROM s, UPDATE v = v + 1 WHERE 1",
+        "ALTER TABLE t UPDATE v = v * 2 WHERE 1, ATTACH PARTITION 0 FROM t, ADD COLUMN n Int8",
+        "ALTER TABLE t DELETE WHERE k = 8 SETTINGS mutations_sync = 1");
+    String rows = "SELECT arraySort(groupArray(k * 10 + v)) FROM ";
+    assertThat(a.tsv(rows + "t")).isEqualTo("[4,4,42,42]");
+    assertThat(a.tsv(rows + "s")).isEqualTo("[30,40]");
+  }
 }

@@ -678,11 +678,27 @@ class TransactionsTest {
     run(
         own,
         WITH_IDS + "; " + FILL + "; CREATE TABLE source AS u; INSERT INTO source VALUES (7, 0)");
-    fails(replace, ErrorCode.BAD_ARGUMENTS);
-    fails(replace.replace("REPLACE", "ATTACH"), ErrorCode.BAD_ARGUMENTS);
-    fails(delete + "MOVE PARTITION tuple() TO TABLE source", ErrorCode.BAD_ARGUMENTS);
-    assertThat(run(own, "BEGIN; " + replace + "; COMMIT; " + KEYS)).isEqualTo("[7]");
-    run(own, replace + " SETTINGS allow_nondeterministic_mutations = 1, mutations_sync = 1");
-    assertThat(run(own, KEYS)).isEqualTo("[]");
+    fails(replace + ", DELETE WHERE _part_offset = 0", ErrorCode.NOT_IMPLEMENTED);
+    assertThat(run(own, replace + "; " + KEYS)).isEqualTo("[7]");
+    assertThat(run(own, FILL + "; BEGIN; " + replace + "; COMMIT; " + KEYS)).isEqualTo("[7]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFinishedMutationRenamesNoPartsBeforeOneThatNamesThem(boolean stopped) throws IOException {
+    run(own, "CREATE TABLE u (k Int32, v Int32) PARTITION BY k ORDER BY k");
+    run(own, "INSERT INTO u SELECT number, 0 FROM numbers(20); SET mutations_sync = 1");
+    run(other, "BEGIN; " + KEYS);
+    run(own, "ALTER TABLE u UPDATE v = 1 WHERE k = 0");
+    String delete = "DELETE WHERE _part != '" + run(own, "SELECT _part FROM u WHERE k = 5") + "'";
+    if (stopped) {
+      run(own, "SYSTEM STOP MERGES u; ALTER TABLE u " + delete + " SETTINGS mutations_sync = 0");
+      fails("ALTER TABLE u DROP COLUMN v SETTINGS alter_sync = 0", ErrorCode.ABORTED);
+    } else {
+      fails("ALTER TABLE u DROP COLUMN v, " + delete, ErrorCode.NOT_IMPLEMENTED);
+      run(own, "ALTER TABLE u " + delete);
+    }
+    run(own, "SYSTEM START MERGES u; OPTIMIZE TABLE u FINAL; ALTER TABLE u DROP COLUMN v");
+    assertThat(run(own, KEYS)).isEqualTo("[5]");
   }
 }

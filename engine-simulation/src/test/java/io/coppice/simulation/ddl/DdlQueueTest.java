@@ -497,4 +497,31 @@ class DdlQueueTest {
     assertThat(String.join("\n", cluster.b.sql("SHOW CREATE TABLE t")))
         .contains("INDEX j (k, v) TYPE set(1) GRANULARITY 3");
   }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPartitionCommandFollowsTheDeleteAheadOfIt(boolean replicated) {
+    start();
+    sql(
+        replicated ? CREATE : CREATE.replace(DdlWorld.REPLICATED, "MergeTree"),
+        "INSERT INTO t VALUES (7, 0)",
+        "ALTER TABLE t ON CLUSTER grid UPDATE v = 1 WHERE 1, DETACH PARTITION tuple()",
+        "INSERT INTO t VALUES (1, 0)",
+        "SET mutations_sync = 2",
+        "ALTER TABLE t ON CLUSTER grid DELETE WHERE 1, ATTACH PARTITION tuple(), UPDATE v = v + 1 WHERE 1");
+    assertThat(sql("SELECT * FROM t")).containsExactly("7\t2");
+  }
+
+  @Test
+  void noStepRenamesThePartsThatALaterOneNames() {
+    start();
+    sql(CREATE, "INSERT INTO t VALUES (7, 0)");
+    String alter = "ALTER TABLE t ON CLUSTER grid %s, DELETE WHERE _part != 'all_0_0_0'";
+    refused(ErrorCode.NOT_IMPLEMENTED, alter.formatted("MODIFY COLUMN v Int64"));
+    sql(alter.formatted("ADD COLUMN n Int64"));
+    sql(
+        alter.formatted("DROP COLUMN n")
+            + " AND k = 8 SETTINGS allow_nondeterministic_mutations = 1");
+    assertThat(sql("SELECT k FROM t")).containsExactly("7");
+  }
 }

@@ -67,6 +67,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -449,7 +450,34 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
         || command instanceof Alter.ClearElement;
   }
 
+  /** Divides a statement where a command would carry rows past an earlier DELETE or UPDATE. */
   private void run(Alter alter, ChangedRows changed) throws IOException {
+    List<Alter.Command> all = alter.commands();
+    List<Alter.Command> rest = DdlStatements.afterMutation(all);
+    if (rest.isEmpty()) {
+      runPartsFirst(alter, changed);
+      return;
+    }
+    new RowPlaces(table, rest, alter.settings()).checkBeforeRewriting();
+    List<Alter.Command> first = all.subList(0, all.size() - rest.size());
+    Map<String, Literal> settings = new LinkedHashMap<>(alter.settings());
+    if (ChangeKeys.MUTATIONS_SYNC.in(settings) == 0
+        && rest.stream().anyMatch(AbstractMergeTreeStorage::needsMutatedParts)) {
+      settings.put(ChangeKeys.MUTATIONS_SYNC.name(), Literal.IntegerLiteral.of(1));
+    }
+    List<Part> before = table.partSet().active();
+    AlterSteps steps = new AlterSteps(name());
+    steps.add(first, () -> runPartsFirst(new Alter(alter.table(), first, settings), changed));
+    steps.add(
+        rest,
+        () -> {
+          List<Alter.Command> now = rest.stream().map(one -> renamed(one, before)).toList();
+          run(new Alter(alter.table(), now, alter.settings()), changed);
+        });
+    steps.run();
+  }
+
+  private void runPartsFirst(Alter alter, ChangedRows changed) throws IOException {
     List<Alter.Command> definition = new ArrayList<>();
     List<Alter.Command> rows = new ArrayList<>();
     AlterSteps steps = new AlterSteps(name());
@@ -459,7 +487,6 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     List<Alter.Command> parts = new ArrayList<>();
     for (Alter.Command command : alter.commands()) {
       if (PartitionCommands.serves(command)) {
-        requireOrder(command, rows, alter.settings());
         parts.add(command);
       } else if (RowRules.serves(command)) {
         rows.add(command);
@@ -495,27 +522,13 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     steps.run();
   }
 
-  /** Commands about parts run first, so none may carry rows past an earlier DELETE or UPDATE. */
-  private void requireOrder(
-      Alter.Command command, List<Alter.Command> earlier, Map<String, Literal> settings) {
-    boolean carriesRows =
-        command instanceof Alter.AttachPartition
-            || command instanceof Alter.ReplacePartition
-            || command instanceof Alter.DetachPartition
-            || command instanceof Alter.MovePartitionToTable
-            || command instanceof Alter.MovePartitionToShard
-            || command instanceof Alter.FreezePartition;
-    if (carriesRows
-        && earlier.stream()
-            .anyMatch(one -> one instanceof Alter.Delete || one instanceof Alter.Update)
-        && !ChangeKeys.ALLOW_NONDETERMINISTIC_MUTATIONS.in(settings)) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS,
-          "table %s: %s would run before the DELETE or UPDATE ahead of it; send them as two statements, or set %s = 1",
-          name().text(),
-          command.text(),
-          ChangeKeys.ALLOW_NONDETERMINISTIC_MUTATIONS);
-    }
+  /** FREEZE ignores pending mutations, and a part's name changes when they end. */
+  private static boolean needsMutatedParts(Alter.Command command) {
+    return command instanceof Alter.FreezePartition
+        || (command instanceof Alter.DetachPartition detach
+            && detach.partition() instanceof PartitionId.Part)
+        || (command instanceof Alter.DropPartition drop
+            && drop.partition() instanceof PartitionId.Part);
   }
 
   /** Whether a command about the definition changes what earlier ones of its statement mean. */
@@ -624,7 +637,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     deleteDropped();
   }
 
-  /** The command for the name that its part has since its patches were written. */
+  /** The command for the name that its part has since its patches or mutations were written. */
   private Alter.Command renamed(Alter.Command command, List<Part> before) {
     if (command instanceof Alter.DropPartition drop) {
       return new Alter.DropPartition(renamed(drop.partition(), before), drop.detached());

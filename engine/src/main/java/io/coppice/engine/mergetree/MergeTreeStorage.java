@@ -350,8 +350,9 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       throws IOException {
     UniqueKey.checkAlter(commands);
     Alteration planned = Alteration.of(create(), commands, table.profile(), settings);
-    new RowPlaces(table, rows, settings).checkBeforeWaiting();
-    mutating.finishAffected(commands);
+    RowPlaces places = new RowPlaces(table, rows, settings);
+    places.checkBeforeWaiting();
+    mutating.finishAffected(commands, places);
     AlterPreflight preflight = new AlterPreflight(table);
     preflight.checkAlter(planned, settings);
     TableDefinition after = table.definition(planned.create());

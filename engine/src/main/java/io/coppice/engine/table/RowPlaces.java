@@ -59,7 +59,11 @@ public final class RowPlaces {
 
   /** Whether some commands would find other rows after a merge. */
   public static boolean areIn(List<Alter.Command> commands, TableState.Present table) {
-    return commands.stream().anyMatch(one -> uses(one, table.definition(), places(table)));
+    Set<String> columns = new HashSet<>(places(table));
+    if (table.history().isPresent()) { // the replica that merges may store no ids
+      columns.addAll(IDS);
+    }
+    return commands.stream().anyMatch(one -> uses(one, table.definition(), columns));
   }
 
   /** The virtual columns that a merge changes. Row ids are among them unless they are stored. */
@@ -239,6 +243,31 @@ public final class RowPlaces {
     requireUnused(NAMES);
   }
 
+  /** Checks commands that follow another mutation of their statement. */
+  public void checkBeforeRewriting() {
+    requireUnused(places());
+  }
+
+  /** Checks the steps of an ALTER ON CLUSTER, which reach each table as separate statements. */
+  public static void checkSteps(List<Alter> steps, Map<String, Literal> settings) {
+    if (!ChangeKeys.ALLOW_NONDETERMINISTIC_MUTATIONS.in(settings)
+        && steps.stream()
+            .map(Alter::commands)
+            .dropWhile(step -> step.stream().allMatch(Alter.AddColumn.class::isInstance))
+            .skip(1)
+            .flatMap(List::stream)
+            .filter(RowPlaces::isOfRows)
+            .flatMap(one -> TranslationBasis.translated(one).stream())
+            .flatMap(one -> ExpressionRewriter.freeNames(one).stream())
+            .anyMatch(one -> isPlace(one.name()))) {
+      throw refusal(
+          steps.get(0).table(),
+          ErrorCode.NOT_IMPLEMENTED,
+          "another command may rewrite the parts first",
+          "Send the commands as two statements");
+    }
+  }
+
   /** Throws if the statement also brings the table's own parts back with new block numbers. */
   public void requireSameBlocks() {
     boolean detaches = commands.stream().anyMatch(Alter.DetachPartition.class::isInstance);
@@ -353,10 +382,15 @@ public final class RowPlaces {
   }
 
   private EngineException refusal(ErrorCode code, String why, String advice) {
+    return refusal(table.name(), code, why, advice);
+  }
+
+  private static EngineException refusal(
+      TableName name, ErrorCode code, String why, String advice) {
     return EngineException.of(
         code,
         "table %s: %s, so the statement's virtual columns could name other rows. %s, or set %s = 1",
-        table.name().text(),
+        name.text(),
         why,
         advice,
         ChangeKeys.ALLOW_NONDETERMINISTIC_MUTATIONS);

@@ -296,9 +296,20 @@ public final class TableMutations {
   /** The mutations that a part may go through. While merges are stopped, the later ones wait. */
   private List<Mutation> runnable(PartName part, long upTo) {
     List<Mutation> due = mutations.due(part);
-    return merges.stopped()
-        ? due.stream().filter(one -> one.number() <= upTo && Due.lastAlter(due) <= upTo).toList()
-        : due;
+    if (!merges.stopped()) {
+      return due;
+    }
+    List<Mutation> first = due.stream().takeWhile(one -> one.number() <= upTo).toList();
+    return mayWait(due.subList(first.size(), due.size())) ? first : List.of();
+  }
+
+  /** Whether a part may be written without some later mutations. */
+  private boolean mayWait(List<Mutation> later) {
+    return Due.lastAlter(later) == 0 && !readPlaces(later);
+  }
+
+  private boolean readPlaces(List<Mutation> some) {
+    return some.stream().anyMatch(one -> RowPlaces.areIn(one, table.present()));
   }
 
   /** Takes a part, unless the table has changed since {@code present}, when it was found due. */
@@ -767,7 +778,7 @@ public final class TableMutations {
   }
 
   /** Carries out the mutations that must see columns as they are before commands change them. */
-  public void finishAffected(List<Command> commands) throws IOException {
+  public void finishAffected(List<Command> commands, RowPlaces ofStatement) throws IOException {
     for (Mutation mutation : unfinished()) {
       if (!merges.stopped()
           && RowRules.affecting(table.definition(), commands, mutation.commands().orElse(List.of()))
@@ -780,13 +791,13 @@ public final class TableMutations {
     // a pass.
     List<Mutation> kept = narrowedAndAffected(commands).stream().filter(this::hasSources).toList();
     if (!kept.isEmpty()) {
+      ofStatement.checkBeforeRenaming();
       Mutation narrow = kept.get(kept.size() - 1);
       Mutation wide = mutations.widen(narrow);
       // It changes no row, so it also runs while merges are stopped. But a part cannot be written
-      // without following a later change of the definition.
-      BooleanSupplier heldUp =
-          () -> merges.stopped() && Due.lastAlter(mutations.since(wide.number())) > 0;
-      if (heldUp.getAsBoolean()) {
+      // without following a later change of the definition, or a mutation that reads its name.
+      BooleanSupplier heldUp = () -> merges.stopped() && !mayWait(mutations.since(wide.number()));
+      if (heldUp.getAsBoolean() && !readPlaces(mutations.since(wide.number()))) {
         for (PartName part : waiting.all()) {
           if (!narrow.awaits(part)) {
             skip(part, wide.number());
