@@ -58,18 +58,21 @@ public final class MovedParts {
    * The operations that record a move in its transaction. Parts that the source had got by a move
    * take their origins along.
    *
+   * @param range that leaves the source; rows that have arrived there since keep their record
    * @param blocks the new block number of each of the source's parts
    */
-  public static List<Op> recording(Tenure tenure, TablePaths source, Map<PartName, Long> blocks) {
+  public static List<Op> recording(
+      Tenure tenure, TablePaths source, PartName range, Map<PartName, Long> blocks) {
     String directory = tenure.paths().movedParts();
     tenure.multi(List.of(Op.create(directory, ""))); // refused if it is there
-    String partition = blocks.keySet().iterator().next().partition();
+    String partition = range.partition();
     StringBuilder text = new StringBuilder(HEAD);
     blocks.forEach((part, block) -> append(text, block, part, source));
     List<Op> ops = new ArrayList<>();
     for (Map.Entry<String, Znode> record :
         records(tenure.session(), source, names(tenure.session(), source), partition).entrySet()) {
-      for (Origin earlier : ofPresentTables(tenure.session(), parse(record.getValue()))) {
+      List<Origin> origins = parse(record.getValue());
+      for (Origin earlier : ofPresentTables(tenure.session(), origins)) {
         blocks.forEach(
             (part, block) -> {
               if (holds(part, earlier)) {
@@ -77,7 +80,9 @@ public final class MovedParts {
               }
             });
       }
-      ops.add(Op.delete(source.movedParts() + "/" + record.getKey()));
+      if (origins.stream().allMatch(one -> holds(range, one))) {
+        ops.add(Op.delete(source.movedParts() + "/" + record.getKey()));
+      }
     }
     ops.add(
         Op.create(Op.Kind.CREATE_SEQUENTIAL, directory + "/" + partition + "_", text.toString()));

@@ -141,7 +141,7 @@ public final class ShardIntake {
       ops.addAll(offer.leaving());
       Map<PartName, Long> blocks = new LinkedHashMap<>();
       parts.forEach(part -> blocks.put(part.like(), numbers.get(blocks.size() + 1).number()));
-      ops.addAll(MovedParts.recording(tenure, offer.source(), blocks));
+      ops.addAll(MovedParts.recording(tenure, offer.source(), offer.range(), blocks));
       ops.add(tenure.conversions().await(tenures));
       if (new Partitions(tenures)
           .receive(tenure, locks, numbers, offer.table(), parts, false, ops)

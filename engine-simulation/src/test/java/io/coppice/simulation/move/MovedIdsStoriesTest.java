@@ -228,6 +228,24 @@ class MovedIdsStoriesTest {
     a.sql(forget + (forced ? " SETTINGS coppice_allow_row_loss = 1" : ""));
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void rowsThatArriveWhileOthersLeaveKeepTheirRecord(boolean restored, @TempDir Path directory) {
+    String restore = backUp(directory);
+    stored(a, 1, 0);
+    stored(e, 2, 0);
+    e.ensemble().beforeNext(SimEnsemble.touching("/move-"), () -> move(a, 0, 3));
+    move(e, 0, 2);
+    assertThat(e.sql("SELECT k FROM t")).containsExactly("1");
+    if (restored) {
+      a.sql(restore);
+    } else {
+      e.sql("TRUNCATE TABLE t");
+    }
+    stored(a, 1, 0);
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("1", "2");
+  }
+
   @Test
   void theRecordOfAMoveStaysAsLongAsItsIds() {
     String window = "ALTER TABLE t MODIFY SETTING replicated_deduplication_window_seconds%s = %d";
