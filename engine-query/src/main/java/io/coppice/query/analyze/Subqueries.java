@@ -418,7 +418,13 @@ public final class Subqueries implements AutoCloseable {
           Query.Body body = (Query.Body) subquery.body();
           requireRunnableInCheck(body);
           try (Rows rows = MeasuredRows.of(rows(planner(), body), context.read().meter())) {
-            return Literal.IntegerLiteral.of(rows.next() ? 1 : 0);
+            Expression found = Literal.IntegerLiteral.of(rows.next() ? 1 : 0);
+            // system.mutations tells the result of a subquery by its Nullable type.
+            return left == Left.FOR_MUTATION
+                ? FunctionCall.of(
+                    "assumeNotNull",
+                    FunctionCall.of("CAST", found, new Literal.StringLiteral("Nullable(UInt8)")))
+                : found;
           }
         });
   }

@@ -658,6 +658,17 @@ class RightsInTransactionsTest {
   }
 
   @Test
+  void aMutationHidesTheResultOfExists() {
+    db.admin("CREATE TABLE own.p (k UInt32, v UInt8) ORDER BY k; INSERT INTO own.p VALUES (1, 0)");
+    db.admin("GRANT SELECT ON system.mutations TO ann");
+    for (int key : List.of(3, 4)) {
+      db.admin("UPDATE own.p SET v = v + 1 WHERE EXISTS (SELECT 1 FROM d.t WHERE k = " + key + ")");
+      assertThat(db.ann("SELECT v FROM own.p")).isEqualTo("1");
+    }
+    assertThat(db.ann("SELECT count() FROM system.mutations GROUP BY command")).isEqualTo("2");
+  }
+
+  @Test
   void aMutationShowsItsParametersAndCasts() {
     db.admin(
         "CREATE TABLE own.p (k UInt32, s String) ORDER BY k; GRANT SELECT ON system.mutations TO ann");
