@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -196,11 +197,16 @@ public final class QueryTables {
    * its former name as its alias.
    */
   public Query.Body following(UnaryOperator<TableName> to) {
-    return following(to, any -> false);
+    return following(to, any -> false, (table, column) -> false);
   }
 
-  /** The same, where the names of some tables are needed though the query does not write them. */
-  Query.Body following(UnaryOperator<TableName> to, Predicate<String> needed) {
+  /**
+   * The same, where the names of some tables are needed though the query does not write them.
+   *
+   * @param lacks whether a table is known to have no column of a name
+   */
+  Query.Body following(
+      UnaryOperator<TableName> to, Predicate<String> needed, BiPredicate<TableName, String> lacks) {
     Set<TableName> tables = all();
     Set<String> qualifiers = new HashSet<>();
     tables.stream().map(TableName::table).filter(needed).forEach(qualifiers::add);
@@ -229,11 +235,20 @@ public final class QueryTables {
       if (!tables.contains(name)) {
         continue;
       }
-      List<ClickHouseParser.SourceContext> earlier =
-          sources(select(source)).stream()
-              .filter(one -> select(one) == select(source))
-              .takeWhile(one -> one != source)
-              .toList();
+      List<ClickHouseParser.SourceContext> joined =
+          sources(select(source)).stream().filter(one -> select(one) == select(source)).toList();
+      List<ClickHouseParser.SourceContext> earlier = joined.subList(0, joined.indexOf(source));
+      // Two tables cannot have one alias.
+      if (changesShortName(source, to)
+          && joined.stream()
+              .filter(one -> isNamesake(one, name))
+              .anyMatch(
+                  one ->
+                      earlier.contains(one)
+                          ? one.getChildCount() > 1 || changesShortName(one, to)
+                          : one.getChildCount() > 1 && !needed.test(name.table()))) {
+        namesakes.add(source);
+      }
       // A parameterized view stores no columns, so any may be named after a joined table.
       if (parameterized && !earlier.isEmpty()) {
         qualifiers.add(name.table());
@@ -275,7 +290,7 @@ public final class QueryTables {
               parts.stream()
                   .findFirst()
                   .filter(any -> !namesakes.isEmpty())
-                  .flatMap(name -> source(name, node))
+                  .flatMap(name -> owner(name, node, lacks))
                   .filter(namesakes::contains)
                   .map(source -> dotted(QueryBuilder.tableName(source.tableName())));
           if (alias.isPresent()) {
@@ -399,9 +414,20 @@ public final class QueryTables {
 
   /** Whether a source is another table that goes by the same name. */
   private static boolean isNamesake(ClickHouseParser.SourceContext source, TableName table) {
-    return source.tableName() != null
-        && !QueryBuilder.tableName(source.tableName()).equals(table)
-        && TreeBuilder.named(source.getStop()).equals(table.table());
+    return isCalled(source, table.table()) && !tableOf(source).equals(Optional.of(table));
+  }
+
+  private static boolean isCalled(ClickHouseParser.SourceContext source, String name) {
+    return TreeBuilder.named(source.getStop()).equals(name);
+  }
+
+  private static Optional<TableName> tableOf(ClickHouseParser.SourceContext source) {
+    return Optional.ofNullable(source.tableName()).map(QueryBuilder::tableName);
+  }
+
+  private static boolean changesShortName(
+      ClickHouseParser.SourceContext source, UnaryOperator<TableName> to) {
+    return tableOf(source).filter(name -> !to.apply(name).table().equals(name.table())).isPresent();
   }
 
   private static List<ClickHouseParser.SourceContext> sources(ParserRuleContext within) {
@@ -423,20 +449,35 @@ public final class QueryTables {
   private Optional<ClickHouseParser.SourceContext> source(
       TableName table, ParserRuleContext place) {
     return nearest(
-        place,
-        one -> one.getChildCount() == 1 && QueryBuilder.tableName(one.tableName()).equals(table));
+        place, one -> one.getChildCount() == 1 && tableOf(one).equals(Optional.of(table)));
   }
 
   /** The source that an alias, or the short name of a table, means at a place. */
   private Optional<ClickHouseParser.SourceContext> source(String name, ParserRuleContext place) {
-    return nearest(place, one -> TreeBuilder.named(one.getStop()).equals(name));
+    return nearest(place, one -> isCalled(one, name));
+  }
+
+  /** Of several sources that a column's qualifier names, the first that has the column counts. */
+  private Optional<ClickHouseParser.SourceContext> owner(
+      String qualifier, ParserRuleContext column, BiPredicate<TableName, String> lacks) {
+    return parts(column).stream()
+        .skip(1)
+        .findFirst()
+        .flatMap(
+            name ->
+                nearest(
+                    column,
+                    one ->
+                        isCalled(one, qualifier)
+                            && tableOf(one).filter(table -> lacks.test(table, name)).isEmpty()))
+        .or(() -> source(qualifier, column));
   }
 
   private Optional<ClickHouseParser.SourceContext> nearest(
       ParserRuleContext place, Predicate<ClickHouseParser.SourceContext> wanted) {
     ParserRuleContext select = select(place);
     return sources(select).stream()
-        .filter(one -> select(one) == select && one.tableName() != null)
+        .filter(one -> select(one) == select)
         .filter(wanted)
         .findFirst()
         .or(() -> select == root ? Optional.empty() : nearest(select, wanted));

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -55,6 +56,7 @@ public final class TableReferences {
   private final String after;
   private final UnaryOperator<TableName> tables;
   private final UnaryOperator<String> databases;
+  private final Function<TableName, Optional<CreateTable>> definitions;
 
   /**
    * @param before the database that a name without one means
@@ -67,6 +69,19 @@ public final class TableReferences {
       String after,
       UnaryOperator<TableName> tables,
       UnaryOperator<String> databases) {
+    this(before, after, tables, databases, any -> Optional.empty());
+  }
+
+  /**
+   * The same with the definitions of tables, by their former names. They tell whose a column is.
+   */
+  public TableReferences(
+      String before,
+      String after,
+      UnaryOperator<TableName> tables,
+      UnaryOperator<String> databases,
+      Function<TableName, Optional<CreateTable>> definitions) {
+    this.definitions = definitions;
     this.before = before;
     this.after = after;
     this.tables = tables;
@@ -228,12 +243,29 @@ public final class TableReferences {
     boolean same =
         before.equals(after) && names.keySet().stream().allMatch(one -> one.equals(names.get(one)));
     Query.Body renamed =
-        same ? query : qualified.following(name -> names.getOrDefault(name, name), qualifies);
+        same
+            ? query
+            : qualified.following(name -> names.getOrDefault(name, name), qualifies, this::lacks);
     Query.Body result = QueryTables.of(renamed).withTableFunctions(this::tableFunction);
     if (result.text(0).contains(TableFilterText.SETTING)) {
       result = QueryTables.of(result).withTableFilters(entries -> filters(entries, query.text(0)));
     }
     return result.text(0).equals(query.text(0)) ? query : result;
+  }
+
+  /** Whether a table surely has no such column, nor a virtual or a Nested one. */
+  private boolean lacks(TableName table, String column) {
+    String head = column.split("\\.", 2)[0] + ".";
+    return table.database().isPresent()
+        && !column.startsWith("_")
+        && definitions
+            .apply(table)
+            .map(CreateTable::columns)
+            .filter(
+                all ->
+                    !all.isEmpty()
+                        && all.stream().noneMatch(one -> (one.name() + ".").startsWith(head)))
+            .isPresent();
   }
 
   /** The entries of {@code additional_table_filters} in a query, with the new names. */

@@ -14,8 +14,10 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -67,15 +69,29 @@ public final class JoinedRelation implements Relation {
     tables.add(table);
     Map<String, String> names = new LinkedHashMap<>();
     columns.add(names);
+    NavigableSet<String> earlier = new TreeSet<>(types.keySet());
     table
         .types()
         .forEach(
             (name, type) ->
                 names.put(
                     name,
-                    newColumn(types.containsKey(name) ? qualified(number, name) : name, type)));
+                    newColumn(
+                        apart(types.containsKey(name) ? qualified(number, name) : name, earlier),
+                        type)));
     table.visible().forEach(column -> asterisk.add(new Column(number, column.name())));
     return names;
+  }
+
+  /** A column {@code a.b} of the plan would hide the subcolumn of another table's {@code a}. */
+  private static String apart(String name, NavigableSet<String> others) {
+    for (int dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
+      if (others.contains(name.substring(0, dot))) {
+        return apart(name.replace('.', '_'), others);
+      }
+    }
+    String next = others.ceiling(name + ".");
+    return next != null && next.startsWith(name + ".") ? apart(name + "_", others) : name;
   }
 
   /** The plan's name for a further column. */

@@ -544,13 +544,21 @@ class DependentsTest {
         "t.card AS a, e.t.card AS b FROM d.t, e.t",
         "untuple((d.t.card, e.t.card)), upper(e.t.card) FROM d.t, e.t",
         "t.id, EXISTS (SELECT 1 FROM e.t WHERE e.t.card = d.t.card) AS x FROM d.t",
-        "* FROM d.t, e.t2"
+        "* FROM d.t, e.t2",
+        "t.card AS a FROM d.t, e.t",
+        "t.own AS a, e.t.card AS b FROM d.t, e.t",
+        "t.card AS a FROM d.t, e.t AS t",
+        "t.card AS a, e.t.card AS b FROM d.t AS x, (SELECT 's' AS card) AS t, e.t",
+        "(SELECT t.card FROM (SELECT 's' AS card) AS t) AS a, EXISTS (SELECT 1 FROM e.t WHERE t.id = d.t.id) AS b FROM d.t",
+        "x.w.card AS a FROM d.t AS y, (SELECT tuple('s')::Tuple(card String) AS w) AS x, e.t",
+        "x.w.card AS a FROM d.t AS y, e.t, (SELECT tuple('s')::Tuple(card String) AS w) AS x"
       })
   void aViewKeepsTheColumnsOfEachJoinedTable(String query) {
     try (World world = new World(Place.PLAIN, SEED)) {
       for (String table : List.of("d.u", "e.t", "e.t2")) {
         world.run(
-            "CREATE TABLE %s ORDER BY id AS SELECT id, '%1$s' AS card FROM d.t".formatted(table));
+            "CREATE TABLE %s ORDER BY id AS SELECT id, '%1$s' AS card, 7 AS own FROM d.t"
+                .formatted(table));
       }
       world.run("CREATE VIEW e.v AS SELECT " + query);
       world.run("CREATE VIEW e.p AS SELECT " + query + " WHERE {n:UInt8}");

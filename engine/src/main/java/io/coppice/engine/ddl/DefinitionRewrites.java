@@ -287,7 +287,8 @@ public final class DefinitionRewrites {
                   entry.name().database().orElseThrow(),
                   own.database().orElseThrow(),
                   renaming,
-                  forGood)
+                  forGood,
+                  name -> catalog.table(name).map(TableEntry::create))
               .renamed(entry.create());
     } catch (EngineException notUnderstood) {
       Heap.rethrowIfFull(notUnderstood);
