@@ -33,6 +33,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Connects an engine to the queue of ON CLUSTER statements. Programs start it with {@code
@@ -218,6 +219,15 @@ public final class DdlQueue {
           .get()
           .waitsForStore(table)
           .or(() -> table.database().flatMap(databases::running).flatMap(DatabaseReplica::lag));
+    }
+
+    @Override
+    public UnaryOperator<Alter> followingParts(TableName name) {
+      return Optional.of(name)
+          .filter(any -> engine.databases().contains(name.database().orElse("")))
+          .flatMap(engine::findTable)
+          .map(table -> table.storage().followingParts())
+          .orElse(UnaryOperator.identity());
     }
 
     @Override

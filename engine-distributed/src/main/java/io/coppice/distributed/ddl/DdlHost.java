@@ -9,6 +9,7 @@ import io.coppice.language.statement.TableName;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** What the worker needs of its engine. Thread-safe. */
 public interface DdlHost {
@@ -38,6 +39,11 @@ public interface DdlHost {
   /** Why a table cannot be changed now, but can be later; empty if nothing is in the way. */
   default Optional<String> unavailable(TableName table) {
     return Optional.empty();
+  }
+
+  /** Gives a later ALTER the names that a table's present parts have after their mutations. */
+  default UnaryOperator<Alter> followingParts(TableName table) {
+    return UnaryOperator.identity();
   }
 
   /** Whether an ALTER command changes rows. */

@@ -17,6 +17,7 @@ import io.coppice.language.statement.DropReplica;
 import io.coppice.language.statement.ExchangeTables;
 import io.coppice.language.statement.Kill;
 import io.coppice.language.statement.OptimizeTable;
+import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Rename;
 import io.coppice.language.statement.Statement;
@@ -230,6 +231,91 @@ public final class DdlStatements {
         .dropWhile(one -> !(one instanceof Alter.Delete || one instanceof Alter.Update))
         .dropWhile(one -> !carriesRows(one))
         .toList();
+  }
+
+  /** FREEZE ignores pending mutations, and a part's name changes when they end. */
+  public static boolean needsMutatedParts(Alter.Command command) {
+    return command instanceof Alter.FreezePartition
+        || (command instanceof Alter.DetachPartition detach
+            && detach.partition() instanceof PartitionId.Part)
+        || (command instanceof Alter.DropPartition drop
+            && drop.partition() instanceof PartitionId.Part);
+  }
+
+  /** Lets the mutations of an ALTER end on the active replicas, if a later step needs that. */
+  static Alter awaitingMutations(Alter alter, Map<String, Literal> ofEntry) {
+    Map<String, Literal> settings = new LinkedHashMap<>(alter.settings());
+    String sync = ChangeKeys.MUTATIONS_SYNC.name();
+    if (afterMutation(alter.commands()).stream().anyMatch(DdlStatements::needsMutatedParts)
+        && ChangeKeys.MUTATIONS_SYNC.in(settings.containsKey(sync) ? settings : ofEntry) < 2) {
+      settings.put(sync, Literal.IntegerLiteral.of(3));
+    }
+    return new Alter(alter.table(), alter.commands(), settings);
+  }
+
+  /**
+   * Checks an ALTER of a replicated table. Each replica runs the commands about its own files after
+   * the steps of its shard, which must not take the rows for FREEZE or bring any to DROP DETACHED.
+   */
+  static void requireFilesLast(Alter alter) {
+    List<Alter.Command> all = alter.commands();
+    for (int i = 0; i < all.size() - 1; i++) {
+      Alter.Command own = all.get(i);
+      Alter later = new Alter(alter.table(), all.subList(i + 1, all.size()), Map.of());
+      boolean spoiled =
+          own instanceof Alter.FreezePartition
+              ? losesValues(later) || redefinesValues(later)
+              : own instanceof Alter.DropPartition drop
+                  && drop.detached()
+                  && later.commands().stream().anyMatch(DdlStatements::usesDetached);
+      if (spoiled) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "ON CLUSTER would run %s after the commands that follow it; send them as two statements, or set %s = 1",
+            own.text(),
+            ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
+      }
+    }
+  }
+
+  private static boolean usesDetached(Alter.Command command) {
+    return command instanceof Alter.DetachPartition
+        || command instanceof Alter.AttachPartition
+        || command instanceof Alter.FetchPartition;
+  }
+
+  /**
+   * A step with the numbers of its receipt or marks.
+   *
+   * @param whole the number of the step that has its commands if the ALTER is not divided. A record
+   *     with either number shows that this step has taken effect
+   */
+  record Step(Statement statement, int number, int whole) {}
+
+  /**
+   * Numbers steps as the releases do that divide no ALTER at {@link #afterMutation}. They have a
+   * step for each command about parts, and then one for each other kind. The last piece of such a
+   * step has its number, and the other pieces have numbers that those releases do not use.
+   */
+  static List<Step> numbered(
+      List<Statement> steps, boolean replicated, Predicate<Alter.Command> onRows) {
+    List<Integer> ranks = new ArrayList<>();
+    for (Statement step : steps) {
+      int rank = ranks.size();
+      if (step instanceof Alter alter && !ON_PARTS.contains(alter.commands().get(0).getClass())) {
+        Alter.Command first = alter.commands().get(0);
+        rank = steps.size() + (onRows.test(first) ? 2 : replicated && perReplica(first) ? 0 : 1);
+      }
+      ranks.add(rank);
+    }
+    List<Integer> undivided = ranks.stream().distinct().sorted().toList();
+    List<Step> numbered = new ArrayList<>();
+    for (int i = 0; i < steps.size(); i++) {
+      int whole = undivided.indexOf(ranks.get(i));
+      boolean last = ranks.lastIndexOf(ranks.get(i)) == i;
+      numbered.add(new Step(steps.get(i), last ? whole : steps.size() + i, whole));
+    }
+    return numbered;
   }
 
   private static boolean carriesRows(Alter.Command command) {

@@ -19,6 +19,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
 /**
  * Runs the statement of one entry, once on this host or once in its shard. It resumes after a lost
@@ -43,6 +46,10 @@ final class DdlSteps {
   private volatile Optional<ShardLock> shardLock = Optional.empty();
   private Optional<EngineException> error = Optional.empty();
   private boolean interrupted;
+
+  /** Knows the parts from before the first step of a divided ALTER. */
+  private Optional<UnaryOperator<Alter>> following = Optional.empty();
+
   private volatile Cancellation running = new Cancellation();
 
   /**
@@ -142,13 +149,27 @@ final class DdlSteps {
     boolean replicated = table.filter(t -> host.replica(t) != DdlHost.Replica.NONE).isPresent();
     List<Statement> steps;
     try {
-      steps = DdlStatements.steps(task.statement(), replicated, host::changesRows);
+      steps =
+          DdlStatements.steps(
+              task.statement() instanceof Alter alter
+                  ? DdlStatements.awaitingMutations(alter, task.entry().settings())
+                  : task.statement(),
+              replicated,
+              host::changesRows);
       if (ofDatabase && steps.size() > 1 && task.statement() instanceof Alter) {
         throw new EngineException(
             ErrorCode.QUERY_IS_PROHIBITED,
             "in a Replicated database, one ALTER cannot mix changes of the definition, of rows, of"
                 + " partitions, and of a replicated table's settings or comment; send them as"
                 + " separate statements");
+      }
+      if (task.statement() instanceof Alter alter) {
+        if (replicated && !ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(task.entry().settings())) {
+          DdlStatements.requireFilesLast(alter);
+        }
+        if (following.isEmpty() && !DdlStatements.afterMutation(alter.commands()).isEmpty()) {
+          following = Optional.of(host.followingParts(alter.table()));
+        }
       }
     } catch (EngineException e) {
       return failed(e);
@@ -157,17 +178,25 @@ final class DdlSteps {
         steps.stream().filter(step -> replicated && DdlStatements.isReplicated(step)).toList();
     HostStatus result =
         shared.isEmpty() ? HostStatus.OK : oncePerShard(session, task, table.get(), shared);
-    for (int i = 0; i < steps.size() && result.code() == 0; i++) {
-      if (!shared.contains(steps.get(i))) {
-        result = oncePerHost(task, steps.get(i), receiptPrefix + i);
+    for (DdlStatements.Step step : DdlStatements.numbered(steps, replicated, host::changesRows)) {
+      if (result.code() == 0 && !shared.contains(step.statement())) {
+        result = oncePerHost(task, step);
       }
     }
     return result;
   }
 
-  private HostStatus oncePerHost(Work task, Statement step, String receipt) {
+  private Statement withPresentParts(Statement step) {
+    return step instanceof Alter alter && following.isPresent()
+        ? following.get().apply(alter)
+        : step;
+  }
+
+  private HostStatus oncePerHost(Work task, DdlStatements.Step numbered) {
+    Statement step = numbered.statement();
+    String receipt = receiptPrefix + numbered.number();
     try {
-      if (receipts.has(receipt)) {
+      if (receipts.has(receipt) || receipts.has(receiptPrefix + numbered.whole())) {
         return HostStatus.OK;
       }
       if (receipts.has(receipt + ".begun")
@@ -182,7 +211,7 @@ final class DdlSteps {
                       receipt,
                       () ->
                           host.execute(
-                              step,
+                              withPresentParts(step),
                               task.database(),
                               task.entry().settingsOfHost(),
                               task.entry().hosts())));
@@ -301,15 +330,22 @@ final class DdlSteps {
         apart.map(place -> AuxiliaryMarks.prepare(session, place, context.entry(name), entryId));
     Ensemble ensemble = apart.map(DdlHost.Place::ensemble).orElse(context.ensemble());
     Coordinator marking = apart.isPresent() ? ensemble.session() : session;
-    for (int i = 0; i < steps.size(); i++) {
-      Statement step = steps.get(i);
-      String marks = parent.isPresent() ? parent.get() + "/" + i : lock.marks(i);
-      if (marking.get(marks + CommitMarks.LAST).isEmpty()) {
+    IntFunction<String> marksOf = i -> parent.isPresent() ? parent.get() + "/" + i : lock.marks(i);
+    for (DdlStatements.Step step : DdlStatements.numbered(steps, true, host::changesRows)) {
+      int i = step.number();
+      String marks = marksOf.apply(i);
+      if (IntStream.of(i, step.whole())
+          .distinct()
+          .allMatch(one -> marking.get(marksOf.apply(one) + CommitMarks.LAST).isEmpty())) {
         Optional<EngineException> failure =
             failure(
                 () ->
                     CommitMarks.during(
-                        ensemble, marks, () -> host.execute(step, task.database(), settings)));
+                        ensemble,
+                        marks,
+                        () ->
+                            host.execute(
+                                withPresentParts(step.statement()), task.database(), settings)));
         if (parent.filter(path -> !marking.children(path).isEmpty()).isPresent()) {
           DdlContext.createEach(session, List.of(lock.marks(i))); // tells the others of the effect
         }

@@ -3,23 +3,29 @@ package io.coppice.simulation.ddl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.duty.TraceContext;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.Op;
+import io.coppice.coordination.Znode;
 import io.coppice.coordination.sim.Fault;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.distributed.cluster.DdlConfig;
+import io.coppice.distributed.ddl.Receipts;
 import io.coppice.parts.table.RegisteredSetting;
 import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.query.Caller;
+import io.coppice.query.ClusterDdl;
 import io.coppice.query.Session;
 import io.coppice.query.system.ProcessList;
 import io.coppice.query.system.ServerState;
 import io.coppice.simulation.SimWorld;
 import io.coppice.simulation.ddl.DdlWorld.Variant;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -523,5 +529,100 @@ class DdlQueueTest {
         alter.formatted("DROP COLUMN n")
             + " AND k = 8 SETTINGS allow_nondeterministic_mutations = 1");
     assertThat(sql("SELECT k FROM t")).containsExactly("7");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 0", "false, 1", "true, 0", "true, 2"})
+  void freezeAndDetachPartGetTheMutatedPart(boolean replicated, int sync) {
+    start();
+    sql(replicated ? CREATE : CREATE.replace(DdlWorld.REPLICATED, "MergeTree"));
+    cluster.machines().forEach(one -> one.sql("INSERT INTO t VALUES (7, 0), (8, 0), (9, 0)"));
+    cluster.world.settle();
+    String set = "SET mutations_sync = " + sync;
+    sql(set, "ALTER TABLE t ON CLUSTER grid DELETE WHERE k = 9, FREEZE");
+    String frozen = "SELECT rows FROM system.parts WHERE table = 't' AND is_frozen";
+    cluster.machines().forEach(one -> assertThat(one.sql(frozen)).containsExactly("2"));
+    String part = sql("SELECT _part FROM t").get(0);
+    sql(set, "ALTER TABLE t ON CLUSTER grid DELETE WHERE k = 8, DETACH PART '" + part + "'");
+    assertThat(sql("SELECT k FROM t")).isEmpty();
+    assertThat(sql("ALTER TABLE t ATTACH PARTITION tuple()", "SELECT k FROM t"))
+        .containsExactly("7");
+  }
+
+  /** Coppice 0.4 runs ATTACH as step 0, and both updates as step 1. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void theReceiptsOfAnUndividedAlterKeepTheirMeaning(int done) {
+    start();
+    sql(CREATE.replace(DdlWorld.REPLICATED, "MergeTree"), "INSERT INTO t VALUES (7, 0)");
+    cluster.a.call(
+        Duration.ofMinutes(5),
+        engine -> {
+          ClusterDdl.stop(engine);
+          return engine;
+        });
+    String update = "UPDATE v = v + 1 WHERE 1";
+    String attach = "ATTACH PARTITION tuple() FROM t";
+    cluster.submit(
+        cluster.b, "ALTER TABLE t ON CLUSTER grid " + String.join(", ", update, attach, update));
+    String name = cluster.entries().get(1);
+    Znode entry = cluster.world.keeper().get(DdlWorld.QUEUE + "/" + name).orElseThrow();
+    for (int step = 0; step < done; step++) {
+      sql("ALTER TABLE t " + (step == 0 ? attach : update + ", " + update));
+      String receipt =
+          "ddl_receipts/"
+              + name
+              + "."
+              + entry.createdMillis()
+              + "."
+              + entry.createdZxid()
+              + "."
+              + step;
+      cluster.a.call(
+          Duration.ofMinutes(5),
+          engine -> {
+            AtomicFile.write(
+                cluster.a.disk(), receipt, Receipts.TEXT.getBytes(StandardCharsets.UTF_8));
+            return engine;
+          });
+    }
+    cluster.startWorker(cluster.a, "a");
+    cluster.drain();
+    cluster.finishMutations();
+    assertThat(sql("SELECT v FROM t")).containsExactly("2", "2");
+  }
+
+  @Test
+  void theMarksOfADividedAlterHaveTheNumbersOfAnUndividedOne() {
+    start();
+    sql(CREATE, "INSERT INTO t VALUES (7, 0)");
+    sql("ALTER TABLE t ON CLUSTER grid DELETE WHERE k = 8, DETACH PARTITION tuple()");
+    assertThat(
+            cluster.world.keeper().paths().stream()
+                .filter(path -> path.matches(".*/shards/a.*/coppice_v1_\\d.*"))
+                .sorted(
+                    Comparator.comparing(
+                        path -> cluster.world.keeper().get(path).orElseThrow().createdZxid()))
+                .map(path -> path.replaceAll(".*coppice_v1_(\\d).*", "$1"))
+                .distinct())
+        .containsExactly("1", "0");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "FREEZE, DROP PARTITION tuple()",
+        "FREEZE, DELETE WHERE 1",
+        "DROP DETACHED PARTITION tuple(), DETACH PARTITION tuple()"
+      })
+  void noReplicatedStepOvertakesACommandAboutAReplicasFiles(String commands) {
+    start();
+    sql(CREATE, "INSERT INTO t VALUES (7, 0)");
+    String alter =
+        "ALTER TABLE t ON CLUSTER grid " + commands + " SETTINGS allow_drop_detached = 1";
+    refused(ErrorCode.BAD_ARGUMENTS, alter);
+    sql("ALTER TABLE t ON CLUSTER grid FREEZE, ADD COLUMN n Int8");
+    assertThat(sql("SELECT k FROM t")).containsExactly("7");
+    assertThat(sql(alter + ", coppice_allow_row_loss = 1", "SELECT k FROM t")).isEmpty();
   }
 }

@@ -77,6 +77,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -462,18 +463,15 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     List<Alter.Command> first = all.subList(0, all.size() - rest.size());
     Map<String, Literal> settings = new LinkedHashMap<>(alter.settings());
     if (ChangeKeys.MUTATIONS_SYNC.in(settings) == 0
-        && rest.stream().anyMatch(AbstractMergeTreeStorage::needsMutatedParts)) {
+        && rest.stream().anyMatch(DdlStatements::needsMutatedParts)) {
       settings.put(ChangeKeys.MUTATIONS_SYNC.name(), Literal.IntegerLiteral.of(1));
     }
-    List<Part> before = table.partSet().active();
+    UnaryOperator<Alter> following = followingParts();
     AlterSteps steps = new AlterSteps(name());
     steps.add(first, () -> runPartsFirst(new Alter(alter.table(), first, settings), changed));
     steps.add(
         rest,
-        () -> {
-          List<Alter.Command> now = rest.stream().map(one -> renamed(one, before)).toList();
-          run(new Alter(alter.table(), now, alter.settings()), changed);
-        });
+        () -> run(following.apply(new Alter(alter.table(), rest, alter.settings())), changed));
     steps.run();
   }
 
@@ -520,15 +518,6 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       steps.add(rows, () -> mutate(rows, alter.settings(), ChangeKeys.MUTATIONS_SYNC, changed));
     }
     steps.run();
-  }
-
-  /** FREEZE ignores pending mutations, and a part's name changes when they end. */
-  private static boolean needsMutatedParts(Alter.Command command) {
-    return command instanceof Alter.FreezePartition
-        || (command instanceof Alter.DetachPartition detach
-            && detach.partition() instanceof PartitionId.Part)
-        || (command instanceof Alter.DropPartition drop
-            && drop.partition() instanceof PartitionId.Part);
   }
 
   /** Whether a command about the definition changes what earlier ones of its statement mean. */
@@ -635,6 +624,16 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     writePatches();
     partitionCommands.renumber(table, partitions);
     deleteDropped();
+  }
+
+  /** Gives a later statement the names that the present parts have by then. */
+  public UnaryOperator<Alter> followingParts() {
+    List<Part> before = table.partSet().active();
+    return alter ->
+        new Alter(
+            alter.table(),
+            alter.commands().stream().map(one -> renamed(one, before)).toList(),
+            alter.settings());
   }
 
   /** The command for the name that its part has since its patches or mutations were written. */
