@@ -1,11 +1,15 @@
 package io.coppice.replicated.insert;
 
 import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
+import io.coppice.replicated.producer.Position;
+import io.coppice.replicated.producer.PositionList;
+import io.coppice.replicated.producer.ProducerZnodes;
 import io.coppice.replicated.replica.CoordinatorClock;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
@@ -39,10 +43,13 @@ import java.util.stream.Collectors;
  * </pre>
  *
  * <p>An origin finds these records by the empty znodes below {@link TablePaths#moveTargets}. Each
- * is named by the path of a table that may have got its rows, escaped like a file name.
+ * is named by the path of a table that may have got its rows, escaped like a file name. Their
+ * parent has the producers' positions at the origin's last move, as a {@link PositionList}. It is
+ * empty if they are too many, or if an earlier release has made the moves.
  */
 public final class MovedParts {
   private static final String HEAD = "coppice moved parts 1\n";
+  private static final int MAX_POSITIONS_CHARS = 100_000;
 
   private MovedParts() {}
 
@@ -118,6 +125,30 @@ public final class MovedParts {
           List.of(Op.create(directory, ""), Op.set(directory, ""))); // version 0 is an offer
       tenure.multi(List.of(Op.create(directory + "/" + FileNames.escape(target.root()), "")));
     }
+  }
+
+  /** After {@link #noteTarget}, records the positions that all leaving rows are below. */
+  public static void notePositions(Tenure tenure, ProducerZnodes producers) {
+    String path = tenure.paths().moveTargets();
+    for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
+      int version = tenure.require(Read.data(path)).version();
+      String text = PositionList.text(producers.all(tenure));
+      Op note = Op.set(path, text.length() > MAX_POSITIONS_CHARS ? "" : text, version);
+      if (tenure.multi(List.of(note)) instanceof MultiResult.Committed) {
+        return;
+      }
+    }
+    throw Znodes.overtaken("record the producers of " + tenure.paths().root());
+  }
+
+  /** The positions that the table's rows on other shards are below; none without such rows. */
+  public static Map<String, Position> positionsElsewhere(Tenure tenure, ProducerZnodes producers) {
+    if (elsewhere(tenure.session(), tenure.paths()).isEmpty()) {
+      return Map.of();
+    }
+    String path = tenure.paths().moveTargets();
+    String text = Znodes.text(tenure.session().get(path));
+    return text.isEmpty() ? producers.all(tenure) : PositionList.parse(text, path);
   }
 
   /** The parts of a table that other shards still have. A shard that is lost has none. */

@@ -20,6 +20,7 @@ import io.coppice.replicated.insert.MovedParts;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.plan.MoveOffer.Reply;
+import io.coppice.replicated.producer.ProducerZnodes;
 import io.coppice.replicated.replica.BlockLocks;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Quorums;
@@ -75,6 +76,7 @@ public final class ShardMove {
   private final Replica replica;
   private final Function<Tenure, SchemaFollower> followers;
   private final PartSource ownParts;
+  private final ProducerZnodes producers;
   private final String partition;
   private final TablePaths to;
   private final Awaited awaited;
@@ -98,6 +100,7 @@ public final class ShardMove {
   public ShardMove(
       Tenures tenures,
       Function<Tenure, SchemaFollower> followers,
+      ProducerZnodes producers,
       PartSource ownParts,
       String partition,
       TablePaths to,
@@ -106,6 +109,7 @@ public final class ShardMove {
     this.replica = tenures.replica();
     this.followers = followers;
     this.ownParts = ownParts;
+    this.producers = producers;
     this.partition = partition;
     this.to = to;
     this.awaited = awaited;
@@ -263,6 +267,7 @@ public final class ShardMove {
       leaving.addAll(List.of(tenure.fence(), Op.set(replica.paths().log(), "")));
       leaving.addAll(List.of(MoveNotice.counting(replica.paths()), MoveNotice.counting(to)));
       MovedParts.noteTarget(tenure, range, to);
+      MovedParts.notePositions(tenure, producers);
       leaving.addAll(locks.release());
       leaving.add(replica.append(replica.entry(new Action.DropRange(range, false))));
       String endpoint = replica.own().of("move-" + range.text());

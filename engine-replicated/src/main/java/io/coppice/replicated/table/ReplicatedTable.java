@@ -559,6 +559,7 @@ public final class ReplicatedTable {
     return new ShardMove(
         restarter,
         tenure -> restarter.latest().orElseThrow().schema(),
+        positions().znodes(),
         restarter.checks(),
         partition,
         to,

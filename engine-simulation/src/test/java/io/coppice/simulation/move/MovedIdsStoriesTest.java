@@ -246,6 +246,62 @@ class MovedIdsStoriesTest {
     assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("1", "2");
   }
 
+  /** Sends the row with a number to the first shard, in a partition of its own. */
+  private void produce(String producer, int k) {
+    a.sql(
+        "INSERT INTO t SETTINGS coppice_producer = '%s', coppice_producer_sequence = %d VALUES (%d, %d, 0)"
+            .formatted(producer, k, k, k));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aProducerDoesNotReplayRowsThatHaveMoved(boolean movedOn, @TempDir Path directory) {
+    produce("p", 0);
+    String restore = backUp(directory);
+    produce("p", 1);
+    move(a, 1, 3);
+    if (movedOn) {
+      move(e, 1, 2);
+    }
+    for (int run = 0; run < 2; run++) {
+      List.of("TRUNCATE TABLE t", restore).forEach(a::sql);
+      Throwable refusal = catchThrowable(() -> produce("p", 1));
+      assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1");
+      assertThat(refusal).hasMessageContaining("SYSTEM SET PRODUCER 'p' TO 2");
+    }
+    a.sql("SYSTEM SET PRODUCER 'p' TO 2 IN TABLE t");
+    List.of(1, 2).forEach(k -> produce("p", k));
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aProducerReplaysMovedRowsOnlyIfTheyAreGone(boolean gone, @TempDir Path directory) {
+    String restore = backUp(directory);
+    produce("p", 0);
+    move(a, 0, 3);
+    if (gone) {
+      e.sql("TRUNCATE TABLE t");
+    }
+    a.sql(restore);
+    Throwable refusal = catchThrowable(() -> produce("p", 0));
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0");
+    assertThat(refusal == null).isEqualTo(gone);
+  }
+
+  @Test
+  void aProducerReplaysRowsThatCameAfterAMove(@TempDir Path directory) {
+    produce("p", 0);
+    move(a, 0, 3);
+    String restore = backUp(directory);
+    for (int run = 0; run < 2; run++) {
+      produce("p", 1);
+      produce("q", 2);
+      assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "2");
+      List.of("TRUNCATE TABLE t", restore).forEach(a::sql);
+    }
+  }
+
   @Test
   void theRecordOfAMoveStaysAsLongAsItsIds() {
     String window = "ALTER TABLE t MODIFY SETTING replicated_deduplication_window_seconds%s = %d";

@@ -11,6 +11,7 @@ import io.coppice.replicated.producer.PositionList;
 import io.coppice.replicated.replica.Znodes;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -18,6 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The positions of a backup on their way into a table. Each step may be repeated.
@@ -39,6 +41,7 @@ record RestoredPositions(
 
   /**
    * Before the parts. The positions of an empty table describe rows that are gone; the epochs stay.
+   * A position becomes unknown if another shard may have rows that its producer would send again.
    */
   void begin(boolean withParts) throws IOException {
     Duration limit = withParts ? ReplicaWaits.FETCH_LIMIT : TableRestores.BRIEF_WAIT;
@@ -58,6 +61,7 @@ record RestoredPositions(
 
   /** Returns false if the positions have changed, so that the table may have rows by now. */
   private boolean reset(SortedMap<String, Position> before, boolean withParts) throws IOException {
+    Map<String, Position> moved = ofMovedRows(before);
     AtomicBoolean same = new AtomicBoolean();
     SortedMap<String, Position> coming =
         withParts || partitions.isPresent() ? Position.ofSomeRows(saved) : saved;
@@ -82,8 +86,35 @@ record RestoredPositions(
                           position,
                           (own, one) ->
                               one.next() == 0 ? own.withEpochOf(one) : one.withEpochOf(own)));
+              moved.forEach(
+                  (key, own) -> positions.put(key, own.unknown().withEpochOf(positions.get(key))));
             });
     return same.get();
+  }
+
+  /** The positions of the producers that have written between the backup and a move. */
+  private Map<String, Position> ofMovedRows(Map<String, Position> own) {
+    // By producer, since the key in a view's target may have changed after the move.
+    Set<String> producers =
+        ReplicatedStorage.from(table).stream()
+            .flatMap(one -> beyondBackup(one.positions().elsewhere()))
+            .map(RestoredPositions::producer)
+            .collect(Collectors.toSet());
+    return beyondBackup(own)
+        .filter(key -> producers.contains(producer(key)))
+        .collect(Collectors.toMap(key -> key, own::get));
+  }
+
+  private Stream<String> beyondBackup(Map<String, Position> positions) {
+    return positions.keySet().stream()
+        .filter(key -> !PositionHistory.isHistory(key))
+        .filter(
+            key ->
+                positions.get(key).sequence() > saved.getOrDefault(key, Position.NONE).sequence());
+  }
+
+  private static String producer(String key) {
+    return PositionKey.parse(key).map(PositionKey::producer).orElse(key);
   }
 
   /** After the parts. */

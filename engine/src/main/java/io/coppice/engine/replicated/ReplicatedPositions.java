@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.insert.PositionStore;
 import io.coppice.replicated.insert.InsertCommit;
+import io.coppice.replicated.insert.MovedParts;
 import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.producer.PositionChange;
@@ -14,6 +15,7 @@ import io.coppice.replicated.producer.UnfetchedParts;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.table.SyncMode;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Consumer;
@@ -112,6 +114,11 @@ public record ReplicatedPositions(ReplicatedTable protocol, ProducerZnodes znode
   @Override
   public Optional<ProducerZnodes.Pause> pauseIfActive() {
     return protocol.readOnly() ? Optional.empty() : Optional.of(pause());
+  }
+
+  /** See {@link MovedParts#positionsElsewhere}. */
+  public Map<String, Position> elsewhere() {
+    return ReplicaWaits.during(protocol, tenure -> MovedParts.positionsElsewhere(tenure, znodes));
   }
 
   public ProducerZnodes.Pause pause() {
