@@ -145,6 +145,11 @@ public final class Subqueries implements AutoCloseable {
     return dependsOnStatement;
   }
 
+  /** Whether it has run a subquery. */
+  public boolean hasRun() {
+    return !done.isEmpty();
+  }
+
   private Rows rows(QueryPlanner inner, Query.Body body) throws IOException {
     return owner.isPresent() ? inner.planSubquery(body, owner.get()) : inner.plan(body);
   }

@@ -124,6 +124,7 @@ public final class MutationResolver {
       NameResolver names = new NameResolver(columns, subqueries).leavingUnknown();
       names.collect(written);
       resolved = asWritten(written, names.resolve(written), columns.types());
+      hasSubqueries |= subqueries.hasRun();
     }
     ExpressionRewriter.freeNames(resolved).stream()
         .map(Expression.Identifier::name)
@@ -165,7 +166,6 @@ public final class MutationResolver {
       return new Expression.Parenthesized(asWritten(brackets.inner(), resolved, columns));
     }
     if (written.bare() instanceof Subquery) {
-      hasSubqueries = true;
       return counted(resolved);
     }
     if (resolved instanceof Expression.Lambda lambda) {

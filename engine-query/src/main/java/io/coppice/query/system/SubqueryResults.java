@@ -5,9 +5,14 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.rewrite.StatementRewriter;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.function.FunctionDeclaration;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -32,7 +37,8 @@ final class SubqueryResults {
     }
     try {
       Alter given = new Alter(TableName.of("t"), Parser.alterCommands(command), Map.of());
-      Alter masked = (Alter) Parser.replacingCalls(given, SubqueryResults::masked);
+      Alter masked =
+          (Alter) Parser.replacingCalls(new EmptySets().statement(given), SubqueryResults::masked);
       if (masked.equals(given)) {
         return command;
       }
@@ -51,6 +57,32 @@ final class SubqueryResults {
             && ExpressionRewriter.freeNames(call).isEmpty()
         ? new Literal.StringLiteral(HIDDEN)
         : call;
+  }
+
+  /** Masks an empty tuple after IN. Elsewhere it is no result, as in PARTITION tuple(). */
+  private static final class EmptySets extends StatementRewriter {
+    @Override
+    protected Expression expression(Expression given) {
+      Expression whole = ExpressionRewriter.withChildren(given, this::expression);
+      if (whole instanceof Expression.FunctionCall call
+          && Functions.has(call.name(), FunctionDeclaration.Trait.TAKES_SET)
+          && call.arguments().size() == 2
+          && call.arguments().get(1) instanceof Expression.FunctionCall set
+          && set.name().equals("tuple")
+          && set.arguments().isEmpty()) {
+        return new Expression.FunctionCall(
+            call.name(),
+            call.parameters(),
+            List.of(call.arguments().get(0), new Literal.StringLiteral(HIDDEN)),
+            call.operator());
+      }
+      return whole;
+    }
+
+    @Override
+    protected Query.Body query(Query.Body body) {
+      return body;
+    }
   }
 
   /** A scalar subquery is Nullable if its type can be, so this is a parameter or a user's text. */

@@ -669,6 +669,19 @@ class RightsInTransactionsTest {
   }
 
   @Test
+  void aMutationHidesThatASetIsEmpty() {
+    db.admin("CREATE TABLE own.p (k UInt32, v UInt8) ORDER BY k; INSERT INTO own.p VALUES (1, 0)");
+    db.admin("GRANT SELECT ON system.mutations TO ann");
+    for (int key : List.of(3, 4)) {
+      db.admin(
+          "ALTER TABLE own.p UPDATE v = k NOT IN %s IN PARTITION tuple() WHERE k IN %1$s"
+              .formatted("(SELECT k FROM d.t WHERE k = " + key + ")"));
+    }
+    assertThat(db.ann("SELECT count() FROM system.mutations GROUP BY command")).isEqualTo("2");
+    assertThat(db.ann("SELECT command FROM system.mutations")).contains("PARTITION tuple()");
+  }
+
+  @Test
   void aMutationShowsItsParametersAndCasts() {
     db.admin(
         "CREATE TABLE own.p (k UInt32, s String) ORDER BY k; GRANT SELECT ON system.mutations TO ann");

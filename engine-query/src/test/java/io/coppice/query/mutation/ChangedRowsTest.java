@@ -192,6 +192,23 @@ class ChangedRowsTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "_part_offset = lastOffset()",
+        "_part_offset = IFNULL((SELECT max(_part_offset) FROM t), 0)",
+        "(SELECT max(_part_offset) FROM t) IN (_part_offset, 9)",
+        "1 SETTINGS additional_table_filters = {'t': '_part_offset = lastOffset()'}"
+      })
+  void aReplicaNoticesASubqueryInsideACall(String where) throws IOException {
+    create(REPLICATED);
+    a.run(
+        "INSERT INTO t (k) VALUES (1)",
+        "CREATE FUNCTION lastOffset AS () -> (SELECT max(number) FROM numbers(1))");
+    assertThatThrownBy(() -> session.update("DELETE FROM t WHERE " + where))
+        .hasMessageContaining("after the subquery");
+  }
+
   @Test
   void aReplicaTakesPartsFromASubqueryOnlyIfForced() throws IOException {
     create(REPLICATED);
