@@ -101,6 +101,11 @@ public interface BackupSource {
 
     CreateDatabase database(String name);
 
+    /** The present definition of any table. */
+    default Optional<CreateTable> definition(TableName name) {
+      return Optional.empty();
+    }
+
     /** The texts of the selected access entities and SQL functions, by the names of their files. */
     default Map<SystemTable, Map<String, String>> systemFiles() {
       return Map.of();

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -123,18 +124,26 @@ public final class Definitions {
   }
 
   /** Renames the tables that the definition or the mutations of a table name. */
-  static TableReferences references(TableName source, Selection.Renaming renaming) {
+  static TableReferences references(
+      TableName source,
+      Selection.Renaming renaming,
+      Function<TableName, Optional<CreateTable>> definitions) {
     return new TableReferences(
         source.database().orElseThrow(),
         renaming.of(source).database().orElseThrow(),
         renaming::of,
-        renaming::of);
+        renaming::of,
+        definitions);
   }
 
   /** A table under its new name. It follows the tables that are renamed with it. */
-  static CreateTable renamed(CreateTable create, TableName source, Selection.Renaming renaming) {
+  static CreateTable renamed(
+      CreateTable create,
+      TableName source,
+      Selection.Renaming renaming,
+      Function<TableName, Optional<CreateTable>> definitions) {
     CreateTable named =
-        references(source, renaming)
+        references(source, renaming, definitions)
             .renamed(create.named(false, renaming.of(source), create.uuid()));
     if (named.engine().isEmpty()) {
       return named;

@@ -58,7 +58,9 @@ final class LocalFiles {
       TableName name = renaming.of(item.name());
       String text =
           table.create().isPresent()
-              ? Definitions.renamed(table.create().get(), item.name(), renaming).text()
+              ? Definitions.renamed(
+                      table.create().get(), item.name(), renaming, snapshot::definition)
+                  .text()
               : Definitions.rewritten(
                   table.text(), "CREATE", name.text(), Definitions.uuid(table.text()), renaming);
       definitions.add(text(paths.definition(name), ByteText.bytes(text)));

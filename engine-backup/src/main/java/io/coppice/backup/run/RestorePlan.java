@@ -14,6 +14,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -286,7 +287,8 @@ final class RestorePlan {
       return;
     }
     CreateTable stored =
-        Definitions.renamed(Parser.createTable(text), source, selection.renaming());
+        Definitions.renamed(
+            Parser.createTable(text), source, selection.renaming(), this::definition);
     if (missing
         && !allReplicas
         && name.equals(source)
@@ -373,9 +375,24 @@ final class RestorePlan {
         .toList();
   }
 
+  /** The table that a name in the backup will mean: a restored one, or one that is there. */
+  private Optional<CreateTable> definition(TableName source) {
+    if (selection.tables().stream().noneMatch(item -> item.name().equals(source))) {
+      return target.definition(selection.renaming().of(source));
+    }
+    try {
+      String text = backup.definition(source);
+      return Definitions.isOfTable(text)
+          ? Optional.of(Parser.createTable(text))
+          : Definitions.partless(text);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   /** The commands of a table's mutation, with the new names of the dictionaries that they use. */
   private List<Alter.Command> renamed(List<Alter.Command> commands, TableName source) {
-    return Definitions.references(source, selection.renaming())
+    return Definitions.references(source, selection.renaming(), this::definition)
         .renamed(new Alter(source, commands, Map.of()))
         .commands();
   }

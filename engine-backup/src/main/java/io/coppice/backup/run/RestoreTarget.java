@@ -137,6 +137,11 @@ public interface RestoreTarget {
   /** Whether there is a table or view of this name. */
   boolean has(TableName name);
 
+  /** The present definition of any table. */
+  default Optional<CreateTable> definition(TableName name) {
+    return Optional.empty();
+  }
+
   /** The UUID of a table, if it exists and is replicated. */
   Optional<UUID> replicatedUuid(TableName name);
 

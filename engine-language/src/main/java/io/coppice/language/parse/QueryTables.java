@@ -483,15 +483,17 @@ public final class QueryTables {
         .or(() -> select == root ? Optional.empty() : nearest(select, wanted));
   }
 
-  private static String aliased(
+  private String aliased(
       ClickHouseParser.SourceContext source, TableName from, TableName to, Set<String> qualifiers) {
     Optional<String> alias =
         source.getChildCount() > 1
             ? Optional.of(TreeBuilder.named(source.getStop()))
             : Optional.of(from.table()).filter(qualifiers::contains);
+    // A filter finds a table of another database by its alias, but not by its short name.
+    boolean mayBeKey = source.getChildCount() > 1 && text.contains(TableFilterText.SETTING);
     return to.text()
         + alias
-            .filter(name -> !name.equals(to.table()))
+            .filter(name -> mayBeKey || !name.equals(to.table()))
             .map(name -> " AS " + Identifiers.backQuoteIfNeeded(name))
             .orElse("");
   }

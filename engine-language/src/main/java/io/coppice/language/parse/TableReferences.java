@@ -19,6 +19,7 @@ import io.coppice.language.text.Identifiers;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -248,7 +249,11 @@ public final class TableReferences {
             : qualified.following(name -> names.getOrDefault(name, name), qualifies, this::lacks);
     Query.Body result = QueryTables.of(renamed).withTableFunctions(this::tableFunction);
     if (result.text(0).contains(TableFilterText.SETTING)) {
-      result = QueryTables.of(result).withTableFilters(entries -> filters(entries, query.text(0)));
+      Predicate<String> captured =
+          key -> isAlias(key, renamed.text(0)) && !hasAlias(query, key, new HashSet<>());
+      result =
+          QueryTables.of(result)
+              .withTableFilters(entries -> filters(entries, query.text(0), captured));
     }
     return result.text(0).equals(query.text(0)) ? query : result;
   }
@@ -268,14 +273,37 @@ public final class TableReferences {
             .isPresent();
   }
 
-  /** The entries of {@code additional_table_filters} in a query, with the new names. */
+  /** Whether a query, or a view that it reads, gives a name as an alias. */
+  private boolean hasAlias(Query.Body query, String name, Set<TableName> seen) {
+    if (isAlias(name, query.text(0))) {
+      return true;
+    }
+    Set<TableName> read = new HashSet<>();
+    TableReferences collecting = collecting(before, read);
+    QueryTables named = QueryTables.of(query);
+    named.all().forEach(collecting::renamed);
+    named.functions().forEach(collecting::tableFunction);
+    return read.stream()
+        .filter(seen::add)
+        .flatMap(table -> definitions.apply(table).flatMap(CreateTable::view).stream())
+        .anyMatch(view -> hasAlias(view.body(), name, seen));
+  }
+
+  /**
+   * The entries of {@code additional_table_filters} in a query, with the new names.
+   *
+   * @param captured whether a key is an alias only since the rename
+   */
   private List<Map.Entry<String, String>> filters(
-      List<Map.Entry<String, String>> entries, String query) {
+      List<Map.Entry<String, String>> entries, String query, Predicate<String> captured) {
     List<Map.Entry<String, String>> renamed = new ArrayList<>();
     for (Map.Entry<String, String> entry : entries) {
       String condition =
           ((Literal.StringLiteral) inString(new Literal.StringLiteral(entry.getValue()))).value();
       Optional<TableName> table = changed(entry.getKey());
+      if (table.isEmpty() && !after.equals(NO_DATABASE) && captured.test(entry.getKey())) {
+        table = Optional.of(name(entry.getKey(), after));
+      }
       table.ifPresent(
           name ->
               renamed.add(

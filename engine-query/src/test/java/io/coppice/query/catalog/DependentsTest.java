@@ -583,6 +583,45 @@ class DependentsTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "t.id FROM d.t",
+        "id FROM d.t AS t",
+        "id FROM d.t AS u",
+        "id FROM e.aliased WHERE 1 IN (SELECT t.id FROM d.t)"
+      })
+  void aViewFiltersTheSameTablesAfterARename(String query) {
+    try (World world = new World(Place.PLAIN, SEED)) {
+      world.run("CREATE VIEW e.aliased AS SELECT id FROM d.t AS t");
+      world.run(
+          "USE e; CREATE VIEW e.v AS SELECT "
+              + query
+              + " SETTINGS additional_table_filters = {'t': 'id = 1', 'u': 'id = 2'}");
+      List<String> rows = world.run("SELECT * FROM e.v");
+      for (String rename : List.of("TABLE d.t TO d.u", "DATABASE d TO f")) {
+        world.run("RENAME " + rename);
+        assertThat(world.run("SELECT * FROM e.v")).as(rename).isEqualTo(rows);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "BACKUP DATABASE e AS f TO %s; RESTORE DATABASE f FROM %1$s",
+        "BACKUP DATABASE e TO %s; RESTORE DATABASE e AS f FROM %1$s",
+        "BACKUP DATABASE d, DATABASE e TO %s; DROP DATABASE e; DROP DATABASE d; RESTORE DATABASE d, DATABASE e AS f FROM %1$s"
+      })
+  void aRestoredViewKeepsTheColumnsOfEachJoinedTable(String copy) {
+    try (World world = new World(Place.PLAIN, SEED)) {
+      world.run("CREATE TABLE e.t ORDER BY id AS SELECT 5 AS id, 7 AS own");
+      world.run("CREATE VIEW e.v AS SELECT t.own + e.t.id AS a FROM d.t, e.t");
+      world.run(copy.formatted("File('{backup}')"));
+      assertThat(world.run("SELECT * FROM f.v")).containsExactly("12", "12");
+    }
+  }
+
   @Test
   void aFunctionFollowsTheTablesThatItNamesWithTheirDatabase() {
     try (World world = new World(Place.PLAIN, SEED)) {

@@ -46,6 +46,7 @@ import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.table.MutationStatus;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -517,6 +518,17 @@ record TableBackups(
     @Override
     public CreateDatabase database(String name) {
       return databases.get(name);
+    }
+
+    @Override
+    public Optional<CreateTable> definition(TableName name) {
+      try {
+        return registry
+            .lock()
+            .reading(() -> registry.lock().get().table(name).map(TableEntry::create));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
     }
 
     @Override

@@ -120,6 +120,17 @@ record TableRestores(
   }
 
   @Override
+  public Optional<CreateTable> definition(TableName name) {
+    try {
+      return registry
+          .lock()
+          .reading(() -> registry.lock().get().table(name).map(TableEntry::create));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
   public boolean has(TableName name) {
     try {
       return registry
