@@ -171,12 +171,10 @@ class CoppiceStatement extends Unwrappable implements Statement {
   private QueryResult runScript(String sql) throws IOException {
     Session session = connection.session();
     Script script = new Script(sql);
-    Optional<Script.Item> item = script.next(session.dialect());
+    Optional<Script.Item> item = session.next(script);
     QueryResult last = item.isPresent() ? session.execute(item.get()) : session.execute(sql);
     try {
-      for (item = script.next(session.dialect());
-          item.isPresent();
-          item = script.next(session.dialect())) {
+      for (item = session.next(script); item.isPresent(); item = session.next(script)) {
         while (last.givesRows() && last.next()) {
           Cancellation.current().check();
         }

@@ -60,17 +60,24 @@ public final class Prepared {
 
   /** Runs the statement with a value for each parameter. The caller closes the result. */
   public QueryResult execute(Object... values) throws IOException {
+    return insertsValues()
+        ? session.preparing(() -> filled(values)).execute()
+        : session.executeBound(session.preparing(() -> bound(values)));
+  }
+
+  private Script.Item bound(Object[] values) {
     requireCount(values);
-    if (!insertsValues()) {
-      Script.Item bound = template.bind(index -> expression(values, index));
-      return session.executeBound(
-          !isStandard() && AssignedParameters.occurIn(bound.statement())
-              ? bindAssigned(values)
-              : bound);
-    }
+    Script.Item bound = template.bind(index -> expression(values, index));
+    return !isStandard() && AssignedParameters.occurIn(bound.statement())
+        ? bindAssigned(values)
+        : bound;
+  }
+
+  private InsertBatch filled(Object[] values) {
+    requireCount(values);
     InsertBatch batch = batch(values);
     batch.add(values);
-    return batch.execute();
+    return batch;
   }
 
   /** The columns that a query would give for some values; empty for another statement. */
@@ -118,6 +125,10 @@ public final class Prepared {
 
   /** Runs the statement with values by name. Values that it does not name are ignored. */
   public QueryResult executeNamed(Map<String, ?> values) throws IOException {
+    return execute(session.preparing(() -> ordered(values)));
+  }
+
+  private Object[] ordered(Map<String, ?> values) {
     Object[] ordered = new Object[parameters().size()];
     for (int i = 0; i < ordered.length; i++) {
       Optional<String> name = parameters().get(i).name().filter(values::containsKey);
@@ -127,7 +138,7 @@ public final class Prepared {
       }
       ordered[i] = values.get(name.get());
     }
-    return execute(ordered);
+    return ordered;
   }
 
   /**
@@ -142,7 +153,7 @@ public final class Prepared {
           ErrorCode.BAD_ARGUMENTS,
           "only INSERT … VALUES with parameters for values, and none for names, has batches");
     }
-    return batch(null);
+    return session.preparing(() -> batch(null));
   }
 
   /** A batch for the statement whose head has these values; null if it may have no parameter. */

@@ -304,7 +304,7 @@ public final class Session {
    * @throws IllegalStateException when the engine is closed
    */
   public QueryResult execute(String sql) throws IOException {
-    return executeParsed(ParsedQueries.one(sql, dialect()));
+    return executeParsed(parsed(sql));
   }
 
   /**
@@ -312,13 +312,34 @@ public final class Session {
    * read to its end bit by bit and left open. Data behind the statement comes first.
    */
   public QueryResult execute(String sql, InputStream data) throws IOException {
-    return executeParsed(ParsedQueries.one(sql, dialect()), data);
+    return executeParsed(parsed(sql), data);
   }
 
   /** Parses a statement with parameters, {@code ?} or {@code {name:Type}}, to run it later. */
   public Prepared prepare(String sql) {
     Heap.beginStatement();
-    return new Prepared(this, sql);
+    return preparing(() -> new Prepared(this, sql));
+  }
+
+  private Script.Item parsed(String sql) {
+    return preparing(() -> ParsedQueries.one(sql, dialect()));
+  }
+
+  /** Parses a statement, or binds its parameters. */
+  @Internal
+  public interface Preparation<T, E extends Exception> {
+    T run() throws E;
+  }
+
+  /** An error fails the open transaction, because the statement may be a write or a rollback. */
+  @Internal
+  public <T, E extends Exception> T preparing(Preparation<T, E> step) throws E {
+    try {
+      return step.run();
+    } catch (Exception | Error e) {
+      transaction().ifPresent(open -> open.fail(e));
+      throw e;
+    }
   }
 
   /**
@@ -360,6 +381,12 @@ public final class Session {
     return executeParsed(inDialect(item), data);
   }
 
+  /** Parses the next statement of a script in this session's dialect. */
+  @Internal
+  public Optional<Script.Item> next(Script script) {
+    return preparing(() -> script.next(dialect()));
+  }
+
   /** The way in which this session reads a text. */
   @Internal
   public Dialect dialect() {
@@ -375,9 +402,7 @@ public final class Session {
     }
     boolean ofValues =
         item.data().isPresent() && item.text().matches("(?is).*(?<!FORMAT\\s)\\bVALUES");
-    Script.Item again =
-        ParsedQueries.one(
-            ofValues ? item.text() + " " + item.data().get() : item.text(), dialect());
+    Script.Item again = parsed(ofValues ? item.text() + " " + item.data().get() : item.text());
     return ofValues ? again : new Script.Item(again.statement(), item.text(), item.data());
   }
 
@@ -586,7 +611,9 @@ public final class Session {
           && refusal.code().kind() == ErrorCode.Kind.USAGE) {
         changed = changedBefore; // it was refused before its first row was read or queued
       }
-      throw Failures.counted(statistics, e, access, read);
+      EngineException shown = Failures.counted(statistics, e, access, read);
+      transaction.failed(statement, shown);
+      throw shown;
     } catch (OutOfMemoryError e) {
       if (effect.changes()) {
         throw e; // a change may be half done
@@ -781,9 +808,7 @@ public final class Session {
     Permissions access = permissions();
     List<String> path = AccessPaths.of(engine, name);
     if (!access.shows(path)) {
-      EngineException denied = access.denied(new Right(Privilege.INSERT, path));
-      transaction.open().ifPresent(open -> open.fail(denied)); // as the INSERT would
-      throw denied;
+      throw access.denied(new Right(Privilege.INSERT, path));
     }
     return engine.storage(name);
   }

@@ -205,12 +205,14 @@ final class NativeQuery implements AutoCloseable {
     }
     externalTables.addTo(own);
     ClientStatement text =
-        ClientStatement.read(
-            Optional.empty(),
-            new ByteArrayInputStream(ByteText.bytes(packet.text())),
-            own.parameters(packet.parameters()),
-            own.maxQueryBytes(),
-            own.dialect());
+        own.preparing(
+            () ->
+                ClientStatement.read(
+                    Optional.empty(),
+                    new ByteArrayInputStream(ByteText.bytes(packet.text())),
+                    own.parameters(packet.parameters()),
+                    own.maxQueryBytes(),
+                    own.dialect()));
     Statement statement = withoutClientFiles(text.item().statement());
     if (secondary() && statement instanceof Query) {
       own.runFor(sent.keySet());
