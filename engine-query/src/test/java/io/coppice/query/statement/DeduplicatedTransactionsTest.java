@@ -524,4 +524,31 @@ class DeduplicatedTransactionsTest {
     run(reload, "COMMIT");
     assertThat(rows("w")).isEqualTo("[1,2,3]");
   }
+
+  @Test
+  void overlappingAttemptsConflictIfTheyFeedDifferentPartitions() throws IOException {
+    run(
+        "DROP TABLE w",
+        "CREATE MATERIALIZED VIEW w PARTITION BY p ORDER BY k AS SELECT k, generateUUIDv4() AS p FROM t");
+    overlappingAttemptsThatLoseTheirTokenConflict("TRUNCATE TABLE w");
+  }
+
+  @Test
+  void overlappingAttemptsThatPublishAStagedPartitionConflict() throws IOException {
+    String reload =
+        String.join(
+            "; ", "BEGIN", NAMED, "ALTER TABLE u REPLACE PARTITION 1 FROM t", "TRUNCATE TABLE t");
+    Session first = own;
+    run("DROP TABLE w", "CREATE TABLE u AS t", reload);
+    own = new Session(engine);
+    run(reload, "COMMIT");
+    own = first;
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    run(reload);
+    own = new Session(engine);
+    run("INSERT INTO u VALUES (8)");
+    own = first;
+    run("COMMIT");
+    assertThat(rows("u")).isEqualTo("[1,3,8]");
+  }
 }

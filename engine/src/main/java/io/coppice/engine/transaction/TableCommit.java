@@ -199,11 +199,16 @@ final class TableCommit implements AutoCloseable {
     Cancellation.current().check();
     writes.requireSameDefinition();
     table.refuseIfClosedByRestore(ErrorCode.TABLE_IS_READ_ONLY, "commit to");
-    for (String partition : writes.reloaded) {
-      if (table.partSet().activeIn(partition).stream()
-          .anyMatch(part -> TableWrites.rows(part) > 0 && !writes.snapshot.hasRowsOf(part))) {
-        throw writes.conflict(
-            "partition " + partition + " has new rows, which may be of another attempt");
+    if (writes.reloaded) {
+      for (Part part : table.partSet().active()) {
+        if (writes.ids.dropsPartitionOf(part.name())
+            && TableWrites.rows(part) > 0
+            && !writes.snapshot.hasRowsOf(part)) {
+          throw writes.conflict(
+              "partition "
+                  + part.name().partition()
+                  + " has new rows, which may be of another attempt");
+        }
       }
     }
     List<Part> patches = Patches.among(table.partSet().active());

@@ -35,12 +35,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.arrow.vector.BaseVariableWidthVector;
@@ -61,8 +59,8 @@ final class TableWrites {
   /** The successors of the snapshot's parts that have changed; empty where no row is left. */
   final Map<Part, Optional<Part>> changed = new LinkedHashMap<>();
 
-  /** The partitions whose drop must remove the rows of other attempts, because a token is lost. */
-  final Set<String> reloaded = new HashSet<>();
+  /** Whether its drops must remove the rows of other attempts, because a token is lost. */
+  boolean reloaded;
 
   private boolean changedOwn;
   private final HeldTable held;

@@ -40,6 +40,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.parts.expression.LookupRows;
+import io.coppice.parts.set.Part;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -450,18 +451,18 @@ public final class WriteSet {
     }
     for (TableWrites source : emptied) {
       for (TableWrites target : tables.values()) {
-        if (!feeds(source, target)) {
-          continue;
-        }
-        if (target.accumulates()) {
+        if (feeds(source, target) && target.accumulates()) {
           throw EngineException.of(
               ErrorCode.DUPLICATE_DATA_PART,
               "table %s cannot keep the token of an insert whose rows the transaction has removed, so a retry would feed its views twice. Remove the rows after the commit, insert without insert_deduplication_token, or set %s = 1",
               source.table.name().text(),
               ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
         }
-        target.kept().forEach(part -> target.reloaded.add(part.name().partition()));
       }
+    }
+    for (TableWrites writes : tables.values()) {
+      writes.reloaded =
+          writes.kept().stream().map(Part::name).anyMatch(writes.ids::dropsPartitionOf);
     }
   }
 
