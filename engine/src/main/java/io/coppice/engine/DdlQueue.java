@@ -12,17 +12,26 @@ import io.coppice.distributed.cluster.DdlConfig;
 import io.coppice.distributed.ddl.DatabaseReplica;
 import io.coppice.distributed.ddl.DdlHost;
 import io.coppice.distributed.ddl.DdlNode;
+import io.coppice.distributed.ddl.DdlStatements;
 import io.coppice.distributed.ddl.HostId;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.ddl.CatchUpGate;
 import io.coppice.engine.ddl.TableRegistry;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
+import io.coppice.engine.mergetree.MergeTreeStorage;
+import io.coppice.engine.replicated.ReplicaWaits;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.resources.RunningEntry;
 import io.coppice.engine.runtime.ThreadScheduler;
+import io.coppice.engine.store.PartitionIds;
+import io.coppice.engine.table.TableMutations;
+import io.coppice.engine.table.TableState;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.name.PartName;
 import io.coppice.replicated.plan.Leader;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.table.ReplicatedTable;
@@ -32,6 +41,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -206,9 +216,7 @@ public final class DdlQueue {
 
     @Override
     public Optional<Place> place(TableName name) {
-      return Optional.of(name)
-          .filter(any -> engine.databases().contains(name.database().orElse("")))
-          .flatMap(engine::findTable)
+      return find(name)
           .flatMap(Table::replica)
           .map(table -> new Place(table.tenures().replica().ensemble(), table.path()));
     }
@@ -221,13 +229,66 @@ public final class DdlQueue {
           .or(() -> table.database().flatMap(databases::running).flatMap(DatabaseReplica::lag));
     }
 
-    @Override
-    public UnaryOperator<Alter> followingParts(TableName name) {
+    private Optional<Table> find(TableName name) {
       return Optional.of(name)
           .filter(any -> engine.databases().contains(name.database().orElse("")))
-          .flatMap(engine::findTable)
+          .flatMap(engine::findTable);
+    }
+
+    @Override
+    public UnaryOperator<Alter> followingParts(TableName name) {
+      return find(name)
           .map(table -> table.storage().followingParts())
           .orElse(UnaryOperator.identity());
+    }
+
+    @Override
+    public Optional<String> partitionOf(TableName name, Alter.Command command) {
+      PartitionId partition =
+          TableMutations.partition(command).orElseGet(() -> DdlStatements.partition(command));
+      Optional<TableState> table = find(name).map(one -> one.storage().state());
+      if (partition instanceof PartitionId.Part part) {
+        return table
+            .filter(one -> !one.definition().oldSyntax())
+            .flatMap(any -> PartName.tryParse(part.name()))
+            .filter(one -> !one.patch())
+            .map(PartName::partition)
+            .filter(id -> id.matches("[-0-9a-f]+")); // a detached part's name may have a prefix
+      }
+      return table
+          .filter(any -> !(partition instanceof PartitionId.All))
+          .map(one -> PartitionIds.id(one.definition(), partition, one.allocator()))
+          .filter(id -> !id.startsWith("patch-"));
+    }
+
+    @Override
+    public void awaitParts(TableName name, PartitionId partition, Map<String, Literal> settings) {
+      onReplica(name, storage -> storage.awaitFetched(partition, settings));
+    }
+
+    @Override
+    public void awaitMutations(
+        TableName name, PartitionId partition, Map<String, Literal> settings) {
+      onReplica(name, storage -> storage.awaitMutated(partition, settings));
+      if (find(name).map(Table::storage).orElse(null) instanceof MergeTreeStorage plain) {
+        try {
+          plain.state().using(plain.mutating()::finishAll);
+        } catch (IOException e) {
+          throw IoFailures.ofWrite("finish the mutations of table " + name.text(), e);
+        }
+      }
+    }
+
+    private void onReplica(TableName name, Consumer<AbstractMergeTreeStorage> wait) {
+      Optional<Table> table = find(name).filter(one -> one.replica().isPresent());
+      if (table.isPresent()) {
+        ReplicaWaits.repeating(
+            table.get().replica().orElseThrow(),
+            () -> {
+              wait.accept(table.get().storage());
+              return table;
+            });
+      }
     }
 
     @Override

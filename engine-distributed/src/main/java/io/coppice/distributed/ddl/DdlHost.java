@@ -4,6 +4,7 @@ import io.coppice.coordination.Ensemble;
 import io.coppice.distributed.cluster.Cluster;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import java.util.List;
@@ -45,6 +46,18 @@ public interface DdlHost {
   default UnaryOperator<Alter> followingParts(TableName table) {
     return UnaryOperator.identity();
   }
+
+  /** The id of the only partition that a command is about; empty if that is not sure. */
+  default Optional<String> partitionOf(TableName table, Alter.Command command) {
+    return Optional.empty();
+  }
+
+  /** Waits until this replica has the parts that its shard has committed in a partition. */
+  default void awaitParts(TableName table, PartitionId partition, Map<String, Literal> settings) {}
+
+  /** Waits until this host has applied each DELETE and UPDATE to a partition, or throws. */
+  default void awaitMutations(
+      TableName table, PartitionId partition, Map<String, Literal> settings) {}
 
   /** Whether an ALTER command changes rows. */
   boolean changesRows(Alter.Command command);

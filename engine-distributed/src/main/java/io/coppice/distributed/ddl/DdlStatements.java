@@ -228,7 +228,7 @@ public final class DdlStatements {
    */
   public static List<Alter.Command> afterMutation(List<Alter.Command> commands) {
     return commands.stream()
-        .dropWhile(one -> !(one instanceof Alter.Delete || one instanceof Alter.Update))
+        .dropWhile(one -> !isMutation(one))
         .dropWhile(one -> !carriesRows(one))
         .toList();
   }
@@ -255,20 +255,20 @@ public final class DdlStatements {
 
   /**
    * Checks an ALTER of a replicated table. Each replica runs the commands about its own files after
-   * the steps of its shard, which must not take the rows for FREEZE or bring any to DROP DETACHED.
+   * the steps of its shard, which must not change the rows for FREEZE or bring any to DROP
+   * DETACHED.
    */
-  static void requireFilesLast(Alter alter) {
+  static void requireFilesLast(Alter alter, DdlHost host) {
     List<Alter.Command> all = alter.commands();
     for (int i = 0; i < all.size() - 1; i++) {
       Alter.Command own = all.get(i);
-      Alter later = new Alter(alter.table(), all.subList(i + 1, all.size()), Map.of());
-      boolean spoiled =
-          own instanceof Alter.FreezePartition
-              ? losesValues(later) || redefinesValues(later)
-              : own instanceof Alter.DropPartition drop
-                  && drop.detached()
-                  && later.commands().stream().anyMatch(DdlStatements::usesDetached);
-      if (spoiled) {
+      if (all.subList(i + 1, all.size()).stream()
+          .filter(later -> spoils(alter.table(), later, own))
+          .map(later -> host.partitionOf(alter.table(), later))
+          .anyMatch(
+              id ->
+                  id.isEmpty()
+                      || host.partitionOf(alter.table(), own).map(id.get()::equals).orElse(true))) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "ON CLUSTER would run %s after the commands that follow it; send them as two statements, or set %s = 1",
@@ -276,6 +276,54 @@ public final class DdlStatements {
             ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
       }
     }
+  }
+
+  private static boolean spoils(TableName table, Alter.Command later, Alter.Command own) {
+    Alter alone = new Alter(table, List.of(later), Map.of());
+    return own instanceof Alter.FreezePartition
+        ? losesValues(alone)
+            || redefinesValues(alone)
+            || later instanceof Alter.AttachPartition
+            || later instanceof Alter.ReplacePartition
+        : dropsDetached(own) && usesDetached(later);
+  }
+
+  static boolean dropsDetached(Alter.Command command) {
+    return command instanceof Alter.DropPartition drop && drop.detached();
+  }
+
+  /** Whether a command adds parts to a table or takes some away. */
+  static boolean changesParts(Alter.Command command) {
+    return ON_PARTS.contains(command.getClass()) && !perReplica(command);
+  }
+
+  static boolean isMutation(Alter.Command command) {
+    return command instanceof Alter.Delete || command instanceof Alter.Update;
+  }
+
+  /** What a command drops, brings or copies; ALL for other commands. */
+  public static PartitionId partition(Alter.Command command) {
+    if (command instanceof Alter.DropPartition drop) {
+      return drop.partition();
+    }
+    if (command instanceof Alter.DetachPartition detach) {
+      return detach.partition();
+    }
+    if (command instanceof Alter.AttachPartition attach) {
+      return attach.partition();
+    }
+    if (command instanceof Alter.ReplacePartition copy) {
+      return copy.partition();
+    }
+    if (command instanceof Alter.MovePartitionToTable move) {
+      return move.partition();
+    }
+    if (command instanceof Alter.FetchPartition fetch) {
+      return fetch.partition();
+    }
+    return command instanceof Alter.FreezePartition freeze
+        ? freeze.partition().orElseGet(PartitionId.All::new)
+        : new PartitionId.All();
   }
 
   private static boolean usesDetached(Alter.Command command) {
@@ -370,8 +418,7 @@ public final class DdlStatements {
   }
 
   private static boolean perReplica(Alter.Command command) {
-    return PER_REPLICA.contains(command.getClass())
-        || command instanceof Alter.DropPartition drop && drop.detached();
+    return PER_REPLICA.contains(command.getClass()) || dropsDetached(command);
   }
 
   /** Whether replication carries a step from one replica of its table to the others. */

@@ -13,9 +13,11 @@ import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.ClusterKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -165,7 +167,7 @@ final class DdlSteps {
       }
       if (task.statement() instanceof Alter alter) {
         if (replicated && !ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(task.entry().settings())) {
-          DdlStatements.requireFilesLast(alter);
+          DdlStatements.requireFilesLast(alter, host);
         }
         if (following.isEmpty() && !DdlStatements.afterMutation(alter.commands()).isEmpty()) {
           following = Optional.of(host.followingParts(alter.table()));
@@ -177,13 +179,42 @@ final class DdlSteps {
     List<Statement> shared =
         steps.stream().filter(step -> replicated && DdlStatements.isReplicated(step)).toList();
     HostStatus result =
-        shared.isEmpty() ? HostStatus.OK : oncePerShard(session, task, table.get(), shared);
+        shared.isEmpty()
+            ? HostStatus.OK
+            : oncePerShard(session, task, table.get(), shared, shared.size() < steps.size());
+    List<Statement> unawaited = new ArrayList<>();
     for (DdlStatements.Step step : DdlStatements.numbered(steps, replicated, host::changesRows)) {
-      if (result.code() == 0 && !shared.contains(step.statement())) {
-        result = oncePerHost(task, step);
+      if (shared.contains(step.statement())) {
+        unawaited.add(step.statement());
+      } else if (result.code() == 0) {
+        result = oncePerHost(task, step, unawaited);
       }
     }
     return result;
+  }
+
+  /** Lets earlier steps reach this host's files before FREEZE or DROP DETACHED uses them. */
+  private void catchUp(Work task, Alter step, List<Statement> unawaited) {
+    Alter.Command command = step.commands().get(0);
+    List<Alter.Command> earlier =
+        unawaited.stream().flatMap(one -> ((Alter) one).commands().stream()).toList();
+    boolean freezes = command instanceof Alter.FreezePartition;
+    boolean mutated = freezes && earlier.stream().anyMatch(DdlStatements::isMutation);
+    boolean moved =
+        (freezes || DdlStatements.dropsDetached(command))
+            && earlier.stream().anyMatch(DdlStatements::changesParts);
+    if (mutated || moved) {
+      PartitionId partition =
+          host.partitionOf(step.table(), command)
+              .<PartitionId>map(PartitionId.Id::new)
+              .orElseGet(PartitionId.All::new);
+      Map<String, Literal> settings = task.entry().settingsOfHost();
+      settings.putAll(step.settings());
+      host.awaitParts(step.table(), partition, settings);
+      if (mutated) {
+        host.awaitMutations(step.table(), partition, settings);
+      }
+    }
   }
 
   private Statement withPresentParts(Statement step) {
@@ -192,11 +223,17 @@ final class DdlSteps {
         : step;
   }
 
-  private HostStatus oncePerHost(Work task, DdlStatements.Step numbered) {
+  /**
+   * @param unawaited the earlier steps that ran in the shard or in another attempt. It gets this
+   *     one if that has a receipt
+   */
+  private HostStatus oncePerHost(
+      Work task, DdlStatements.Step numbered, List<Statement> unawaited) {
     Statement step = numbered.statement();
     String receipt = receiptPrefix + numbered.number();
     try {
       if (receipts.has(receipt) || receipts.has(receiptPrefix + numbered.whole())) {
+        unawaited.add(step);
         return HostStatus.OK;
       }
       if (receipts.has(receipt + ".begun")
@@ -206,15 +243,19 @@ final class DdlSteps {
       }
       Optional<EngineException> failure =
           failure(
-              () ->
-                  receipts.during(
-                      receipt,
-                      () ->
-                          host.execute(
-                              withPresentParts(step),
-                              task.database(),
-                              task.entry().settingsOfHost(),
-                              task.entry().hosts())));
+              () -> {
+                if (step instanceof Alter alter) {
+                  catchUp(task, alter, unawaited);
+                }
+                receipts.during(
+                    receipt,
+                    () ->
+                        host.execute(
+                            withPresentParts(step),
+                            task.database(),
+                            task.entry().settingsOfHost(),
+                            task.entry().hosts()));
+              });
       if (failure.filter(DdlContext::isConnectionError).isPresent() && !receipts.has(receipt)) {
         throw failure.get();
       }
@@ -250,7 +291,11 @@ final class DdlSteps {
   }
 
   private HostStatus oncePerShard(
-      Coordinator session, Work task, TableName table, List<Statement> steps) {
+      Coordinator session,
+      Work task,
+      TableName table,
+      List<Statement> steps,
+      boolean hostsContinue) {
     boolean needsLeader = steps.stream().anyMatch(DdlStatements::needsLeader);
     if (needsLeader
         && !(task.statement() instanceof Alter)
@@ -283,6 +328,9 @@ final class DdlSteps {
     if (ofDatabase && shardStatus.get().code() != 0 && !lock.hasMarks(session)) {
       lock.release(session); // another attempt, or another replica, runs it again
     } else {
+      if (hostsContinue && shardStatus.get().code() != 0) {
+        lock.markFailed(session, shardStatus.get());
+      }
       lock.markExecuted(session);
     }
     return shardStatus.get();

@@ -19,7 +19,8 @@ import java.util.function.Supplier;
  * Elects the one replica of a shard that runs an entry. Below {@code shards/HOST:PORT,HOST:PORT}
  * are the ephemeral {@code lock}, {@code tries_to_execute}, and at the end {@code executed} or
  * {@code max_tries_exceeded}. Coppice adds its {@link CommitMarks} as {@code coppice_v1_STEP}.
- * {@code refused_coppice_v1} has the error with which a database's log went on without the entry.
+ * {@code refused_coppice_v1} has the error with which a database's log went on without the entry,
+ * or that of a step which steps of each replica were to follow.
  *
  * <p>Confined to the thread of its task.
  */
@@ -142,7 +143,7 @@ final class ShardLock {
                 .children();
         seenMarks = marked(nodes);
       }
-      if (nodes.contains(EXECUTED)) {
+      if (nodes.contains(EXECUTED) && !nodes.contains(REFUSED)) {
         return Optional.of(HostStatus.OK);
       }
       if (nodes.contains(REFUSED)) {
@@ -230,6 +231,11 @@ final class ShardLock {
           List.of(read.get(1).isPresent() ? Op.set(counter, next) : Op.create(counter, next)));
     }
     return true;
+  }
+
+  /** Gives the other replicas the error of the lock's holder, so that they run no further steps. */
+  void markFailed(Coordinator session, HostStatus failure) {
+    DdlContext.refusal(session, List.of(Op.create(path + "/" + REFUSED, failure.bytes())));
   }
 
   /** Records that the shard has run the entry, and frees the lock. */

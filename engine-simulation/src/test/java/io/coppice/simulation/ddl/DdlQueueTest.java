@@ -44,6 +44,7 @@ class DdlQueueTest {
           + DdlWorld.REPLICATED
           + " ORDER BY k";
   private static final String DATABASE = "CREATE DATABASE IF NOT EXISTS d ON CLUSTER grid";
+  private static final String FROZEN = "SELECT sum(rows) FROM system.parts WHERE is_frozen";
   private static final String SHORT = "SET distributed_ddl_task_timeout = 5";
 
   private DdlWorld cluster;
@@ -565,26 +566,9 @@ class DdlQueueTest {
     String attach = "ATTACH PARTITION tuple() FROM t";
     cluster.submit(
         cluster.b, "ALTER TABLE t ON CLUSTER grid " + String.join(", ", update, attach, update));
-    String name = cluster.entries().get(1);
-    Znode entry = cluster.world.keeper().get(DdlWorld.QUEUE + "/" + name).orElseThrow();
     for (int step = 0; step < done; step++) {
       sql("ALTER TABLE t " + (step == 0 ? attach : update + ", " + update));
-      String receipt =
-          "ddl_receipts/"
-              + name
-              + "."
-              + entry.createdMillis()
-              + "."
-              + entry.createdZxid()
-              + "."
-              + step;
-      cluster.a.call(
-          Duration.ofMinutes(5),
-          engine -> {
-            AtomicFile.write(
-                cluster.a.disk(), receipt, Receipts.TEXT.getBytes(StandardCharsets.UTF_8));
-            return engine;
-          });
+      writeReceipt(step);
     }
     cluster.startWorker(cluster.a, "a");
     cluster.drain();
@@ -624,5 +608,97 @@ class DdlQueueTest {
     sql("ALTER TABLE t ON CLUSTER grid FREEZE, ADD COLUMN n Int8");
     assertThat(sql("SELECT k FROM t")).containsExactly("7");
     assertThat(sql(alter + ", coppice_allow_row_loss = 1", "SELECT k FROM t")).isEmpty();
+  }
+
+  @Test
+  void aCommandAboutFilesMayPrecedeThoseOfOtherPartitions() {
+    start();
+    sql(CREATE + " PARTITION BY k", "INSERT INTO t SELECT number, 0 FROM numbers(5)");
+    String alter = "ALTER TABLE t ON CLUSTER grid %s SETTINGS allow_drop_detached = 1";
+    for (String commands :
+        List.of(
+            "FREEZE PARTITION 1, DROP PARTITION '01'",
+            "FREEZE PARTITION 1, DROP PARTITION 2, DROP PARTITION ID '1'",
+            "FREEZE PARTITION 1, DROP PART '1_0_0_0'",
+            "FREEZE PARTITION 1, DETACH PARTITION ALL",
+            "FREEZE PARTITION 1, DELETE WHERE 1",
+            "FREEZE PARTITION 1, ATTACH PARTITION 1 FROM t",
+            "DROP DETACHED PART '1_0_0_0', DETACH PARTITION 1")) {
+      refused(ErrorCode.BAD_ARGUMENTS, alter.formatted(commands));
+    }
+    sql(
+        alter.formatted("FREEZE PARTITION 1, DROP PARTITION 2"),
+        alter.formatted("FREEZE PARTITION 1, DELETE IN PARTITION ID '3' WHERE 1"),
+        alter.formatted("DROP DETACHED PARTITION 1, DETACH PARTITION 4"));
+    assertThat(sql("SELECT k FROM t ORDER BY k")).containsExactly("0", "1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DELETE WHERE k = 9, 2", "ATTACH PARTITION tuple() FROM t, 6"})
+  void aReplicaThatWasOfflineCatchesUpBeforeItFreezes(String command, String rows) {
+    start();
+    sql(CREATE + " SETTINGS max_bytes_to_merge_at_max_space_in_pool = 1");
+    sql("INSERT INTO t VALUES (7, 0), (8, 0), (9, 0)");
+    cluster.world.settle();
+    cluster.b.stop();
+    cluster.submit(cluster.a, "ALTER TABLE t ON CLUSTER grid " + command + ", FREEZE");
+    cluster.world.runUntil(Duration.ofSeconds(20), () -> false);
+    cluster.b.start();
+    cluster.b.sql("SYSTEM STOP REPLICATION QUEUES t");
+    cluster.startWorker(cluster.b, "b");
+    cluster.world.runUntil(Duration.ofSeconds(20), cluster::drained);
+    cluster.b.sql("SYSTEM START REPLICATION QUEUES t");
+    cluster.drain();
+    assertThat(cluster.failures()).isEmpty();
+    assertThat(cluster.b.sql(FROZEN)).containsExactly(rows);
+  }
+
+  @Test
+  void freezeWaitsForTheMutationOfAStepBeforeARestart() {
+    start();
+    sql(CREATE.replace(DdlWorld.REPLICATED, "MergeTree"), "INSERT INTO t VALUES (7, 0), (8, 0)");
+    cluster.a.stop();
+    cluster.submit(cluster.b, "ALTER TABLE t ON CLUSTER grid DELETE WHERE k = 8, FREEZE");
+    cluster.a.start();
+    sql("SYSTEM STOP MERGES t", "ALTER TABLE t DELETE WHERE k = 8 SETTINGS mutations_sync = 0");
+    writeReceipt(1);
+    cluster.a.crash();
+    cluster.drain();
+    assertThat(cluster.failures()).isEmpty();
+    assertThat(sql(FROZEN)).containsExactly("1");
+  }
+
+  /** Records on host a that a step of the second entry has taken effect. */
+  private void writeReceipt(int step) {
+    String name = cluster.entries().get(1);
+    Znode entry = cluster.world.keeper().get(DdlWorld.QUEUE + "/" + name).orElseThrow();
+    String receipt =
+        "ddl_receipts/%s.%s.%s.%s"
+            .formatted(name, entry.createdMillis(), entry.createdZxid(), step);
+    cluster.a.call(
+        Duration.ofMinutes(5),
+        engine -> {
+          AtomicFile.write(
+              cluster.a.disk(), receipt, Receipts.TEXT.getBytes(StandardCharsets.UTF_8));
+          return engine;
+        });
+  }
+
+  @Test
+  void noReplicaContinuesAfterAFailedStepOfItsShard() {
+    start();
+    String alter = "ALTER TABLE t ON CLUSTER grid ";
+    sql(CREATE, "INSERT INTO t VALUES (7, 0)");
+    cluster.world.settle();
+    sql(alter + "DETACH PARTITION tuple()");
+    cluster.submit(
+        cluster.a,
+        alter
+            + "ATTACH PART 'all_9_9_0', DROP DETACHED PARTITION tuple() SETTINGS allow_drop_detached = 1");
+    cluster.drain();
+    assertThat(cluster.failures()).hasSize(3);
+    assertThat(List.of(cluster.a, cluster.b))
+        .allSatisfy(
+            one -> assertThat(one.sql("SELECT name FROM system.detached_parts")).hasSize(1));
   }
 }
