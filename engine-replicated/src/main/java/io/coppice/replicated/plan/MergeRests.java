@@ -12,7 +12,10 @@ import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** How long an unchanged partition may go without a merge selection. Stateless. */
+/**
+ * How long an unchanged partition may go without a merge selection, by its TTLs and ages.
+ * Stateless.
+ */
 final class MergeRests {
   /** For work that is due, and waits for something that ends without notice. */
   static final Duration HELD_UP = Duration.ofMinutes(1);
