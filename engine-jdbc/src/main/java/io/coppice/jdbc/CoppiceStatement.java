@@ -171,10 +171,12 @@ class CoppiceStatement extends Unwrappable implements Statement {
   private QueryResult runScript(String sql) throws IOException {
     Session session = connection.session();
     Script script = new Script(sql);
-    Optional<Script.Item> item = session.next(script);
+    Optional<Script.Item> item = script.next(session.dialect());
     QueryResult last = item.isPresent() ? session.execute(item.get()) : session.execute(sql);
     try {
-      for (item = session.next(script); item.isPresent(); item = session.next(script)) {
+      for (item = script.next(session.dialect());
+          item.isPresent();
+          item = script.next(session.dialect())) {
         while (last.givesRows() && last.next()) {
           Cancellation.current().check();
         }

@@ -88,20 +88,6 @@ class JdbcTransactionsTest {
   }
 
   @Test
-  void aSyntaxErrorInAScriptFailsTheTransaction() throws SQLException {
-    jdbc.execute("CREATE TABLE Sale ORDER BY () AS SELECT 1 AS amount");
-    try (Connection connection = pool.getConnection();
-        Statement statement = connection.createStatement()) {
-      statement.execute("SET standard_sql = 1");
-      connection.setAutoCommit(false);
-      assertThatThrownBy(() -> statement.execute("DELETE FROM Sale; ROLLBACK TO SAVEPOINT x"))
-          .hasMessageContaining("no savepoints");
-      assertThatThrownBy(connection::commit).hasMessageContaining("has failed");
-    }
-    assertThat(amounts()).containsExactly(1);
-  }
-
-  @Test
   void aFailedMethodOfJdbcTemplateChangesNothing() {
     jdbc.execute("CREATE TABLE Sale ORDER BY () AS SELECT 1 AS amount");
     reloads(
@@ -218,7 +204,7 @@ class JdbcTransactionsTest {
   }
 
   @Test
-  void aRefusedTextFailsTheTransactionButARefusedRowDoesNot() throws SQLException {
+  void aRefusedRowOrTextLeavesTheTransactionAsItWas() throws SQLException {
     jdbc.execute("CREATE TABLE Sale ORDER BY () AS SELECT 1 AS amount");
     try (Connection connection = pool.getConnection();
         Statement statement = connection.createStatement();
@@ -229,12 +215,10 @@ class JdbcTransactionsTest {
       insert.addBatch();
       insert.setString(1, "many");
       assertThatThrownBy(insert::addBatch).isInstanceOf(SQLException.class);
+      assertThatThrownBy(() -> statement.execute("INSERT INTO")).isInstanceOf(SQLException.class);
       assertThat(insert.executeBatch()).containsExactly(1);
       assertThat(amounts()).containsExactly(1);
       connection.commit();
-      statement.execute("TRUNCATE TABLE Sale");
-      assertThatThrownBy(() -> statement.execute("INSERT INTO")).isInstanceOf(SQLException.class);
-      assertThatThrownBy(connection::commit).hasMessageContaining("has failed");
     }
     assertThat(amounts()).containsExactly(2);
   }

@@ -60,24 +60,17 @@ public final class Prepared {
 
   /** Runs the statement with a value for each parameter. The caller closes the result. */
   public QueryResult execute(Object... values) throws IOException {
-    return insertsValues()
-        ? session.preparing(() -> filled(values)).execute()
-        : session.executeBound(session.preparing(() -> bound(values)));
-  }
-
-  private Script.Item bound(Object[] values) {
     requireCount(values);
-    Script.Item bound = template.bind(index -> expression(values, index));
-    return !isStandard() && AssignedParameters.occurIn(bound.statement())
-        ? bindAssigned(values)
-        : bound;
-  }
-
-  private InsertBatch filled(Object[] values) {
-    requireCount(values);
+    if (!insertsValues()) {
+      Script.Item bound = template.bind(index -> expression(values, index));
+      return session.executeBound(
+          !isStandard() && AssignedParameters.occurIn(bound.statement())
+              ? bindAssigned(values)
+              : bound);
+    }
     InsertBatch batch = batch(values);
     batch.add(values);
-    return batch;
+    return batch.execute();
   }
 
   /** The columns that a query would give for some values; empty for another statement. */
@@ -125,10 +118,6 @@ public final class Prepared {
 
   /** Runs the statement with values by name. Values that it does not name are ignored. */
   public QueryResult executeNamed(Map<String, ?> values) throws IOException {
-    return execute(session.preparing(() -> ordered(values)));
-  }
-
-  private Object[] ordered(Map<String, ?> values) {
     Object[] ordered = new Object[parameters().size()];
     for (int i = 0; i < ordered.length; i++) {
       Optional<String> name = parameters().get(i).name().filter(values::containsKey);
@@ -138,7 +127,7 @@ public final class Prepared {
       }
       ordered[i] = values.get(name.get());
     }
-    return ordered;
+    return execute(ordered);
   }
 
   /**
@@ -153,7 +142,7 @@ public final class Prepared {
           ErrorCode.BAD_ARGUMENTS,
           "only INSERT … VALUES with parameters for values, and none for names, has batches");
     }
-    return session.preparing(() -> batch(null));
+    return batch(null);
   }
 
   /** A batch for the statement whose head has these values; null if it may have no parameter. */

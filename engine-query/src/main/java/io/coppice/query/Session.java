@@ -304,7 +304,7 @@ public final class Session {
    * @throws IllegalStateException when the engine is closed
    */
   public QueryResult execute(String sql) throws IOException {
-    return executeParsed(parsed(sql));
+    return executeParsed(ParsedQueries.one(sql, dialect()));
   }
 
   /**
@@ -312,34 +312,13 @@ public final class Session {
    * read to its end bit by bit and left open. Data behind the statement comes first.
    */
   public QueryResult execute(String sql, InputStream data) throws IOException {
-    return executeParsed(parsed(sql), data);
+    return executeParsed(ParsedQueries.one(sql, dialect()), data);
   }
 
   /** Parses a statement with parameters, {@code ?} or {@code {name:Type}}, to run it later. */
   public Prepared prepare(String sql) {
     Heap.beginStatement();
-    return preparing(() -> new Prepared(this, sql));
-  }
-
-  private Script.Item parsed(String sql) {
-    return preparing(() -> ParsedQueries.one(sql, dialect()));
-  }
-
-  /** Parses a statement, or binds its parameters. */
-  @Internal
-  public interface Preparation<T, E extends Exception> {
-    T run() throws E;
-  }
-
-  /** An error fails the open transaction, because the statement may be a write or a rollback. */
-  @Internal
-  public <T, E extends Exception> T preparing(Preparation<T, E> step) throws E {
-    try {
-      return step.run();
-    } catch (Exception | Error e) {
-      transaction().ifPresent(open -> open.fail(e));
-      throw e;
-    }
+    return new Prepared(this, sql);
   }
 
   /**
@@ -381,12 +360,6 @@ public final class Session {
     return executeParsed(inDialect(item), data);
   }
 
-  /** Parses the next statement of a script in this session's dialect. */
-  @Internal
-  public Optional<Script.Item> next(Script script) {
-    return preparing(() -> script.next(dialect()));
-  }
-
   /** The way in which this session reads a text. */
   @Internal
   public Dialect dialect() {
@@ -402,7 +375,9 @@ public final class Session {
     }
     boolean ofValues =
         item.data().isPresent() && item.text().matches("(?is).*(?<!FORMAT\\s)\\bVALUES");
-    Script.Item again = parsed(ofValues ? item.text() + " " + item.data().get() : item.text());
+    Script.Item again =
+        ParsedQueries.one(
+            ofValues ? item.text() + " " + item.data().get() : item.text(), dialect());
     return ofValues ? again : new Script.Item(again.statement(), item.text(), item.data());
   }
 
@@ -611,9 +586,7 @@ public final class Session {
           && refusal.code().kind() == ErrorCode.Kind.USAGE) {
         changed = changedBefore; // it was refused before its first row was read or queued
       }
-      EngineException shown = Failures.counted(statistics, e, access, read);
-      transaction.failed(statement, shown);
-      throw shown;
+      throw Failures.counted(statistics, e, access, read);
     } catch (OutOfMemoryError e) {
       if (effect.changes()) {
         throw e; // a change may be half done
@@ -808,7 +781,9 @@ public final class Session {
     Permissions access = permissions();
     List<String> path = AccessPaths.of(engine, name);
     if (!access.shows(path)) {
-      throw access.denied(new Right(Privilege.INSERT, path));
+      EngineException denied = access.denied(new Right(Privilege.INSERT, path));
+      transaction.open().ifPresent(open -> open.fail(denied)); // as the INSERT would
+      throw denied;
     }
     return engine.storage(name);
   }

@@ -35,12 +35,6 @@ class ServerTransactionsTest {
       assertThat(http.sql(sum, "session_id=s", "close_session=1").strip()).isEqualTo("3");
       assertThat(http.sql(sum).strip()).isEqualTo("5");
       assertThat(http.sql("SELECT * FROM system.transactions")).isEmpty();
-
-      http.sql("BEGIN", "session_id=t");
-      http.sql("TRUNCATE TABLE t", "session_id=t");
-      NativeSql.refused(ErrorCode.SYNTAX_ERROR, () -> http.sql("ROLLBACK TO x", "session_id=t"));
-      NativeSql.refused(ErrorCode.INVALID_TRANSACTION, () -> http.sql("COMMIT", "session_id=t"));
-      assertThat(http.sql(sum).strip()).isEqualTo("5");
     }
   }
 

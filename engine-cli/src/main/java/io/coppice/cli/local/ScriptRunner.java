@@ -75,7 +75,7 @@ public final class ScriptRunner {
 
   /** The next statement of a script, in the dialect that the session has now. */
   Optional<Script.Item> next(Script script) {
-    return session.next(script);
+    return script.next(session.dialect());
   }
 
   /**

@@ -64,15 +64,6 @@ public final class SessionTransaction {
         .in(open().filter(any -> role(statement) == Role.READ || role(statement) == Role.WRITE));
   }
 
-  /**
-   * A write can fail before it runs, as by a setting or a quota. An unsupported one does not count.
-   */
-  public void failed(Statement statement, EngineException cause) {
-    open()
-        .filter(any -> role(statement) == Role.WRITE && cause.code() != ErrorCode.NOT_IMPLEMENTED)
-        .ifPresent(open -> open.fail(cause));
-  }
-
   boolean commitsEachStatement() {
     return autoCommit && open().isEmpty();
   }

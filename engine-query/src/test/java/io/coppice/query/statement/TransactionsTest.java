@@ -72,30 +72,6 @@ class TransactionsTest {
             EngineException.class, e -> assertThat(e.code()).as(e.getMessage()).isEqualTo(code));
   }
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "ROLLBACK TO SAVEPOINT x",
-        "INSERT INTO t VALUE (?, 0)",
-        "INSERT INTO t VALUES (?, 0",
-        "INSERT INTO missing VALUES (?, 0)",
-        "INSERT INTO t (missing) VALUES (?)",
-        "INSERT INTO t VALUES (?, 'x')",
-        "INSERT INTO t SETTINGS max_threads = 'x' VALUES (?, 0)"
-      })
-  void aStatementThatCannotStartFailsIt(String sql) throws IOException {
-    for (int standard = 0; standard < 2; standard++) {
-      run(own, "SET standard_sql = " + standard + "; BEGIN; TRUNCATE TABLE t");
-      assertThatThrownBy(() -> own.execute(sql.replace('?', '5')))
-          .isInstanceOf(EngineException.class);
-      fails("COMMIT", ErrorCode.INVALID_TRANSACTION);
-      run(own, "BEGIN; TRUNCATE TABLE t");
-      assertThatThrownBy(() -> own.update(sql, 5)).isInstanceOf(EngineException.class);
-      fails("COMMIT", ErrorCode.INVALID_TRANSACTION);
-    }
-    assertThat(run(other, ALL)).isEqualTo(BEFORE);
-  }
-
   @Test
   void aFailedLoadLeavesTheDeletedRows() throws IOException {
     fails(

@@ -145,16 +145,14 @@ final class QueryCall {
     try (InputStream plain = sent.open(Bodies.bounded(body, mostBytes))) {
       InputStream bounded = Bodies.bounded(plain, mostBytes);
       ClientStatement text =
-          session.preparing(
-              () ->
-                  ClientStatement.read(
-                      asked.parameter("query"),
-                      asked.flag("decompress")
-                          ? Bodies.bounded(Bodies.unframed(bounded, engine.allocator()), mostBytes)
-                          : bounded,
-                      session.parameters(asked.values()),
-                      session.maxQueryBytes(),
-                      session.dialect()));
+          ClientStatement.read(
+              asked.parameter("query"),
+              asked.flag("decompress")
+                  ? Bodies.bounded(Bodies.unframed(bounded, engine.allocator()), mostBytes)
+                  : bounded,
+              session.parameters(asked.values()),
+              session.maxQueryBytes(),
+              session.dialect());
       Statement statement = text.item().statement();
       statementText = text.item().text();
       logged = session.logs(statement);

@@ -205,14 +205,12 @@ final class NativeQuery implements AutoCloseable {
     }
     externalTables.addTo(own);
     ClientStatement text =
-        own.preparing(
-            () ->
-                ClientStatement.read(
-                    Optional.empty(),
-                    new ByteArrayInputStream(ByteText.bytes(packet.text())),
-                    own.parameters(packet.parameters()),
-                    own.maxQueryBytes(),
-                    own.dialect()));
+        ClientStatement.read(
+            Optional.empty(),
+            new ByteArrayInputStream(ByteText.bytes(packet.text())),
+            own.parameters(packet.parameters()),
+            own.maxQueryBytes(),
+            own.dialect());
     Statement statement = withoutClientFiles(text.item().statement());
     if (secondary() && statement instanceof Query) {
       own.runFor(sent.keySet());
