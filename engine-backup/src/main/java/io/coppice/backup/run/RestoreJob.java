@@ -264,7 +264,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
         if (!one.table().mustBeEmpty()) {
           awaitDeletes(one.table().create().name());
         }
-        target.beginProducers(one.table(), producers.orElseThrow(), true);
+        target.beginProducers(one.table(), producers.orElseThrow(), true, operation::warn);
         requireSkipped(one, staged.get(one.source()));
         target.fill(one.table(), staged.get(one.source()), operation.locations().scratch());
       } else if (producers.isPresent()) {
@@ -281,7 +281,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       throws IOException {
     try {
       target.awaitDeletes(table.create().name());
-      target.beginProducers(table, producers, false);
+      target.beginProducers(table, producers, false, operation::warn);
       target.fillWithoutParts(table);
     } catch (EngineException e) {
       rethrowUnlessLag(e);

@@ -314,7 +314,8 @@ public interface RestoreTarget {
   /**
    * Sets the producers' marks back if the table is empty, before it is filled. It may be repeated.
    */
-  default void beginProducers(Wanted table, Producers producers, boolean withParts)
+  default void beginProducers(
+      Wanted table, Producers producers, boolean withParts, Consumer<String> warnings)
       throws IOException {}
 
   /** Gives a table that has been filled the marks of its producers. It may be repeated. */

@@ -14,11 +14,13 @@ import java.util.stream.Collectors;
  * &#64;1&#64;was&#64;ID      0 0 0           the table has the positions of the source with this id
  * &#64;1&#64;copy&#64;KEY    0 ROWS NEXT     the position was copied to or from the table when it stood at NEXT,
  *                                and the table had ROWS rows
+ * &#64;1&#64;copy&#64;KEY    1 ROWS NEXT     the same, if it came from another shard
  * </pre>
  */
 public final class PositionHistory {
   private static final String FORMER_ID = "@1@was@";
   private static final String COPY = "@1@copy@";
+  private static final long FROM_SHARD = 1;
 
   private PositionHistory() {}
 
@@ -49,6 +51,18 @@ public final class PositionHistory {
 
   public static void recordCopy(Map<String, Position> positions, String key, long rowCount) {
     positions.put(copyOf(key), new Position(0, rowCount, positions.get(key).sequence()));
+  }
+
+  /** Records that the last copy of a position came from another shard. */
+  public static void recordShardCopy(Map<String, Position> positions, String key) {
+    positions.computeIfPresent(
+        copyOf(key), (any, copy) -> new Position(FROM_SHARD, copy.first(), copy.next()));
+  }
+
+  /** The sequence number with which a position came from another shard; 0 if it did not. */
+  public static long sequenceAtShardCopy(Map<String, Position> positions, String key) {
+    Position copy = positions.getOrDefault(copyOf(key), Position.NONE);
+    return copy.epoch() == FROM_SHARD ? copy.next() : 0;
   }
 
   /**

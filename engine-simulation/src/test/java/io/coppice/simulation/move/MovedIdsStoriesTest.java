@@ -13,12 +13,14 @@ import io.coppice.simulation.SimWorld;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -130,8 +132,12 @@ class MovedIdsStoriesTest {
 
   /** Backs up the first shard, and returns the statement that restores it. */
   private String backUp(Path directory) {
+    return backUp(a, directory);
+  }
+
+  private static String backUp(SimReplica shard, Path directory) {
     String place = "File('%s')".formatted(directory.toString().replace('\\', '/'));
-    a.sql("BACKUP TABLE t TO " + place);
+    shard.sql("BACKUP TABLE t TO " + place);
     return "RESTORE TABLE t FROM " + place;
   }
 
@@ -248,7 +254,11 @@ class MovedIdsStoriesTest {
 
   /** Sends the row with a number to the first shard, in a partition of its own. */
   private void produce(String producer, int k) {
-    a.sql(
+    produce(a, producer, k);
+  }
+
+  private static void produce(SimReplica shard, String producer, int k) {
+    shard.sql(
         "INSERT INTO t SETTINGS coppice_producer = '%s', coppice_producer_sequence = %d VALUES (%d, %d, 0)"
             .formatted(producer, k, k, k));
   }
@@ -300,6 +310,57 @@ class MovedIdsStoriesTest {
       assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "2");
       List.of("TRUNCATE TABLE t", restore).forEach(a::sql);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SYSTEM SET PRODUCER 'p' TO 1 IN TABLE t",
+    "SYSTEM COPY PRODUCERS FROM ZKPATH '/t/1' TO TABLE t"
+  })
+  void aProducerDoesNotReplayWhatItsFormerShardHasRestored(String repair, @TempDir Path directory) {
+    produce("p", 0);
+    String first = backUp(a, directory.resolve("a"));
+    String second = backUp(c, directory.resolve("c"));
+    produce("p", 1);
+    grid.rebalance(Set.of(1), Duration.ofMinutes(5));
+    produce(c, "p", 2);
+    world.everywhere("TRUNCATE TABLE t");
+    a.sql(first);
+    for (SimReplica replica : List.of(c, grid.machine("d"))) {
+      String result = replica.sql(second).get(0);
+      Throwable refusal = catchThrowable(() -> produce(c, "p", 0));
+      assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0");
+      assertThat(refusal).hasMessageContaining("SYSTEM SET PRODUCER");
+      assertThat(result).contains("former shard");
+    }
+    c.sql(repair);
+    List.of(1, 2).forEach(k -> produce(c, "p", k));
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "2");
+  }
+
+  @Test
+  void aProducerThatChangedShardsBeforeTheBackupGoesOn(@TempDir Path directory) {
+    produce("p", 0);
+    grid.rebalance(Set.of(1), Duration.ofMinutes(5));
+    String restore = backUp(e, directory);
+    produce(e, "p", 1);
+    List.of("TRUNCATE TABLE t", restore).forEach(e::sql);
+    List.of(0, 1).forEach(k -> produce(e, "p", k));
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1");
+  }
+
+  @Test
+  void aRestoreNamesThePositionOfTheBackupIfRowsHaveMoved(@TempDir Path directory) {
+    produce("p", 0);
+    String restore = backUp(directory);
+    produce("p", 1);
+    move(a, 1, 3);
+    a.sql("TRUNCATE TABLE t");
+    assertThat(a.sql(restore).get(0)).contains("SYSTEM SET PRODUCER", "' at 1");
+    e.sql("TRUNCATE TABLE t");
+    a.sql("SYSTEM SET PRODUCER 'p' TO 1 IN TABLE t");
+    produce("p", 1);
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1");
   }
 
   @Test

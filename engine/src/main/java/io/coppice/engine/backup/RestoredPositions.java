@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,6 +31,8 @@ record RestoredPositions(
     AbstractMergeTreeStorage table,
     SortedMap<String, Position> saved,
     Optional<Set<String>> partitions) {
+  private static final int MAX_NAMED = 100;
+
   /** Reads the text of a backup, for tables that get other names. */
   static SortedMap<String, Position> parse(String text, UnaryOperator<TableName> names) {
     return text.isEmpty()
@@ -43,7 +46,7 @@ record RestoredPositions(
    * Before the parts. The positions of an empty table describe rows that are gone; the epochs stay.
    * A position becomes unknown if another shard may have rows that its producer would send again.
    */
-  void begin(boolean withParts) throws IOException {
+  void begin(boolean withParts, Consumer<String> warnings) throws IOException {
     Duration limit = withParts ? ReplicaWaits.FETCH_LIMIT : TableRestores.BRIEF_WAIT;
     for (int attempt = 0; attempt < Znodes.MOST_ATTEMPTS; attempt++) {
       SortedMap<String, Position> before = table.positions().some(any -> true);
@@ -52,7 +55,7 @@ record RestoredPositions(
       }
       // After the positions were read, so that this replica has their rows.
       ReplicatedStorage.from(table).ifPresent(one -> ReplicaWaits.sync(one.protocol(), limit));
-      if (table.reader().visibleRowCount() > 0 || reset(before, withParts)) {
+      if (table.reader().visibleRowCount() > 0 || reset(before, withParts, warnings)) {
         return;
       }
     }
@@ -60,7 +63,9 @@ record RestoredPositions(
   }
 
   /** Returns false if the positions have changed, so that the table may have rows by now. */
-  private boolean reset(SortedMap<String, Position> before, boolean withParts) throws IOException {
+  private boolean reset(
+      SortedMap<String, Position> before, boolean withParts, Consumer<String> warnings)
+      throws IOException {
     Map<String, Position> moved = ofMovedRows(before);
     AtomicBoolean same = new AtomicBoolean();
     SortedMap<String, Position> coming =
@@ -88,11 +93,51 @@ record RestoredPositions(
                               one.next() == 0 ? own.withEpochOf(one) : one.withEpochOf(own)));
               moved.forEach(
                   (key, own) -> positions.put(key, own.unknown().withEpochOf(positions.get(key))));
+              // Another run or replica must find the same positions.
+              moved.keySet().stream()
+                  .filter(key -> cameAfterBackup(before, key))
+                  .map(PositionHistory::copyOf)
+                  .forEach(key -> positions.put(key, before.get(key)));
             });
+    if (same.get() && !moved.isEmpty()) {
+      warnings.accept(warning(moved.keySet(), before));
+    }
     return same.get();
   }
 
-  /** The positions of the producers that have written between the backup and a move. */
+  private String warning(Set<String> keys, Map<String, Position> own) {
+    return "table %s refuses some producers, because other shards may have their rows. Once all shards are restored, state these positions with SYSTEM SET PRODUCER: %s%s"
+        .formatted(
+            table.name().text(),
+            keys.stream()
+                .sorted()
+                .limit(MAX_NAMED)
+                .map(
+                    key ->
+                        "'%s' at %s"
+                            .formatted(
+                                producer(key),
+                                cameAfterBackup(own, key)
+                                    ? "that of its former shard"
+                                    : Long.toString(inBackup(key))))
+                .collect(Collectors.joining(", ")),
+            keys.size() > MAX_NAMED ? ", and others as in the backup" : "");
+  }
+
+  private long inBackup(String key) {
+    return saved.getOrDefault(key, Position.NONE).sequence();
+  }
+
+  /** Whether the backup of a producer's former shard may have rows that this one does not count. */
+  private boolean cameAfterBackup(Map<String, Position> own, String key) {
+    return PositionKey.isResumed(key)
+        && PositionHistory.sequenceAtShardCopy(own, key) > inBackup(key);
+  }
+
+  /**
+   * The positions of the producers that have written between the backup and a move, or have come
+   * from another shard since the backup.
+   */
   private Map<String, Position> ofMovedRows(Map<String, Position> own) {
     // By producer, since the key in a view's target may have changed after the move.
     Set<String> producers =
@@ -101,16 +146,14 @@ record RestoredPositions(
             .map(RestoredPositions::producer)
             .collect(Collectors.toSet());
     return beyondBackup(own)
-        .filter(key -> producers.contains(producer(key)))
+        .filter(key -> producers.contains(producer(key)) || cameAfterBackup(own, key))
         .collect(Collectors.toMap(key -> key, own::get));
   }
 
   private Stream<String> beyondBackup(Map<String, Position> positions) {
     return positions.keySet().stream()
         .filter(key -> !PositionHistory.isHistory(key))
-        .filter(
-            key ->
-                positions.get(key).sequence() > saved.getOrDefault(key, Position.NONE).sequence());
+        .filter(key -> positions.get(key).sequence() > inBackup(key));
   }
 
   private static String producer(String key) {

@@ -797,11 +797,15 @@ record TableRestores(
   }
 
   @Override
-  public void beginProducers(Wanted wanted, RestoreTarget.Producers producers, boolean withParts)
+  public void beginProducers(
+      Wanted wanted,
+      RestoreTarget.Producers producers,
+      boolean withParts,
+      Consumer<String> warnings)
       throws IOException {
     Optional<RestoredPositions> positions = positions(wanted, producers);
     if (positions.isPresent()) {
-      positions.get().begin(withParts);
+      positions.get().begin(withParts, warnings);
     }
   }
 

@@ -27,6 +27,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -265,7 +266,7 @@ public final class PositionHandOver {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS, "can't copy the producers of %s: no table has that path", path);
     }
-    copy(table, positions, PositionKey.Source.idOfReplicated(from.paths()));
+    copy(table, positions, PositionKey.Source.idOfReplicated(from.paths()), true);
   }
 
   /**
@@ -275,6 +276,15 @@ public final class PositionHandOver {
    */
   public static void copy(
       AbstractMergeTreeStorage table, SortedMap<String, Position> positions, String sourceId)
+      throws IOException {
+    copy(table, positions, sourceId, false);
+  }
+
+  private static void copy(
+      AbstractMergeTreeStorage table,
+      SortedMap<String, Position> positions,
+      String sourceId,
+      boolean fromShard)
       throws IOException {
     if (positions.isEmpty()) {
       return;
@@ -294,7 +304,13 @@ public final class PositionHandOver {
                     table.name().text(),
                     conflicts);
               }
+              Map<String, Position> before = new HashMap<>(own);
               copy.applyTo(own);
+              if (fromShard) {
+                positions.keySet().stream()
+                    .filter(key -> !Objects.equals(before.get(key), own.get(key)))
+                    .forEach(key -> PositionHistory.recordShardCopy(own, key));
+              }
             });
   }
 }

@@ -70,7 +70,7 @@ public final class ProducerState {
   private EngineException unknown(String why, Position position) {
     return error(
         ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-        "%s. The last known position is %d. Find the right one, and state it with %s"
+        "%s. The last known position is %d. After a RESTORE or a loss the right one may be lower. Find it, and state it with %s"
             .formatted(
                 why,
                 position.sequence(),
