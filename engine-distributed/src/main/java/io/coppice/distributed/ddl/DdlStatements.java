@@ -264,11 +264,7 @@ public final class DdlStatements {
       Alter.Command own = all.get(i);
       if (all.subList(i + 1, all.size()).stream()
           .filter(later -> spoils(alter.table(), later, own))
-          .map(later -> host.partitionOf(alter.table(), later))
-          .anyMatch(
-              id ->
-                  id.isEmpty()
-                      || host.partitionOf(alter.table(), own).map(id.get()::equals).orElse(true))) {
+          .anyMatch(later -> mayOverlap(host, alter.table(), later, own))) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
             "ON CLUSTER would run %s after the commands that follow it; send them as two statements, or set %s = 1",
@@ -276,6 +272,13 @@ public final class DdlStatements {
             ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
       }
     }
+  }
+
+  /** Whether two commands may be about the same partition. */
+  static boolean mayOverlap(DdlHost host, TableName table, Alter.Command one, Alter.Command other) {
+    return host.partitionOf(table, one)
+        .flatMap(id -> host.partitionOf(table, other).map(id::equals))
+        .orElse(true);
   }
 
   private static boolean spoils(TableName table, Alter.Command later, Alter.Command own) {

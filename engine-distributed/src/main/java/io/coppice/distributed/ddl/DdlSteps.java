@@ -196,22 +196,38 @@ final class DdlSteps {
   /** Lets earlier steps reach this host's files before FREEZE or DROP DETACHED uses them. */
   private void catchUp(Work task, Alter step, List<Statement> unawaited) {
     Alter.Command command = step.commands().get(0);
-    List<Alter.Command> earlier =
-        unawaited.stream().flatMap(one -> ((Alter) one).commands().stream()).toList();
     boolean freezes = command instanceof Alter.FreezePartition;
-    boolean mutated = freezes && earlier.stream().anyMatch(DdlStatements::isMutation);
-    boolean moved =
-        (freezes || DdlStatements.dropsDetached(command))
-            && earlier.stream().anyMatch(DdlStatements::changesParts);
-    if (mutated || moved) {
+    if (!freezes && !DdlStatements.dropsDetached(command)) {
+      return;
+    }
+    List<Alter.Command> earlier =
+        unawaited.stream()
+            .flatMap(one -> ((Alter) one).commands().stream())
+            .filter(
+                one ->
+                    DdlStatements.changesParts(one) || (freezes && DdlStatements.isMutation(one)))
+            .filter(one -> DdlStatements.mayOverlap(host, step.table(), one, command))
+            .toList();
+    if (!earlier.isEmpty()) {
       PartitionId partition =
           host.partitionOf(step.table(), command)
               .<PartitionId>map(PartitionId.Id::new)
               .orElseGet(PartitionId.All::new);
       Map<String, Literal> settings = task.entry().settingsOfHost();
       settings.putAll(step.settings());
-      host.awaitParts(step.table(), partition, settings);
-      if (mutated) {
+      try {
+        host.awaitParts(step.table(), partition, settings);
+      } catch (EngineException e) {
+        if (e.code() != ErrorCode.TIMEOUT_EXCEEDED) {
+          throw e;
+        }
+        throw new EngineException(
+            e.code(),
+            "%s did not run here: this replica of table %s is still behind its shard; see system.replication_queue. The replicated commands have taken effect, so repeat only the others on this host"
+                .formatted(command.text(), step.table().text()),
+            e);
+      }
+      if (earlier.stream().anyMatch(DdlStatements::isMutation)) {
         host.awaitMutations(step.table(), partition, settings);
       }
     }

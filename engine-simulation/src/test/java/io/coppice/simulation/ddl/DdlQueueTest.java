@@ -701,4 +701,25 @@ class DdlQueueTest {
         .allSatisfy(
             one -> assertThat(one.sql("SELECT name FROM system.detached_parts")).hasSize(1));
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"FREEZE PARTITION 1", "DROP DETACHED PARTITION 1"})
+  void aLaggingReplicaWaitsOnlyAfterCommandsAboutTheSamePartition(String own) {
+    start();
+    sql(CREATE + " PARTITION BY k");
+    cluster.b.sql("SYSTEM STOP REPLICATION QUEUES t");
+    sql("INSERT INTO t VALUES (1, 0), (2, 0)");
+    String alter =
+        "ALTER TABLE t ON CLUSTER grid DROP PARTITION %s, %s SETTINGS allow_drop_detached = 1, alter_sync = 0";
+    cluster.submit(cluster.a, alter.formatted(2, own));
+    cluster.drain();
+    assertThat(cluster.failures()).isEmpty();
+    cluster.submit(cluster.a, alter.formatted(1, own));
+    cluster.drain();
+    assertThat(cluster.failures())
+        .singleElement()
+        .asString()
+        .contains("TIMEOUT_EXCEEDED", own + " did not run here")
+        .doesNotContain("nothing was");
+  }
 }
