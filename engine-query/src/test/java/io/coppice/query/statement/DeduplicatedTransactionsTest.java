@@ -533,6 +533,36 @@ class DeduplicatedTransactionsTest {
     overlappingAttemptsThatLoseTheirTokenConflict("TRUNCATE TABLE w");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ALTER TABLE u REPLACE PARTITION 1 FROM t",
+        "ALTER TABLE u DROP PARTITION 1; INSERT INTO u VALUES (1)",
+        "TRUNCATE TABLE u; INSERT INTO u VALUES (1)"
+      })
+  void reloadsOfAnEmptyPartitionConflictButInsertsDoNot(String reload) throws IOException {
+    Session first = own;
+    Session second = new Session(engine);
+    run(
+        "CREATE TABLE u AS t",
+        "ALTER TABLE u MODIFY SETTING non_replicated_deduplication_window = 0",
+        "SYSTEM STOP MERGES u",
+        "INSERT INTO t VALUES (1)",
+        "BEGIN",
+        reload);
+    own = second;
+    run("BEGIN", reload, "COMMIT");
+    own = first;
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    assertThat(rows("u")).isEqualTo("[1]");
+    run("BEGIN", reload);
+    own = second;
+    run("INSERT INTO u VALUES (5)");
+    own = first;
+    run("COMMIT");
+    assertThat(rows("u")).isEqualTo("[1,5]");
+  }
+
   @Test
   void overlappingAttemptsThatPublishAStagedPartitionConflict() throws IOException {
     String reload =

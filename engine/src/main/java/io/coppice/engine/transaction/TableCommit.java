@@ -3,7 +3,6 @@ package io.coppice.engine.transaction;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.background.PartReservations;
-import io.coppice.engine.insert.LocalInserts;
 import io.coppice.engine.insert.NewPart;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.store.DeduplicationLog;
@@ -59,7 +58,6 @@ final class TableCommit implements AutoCloseable {
   PlainCommit prepare() throws IOException {
     user = table.tryBegin();
     writes.requireSameDefinition();
-    LocalInserts inserts = writes.storage.localInserts();
     List<Part> added =
         writes.added.finish().stream().filter(part -> TableWrites.rows(part) > 0).toList();
     List<NewPart> parts = new ArrayList<>();
@@ -73,18 +71,45 @@ final class TableCommit implements AutoCloseable {
     for (Part part : added) {
       parts.add(
           new NewPart(
-              writes.files.forCommit(part), part.name(), inserts::numbered, NewPart.Effect.ADDS));
+              writes.files.forCommit(part), part.name(), this::numbered, NewPart.Effect.ADDS));
     }
     List<DeduplicationLog.Entry> ids = writes.ids.in(added);
-    return inserts.planExclusive(
-        parts,
-        ids,
-        () -> {
-          requireNoConflict();
-          if (!ids.isEmpty()) {
-            writes.ids.requireNew();
-          }
-        });
+    return writes
+        .storage
+        .localInserts()
+        .planExclusive(
+            parts,
+            ids,
+            () -> {
+              requireNoConflict();
+              requireFirstRefill(added);
+              if (!ids.isEmpty()) {
+                writes.ids.requireNew();
+              }
+            });
+  }
+
+  private PartName numbered(PartName written) {
+    PartName name = writes.storage.localInserts().numbered(written);
+    if (writes.ids.dropsPartitionOf(name)) {
+      writes.storage.refills().note(name);
+    }
+    return name;
+  }
+
+  /** A drop misses the rows that came after its snapshot, so two reloads would both stay. */
+  private void requireFirstRefill(List<Part> added) {
+    if (added.stream().map(Part::name).noneMatch(writes.ids::dropsPartitionOf)) {
+      return;
+    }
+    Optional<String> partition =
+        writes
+            .storage
+            .refills()
+            .since(writes.snapshot, table.partSet(), writes.ids::dropsPartitionOf);
+    if (partition.isPresent()) {
+      throw writes.conflict("another transaction may have replaced partition " + partition.get());
+    }
   }
 
   private NewPart replacement(Part holder, List<Part> sources) throws IOException {
@@ -199,18 +224,6 @@ final class TableCommit implements AutoCloseable {
     Cancellation.current().check();
     writes.requireSameDefinition();
     table.refuseIfClosedByRestore(ErrorCode.TABLE_IS_READ_ONLY, "commit to");
-    if (writes.reloaded) {
-      for (Part part : table.partSet().active()) {
-        if (writes.ids.dropsPartitionOf(part.name())
-            && TableWrites.rows(part) > 0
-            && !writes.snapshot.hasRowsOf(part)) {
-          throw writes.conflict(
-              "partition "
-                  + part.name().partition()
-                  + " has new rows, which may be of another attempt");
-        }
-      }
-    }
     List<Part> patches = Patches.among(table.partSet().active());
     for (Part holder : replaced) {
       if (holder.state() != PartState.ACTIVE

@@ -59,9 +59,6 @@ final class TableWrites {
   /** The successors of the snapshot's parts that have changed; empty where no row is left. */
   final Map<Part, Optional<Part>> changed = new LinkedHashMap<>();
 
-  /** Whether its drops must remove the rows of other attempts, because a token is lost. */
-  boolean reloaded;
-
   private boolean changedOwn;
   private final HeldTable held;
   private final TableState.Present schema;

@@ -40,7 +40,6 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UpdateRows;
 import io.coppice.parts.expression.LookupRows;
-import io.coppice.parts.set.Part;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -459,10 +458,6 @@ public final class WriteSet {
               ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS);
         }
       }
-    }
-    for (TableWrites writes : tables.values()) {
-      writes.reloaded =
-          writes.kept().stream().map(Part::name).anyMatch(writes.ids::dropsPartitionOf);
     }
   }
 

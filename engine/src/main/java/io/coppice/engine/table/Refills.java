@@ -1,0 +1,51 @@
+package io.coppice.engine.table;
+
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+
+/**
+ * The partitions of a plain table that transactions have dropped and filled again. Two such
+ * transactions change no common part if the partition was empty, but they must not both commit.
+ * Nothing is stored, because no transaction outlasts its table's closing. Thread-safe.
+ */
+public final class Refills {
+  /** By partition. The commit that took a block may have failed. */
+  private final Map<String, Long> lastBlocks = new ConcurrentHashMap<>();
+
+  /** Notes a part with which a commit fills a partition that it drops. */
+  public void note(PartName part) {
+    lastBlocks.merge(part.partition(), part.maxBlock(), Math::max);
+  }
+
+  /**
+   * One of the dropped partitions that another transaction may have filled again since a snapshot.
+   * The caller keeps all other writers out.
+   */
+  public Optional<String> since(
+      TableContents snapshot, PartSet parts, Predicate<PartName> dropped) {
+    lastBlocks.keySet().removeIf(partition -> parts.activeIn(partition).isEmpty());
+    return parts.active().stream()
+        .filter(part -> part.loaded().orElseThrow().rowCount() > 0 && !snapshot.hasRowsOf(part))
+        .map(Part::name)
+        .filter(dropped)
+        .map(PartName::partition)
+        .distinct()
+        .filter(
+            partition -> lastBlocks.getOrDefault(partition, -1L) > lastBlock(snapshot, partition))
+        .findFirst();
+  }
+
+  private static long lastBlock(TableContents snapshot, String partition) {
+    return snapshot.visible().stream()
+        .map(Part::name)
+        .filter(part -> part.partition().equals(partition))
+        .mapToLong(PartName::maxBlock)
+        .max()
+        .orElse(-1);
+  }
+}
