@@ -5,6 +5,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.FilteredReads;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.parse.QueryTables;
 import io.coppice.language.parse.TableReferences;
@@ -13,7 +14,10 @@ import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.name.FileNames;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
@@ -134,6 +138,40 @@ public final class Definitions {
         renaming::of,
         renaming::of,
         definitions);
+  }
+
+  /**
+   * Refuses new names under which a selected view would filter other reads.
+   *
+   * @param selected the definitions of the selected tables, by their former names
+   * @param present the definitions of this server
+   */
+  static void requireSameFilters(
+      Selection selection,
+      Function<TableName, Optional<CreateTable>> selected,
+      Function<TableName, Optional<CreateTable>> present,
+      ErrorCode code) {
+    Selection.Renaming renaming = selection.renaming();
+    Map<TableName, TableName> names = new LinkedHashMap<>();
+    selection.tables().forEach(item -> names.put(item.name(), renaming.of(item.name())));
+    Map<TableName, TableName> sources = new HashMap<>();
+    names.forEach((from, to) -> sources.put(to, from));
+    if (names.keySet().stream().allMatch(name -> name.equals(names.get(name)))) {
+      return;
+    }
+    FilteredReads reads =
+        new FilteredReads(
+            name -> (names.containsKey(name) ? selected : present).apply(name),
+            name ->
+                sources.containsKey(name)
+                    ? selected
+                        .apply(sources.get(name))
+                        .map(
+                            create ->
+                                references(sources.get(name), renaming, selected).renamed(create))
+                    : present.apply(name),
+            name -> names.getOrDefault(name, name));
+    names.keySet().forEach(name -> reads.requireSame(name, code));
   }
 
   /** A table under its new name. It follows the tables that are renamed with it. */

@@ -137,6 +137,8 @@ final class RestorePlan {
         throw e.within(nothingRestored(item.name()));
       }
     }
+    Definitions.requireSameFilters(
+        selection, this::definition, target::definition, ErrorCode.CANNOT_RESTORE_TABLE);
     Map<TableName, CreateTable> coming = new HashMap<>();
     tables.forEach(one -> coming.put(one.table().create().name(), one.table().create()));
     List<TablePlan> unchecked = inOrder();

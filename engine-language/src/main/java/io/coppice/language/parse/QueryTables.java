@@ -166,6 +166,38 @@ public final class QueryTables {
     return names;
   }
 
+  /** Each table, table function and name after IN, in the order of the text. */
+  List<FilteredReads.Read> reads() {
+    List<FilteredReads.Read> reads = new ArrayList<>();
+    rewritten(
+        node -> {
+          if (node instanceof ClickHouseParser.SourceContext source
+              && (source.tableName() != null || source.tableFunction() != null)) {
+            reads.add(
+                new FilteredReads.Read(
+                    tableOf(source)
+                        .filter(name -> named(name, node).isEmpty())
+                        .or(() -> called(source)),
+                    Optional.of(source.getStop())
+                        .filter(any -> source.getChildCount() > 1)
+                        .map(TreeBuilder::named)));
+          } else if (!parts(node).isEmpty() && followsIn(node)) {
+            reads.add(
+                new FilteredReads.Read(
+                    table(node, name -> name.database().isPresent()), Optional.empty()));
+          }
+          return Optional.empty();
+        });
+    return reads;
+  }
+
+  /** The name of a source's function, which may be that of a parameterized view. */
+  private Optional<TableName> called(ClickHouseParser.SourceContext source) {
+    return Optional.ofNullable(source.tableFunction())
+        .map(call -> new QueryBuilder(new TreeBuilder(text)).function(call).name().split("\\.", 2))
+        .map(name -> name.length == 1 ? TableName.of(name[0]) : TableName.of(name[0], name[1]));
+  }
+
   /** The calls of all table functions. */
   @Internal
   public List<Expression.FunctionCall> functions() {

@@ -45,6 +45,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -589,7 +590,7 @@ class DependentsTest {
         "t.id FROM d.t",
         "id FROM d.t AS t",
         "id FROM d.t AS u",
-        "id FROM e.aliased WHERE 1 IN (SELECT t.id FROM d.t)"
+        "id FROM e.aliased WHERE 2 IN (SELECT id FROM d.t)"
       })
   void aViewFiltersTheSameTablesAfterARename(String query) {
     try (World world = new World(Place.PLAIN, SEED)) {
@@ -619,6 +620,64 @@ class DependentsTest {
       world.run("CREATE VIEW e.v AS SELECT t.own + e.t.id AS a FROM d.t, e.t");
       world.run(copy.formatted("File('{backup}')"));
       assertThat(world.run("SELECT * FROM f.v")).containsExactly("12", "12");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "d.t | d.u | RENAME TABLE d.t TO d.u",
+        "d.t | f.t | RENAME DATABASE d TO f",
+        "d.t | t | RENAME TABLE d.t TO e.t",
+        "d.qualified | t | RENAME TABLE d.t TO f2.u",
+        "d.aliased | u | RENAME TABLE d.t TO d.u",
+        "d.aliased | u | RENAME TABLE e.ids TO d.u",
+        "d.given(n = 0) | d.u | RENAME TABLE d.t TO d.u",
+        "d.t WHERE id IN e.ids | e.u | RENAME TABLE e.ids TO e.u",
+        "e.ids AS t WHERE 2 IN (SELECT t.id FROM d.t) | t | RENAME TABLE d.t TO d.u",
+        "e.aliased WHERE 2 IN (SELECT t.id FROM d.t) | t | RENAME TABLE d.t TO d.u",
+        "d.outside | e.ids | RESTORE DATABASE e AS f FROM File('{backup}')",
+        "d.outside | e.ids | BACKUP DATABASE e AS f TO File('{backup}2')"
+      })
+  void newNamesAreRefusedIfAViewWouldFilterOtherReads(String from, String key, String statement) {
+    try (World world = new World(Place.PLAIN, SEED)) {
+      world.run("CREATE DATABASE f2; CREATE TABLE e.ids ORDER BY id AS SELECT id FROM d.t");
+      world.run("CREATE VIEW d.qualified AS SELECT t.id FROM d.t");
+      world.run("CREATE VIEW d.aliased AS SELECT id FROM d.t AS u");
+      world.run("CREATE VIEW e.aliased AS SELECT id FROM d.t AS t");
+      world.run("CREATE VIEW d.given AS SELECT id FROM d.t WHERE id > {n:UInt8}");
+      world.run("CREATE VIEW d.outside AS SELECT id FROM e.ids");
+      world.run(
+          "USE e; CREATE VIEW e.v AS SELECT id FROM %s SETTINGS additional_table_filters = {'%s': 'id = 1'}"
+              .formatted(from, key));
+      world.run("BACKUP DATABASE e TO File('{backup}')");
+      List<String> rows = world.run("SELECT * FROM e.v");
+      assertThatThrownBy(() -> world.run(statement))
+          .hasMessageContaining("additional_table_filters of view e.v");
+      assertThat(world.run("SELECT * FROM e.v")).isEqualTo(rows);
+    }
+  }
+
+  @Test
+  void aViewFiltersThroughOtherViewsAfterSwapsAndRestores() {
+    try (World world = new World(Place.PLAIN, SEED)) {
+      world.run("CREATE TABLE fresh ORDER BY id AS SELECT id FROM t");
+      world.run("CREATE VIEW one AS SELECT t.id FROM t");
+      world.run("CREATE VIEW two AS SELECT id FROM t WHERE id IN (SELECT id FROM t)");
+      world.run(
+          "CREATE VIEW v AS SELECT id FROM one SETTINGS additional_table_filters = {'t': 'id = 1'}");
+      for (String statement :
+          List.of(
+              "EXCHANGE TABLES t AND fresh",
+              "RENAME TABLE t TO old",
+              "RENAME TABLE fresh TO t",
+              "EXCHANGE TABLES one AND two",
+              "RENAME TABLE one TO three",
+              "BACKUP DATABASE d AS f TO File('{backup}'); RESTORE DATABASE f AS g FROM File('{backup}'); USE g",
+              "RENAME DATABASE d TO h; USE h")) {
+        assertThat(world.run(statement + "; SELECT * FROM v")).as(statement).containsExactly("1");
+      }
     }
   }
 

@@ -3,6 +3,7 @@ package io.coppice.engine.ddl;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.EngineObjects;
 import io.coppice.engine.alter.ViewColumns;
 import io.coppice.engine.catalog.Catalog;
@@ -12,6 +13,7 @@ import io.coppice.engine.catalog.NameIndex;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.view.BufferStorage;
 import io.coppice.engine.view.ViewStorage;
+import io.coppice.language.parse.FilteredReads;
 import io.coppice.language.parse.TableReferences;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
@@ -29,6 +31,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
@@ -253,6 +256,21 @@ public final class DefinitionRewrites {
       }
     }
     return changes;
+  }
+
+  /** Refuses a rename after whose changes a view would filter other reads. */
+  void requireSameFilters(Map<TableName, TableName> moves, List<Change> changes) {
+    Function<TableName, Optional<CreateTable>> before =
+        name -> catalog.table(name).map(TableEntry::create);
+    UnaryOperator<TableName> renaming = name -> moves.getOrDefault(name, name);
+    Map<TableName, Optional<CreateTable>> after = new HashMap<>();
+    moves.keySet().forEach(from -> after.put(from, Optional.empty()));
+    moves.forEach((from, to) -> after.put(to, before.apply(from)));
+    changes.forEach(
+        one -> after.put(renaming.apply(one.before().name()), Optional.of(one.create())));
+    FilteredReads reads =
+        new FilteredReads(before, name -> after.getOrDefault(name, before.apply(name)), renaming);
+    followers().forEach(view -> reads.requireSame(view.name(), ErrorCode.HAVE_DEPENDENT_OBJECTS));
   }
 
   /** Whether a rename may change a definition. The test spares parsing most of them. */

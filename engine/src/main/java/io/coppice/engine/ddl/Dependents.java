@@ -189,6 +189,7 @@ public record Dependents(
       requireNoMutations(planned.freed());
     }
     if (access.replicated()) {
+      reading(what, () -> rewrites(planned, refusing)); // a refusal must copy no restrictions
       access.change(reading(what, () -> restrictions(planned, refusing)));
     }
     lock.change(
@@ -202,12 +203,8 @@ public record Dependents(
           if (renaming.tables().isEmpty() && renaming.database().isEmpty()) {
             return;
           }
-          Optional<Map.Entry<String, String>> database = renaming.database();
           commit(
-              database.isPresent()
-                  ? definitions.databaseRenamed(
-                      database.get().getKey(), database.get().getValue(), renaming.tables())
-                  : definitions.moved(renaming.tables()),
+              rewrites(renaming, refusing),
               functions().follow(renaming.tables(), renaming.tables()::containsValue),
               access.follow(restrictions(renaming, refusing)),
               followers -> {
@@ -216,6 +213,20 @@ public record Dependents(
               });
           change.adopt(renaming);
         });
+  }
+
+  private List<DefinitionRewrites.Change> rewrites(Renaming renaming, boolean refusing)
+      throws IOException {
+    Optional<Map.Entry<String, String>> database = renaming.database();
+    List<DefinitionRewrites.Change> changes =
+        database.isPresent()
+            ? definitions.databaseRenamed(
+                database.get().getKey(), database.get().getValue(), renaming.tables())
+            : definitions.moved(renaming.tables());
+    if (refusing) {
+      definitions.requireSameFilters(renaming.tables(), changes);
+    }
+    return changes;
   }
 
   /** The two steps of a rename that its followers surround. */
