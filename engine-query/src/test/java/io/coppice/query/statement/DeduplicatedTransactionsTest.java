@@ -563,6 +563,35 @@ class DeduplicatedTransactionsTest {
     assertThat(rows("u")).isEqualTo("[1,5]");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"TRUNCATE TABLE t", "ALTER TABLE t DROP PART '0_2_2_0'"})
+  void aReloadBeforeTheSnapshotMakesNoInsertConflict(String removal) throws IOException {
+    run("BEGIN", "TRUNCATE TABLE t", B, "COMMIT", removal, "BEGIN", "TRUNCATE TABLE t", B);
+    new Session(engine).update("INSERT INTO t VALUES (6)");
+    run("COMMIT");
+    assertThat(rows("t")).isEqualTo("[4,6]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ALTER TABLE u REPLACE PARTITION 0 FROM t",
+        "TRUNCATE TABLE u; INSERT INTO u VALUES (4)"
+      })
+  void aReloadConflictsWithAReplaceOutsideATransaction(String reload) throws IOException {
+    Session other = new Session(engine);
+    run("CREATE TABLE u AS t", B, "BEGIN", reload);
+    other.update("ALTER TABLE u REPLACE PARTITION 0 FROM t");
+    other.update("INSERT INTO u VALUES (6)");
+    other.update("OPTIMIZE TABLE u FINAL");
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    assertThat(rows("u")).isEqualTo("[4,6]");
+    run("BEGIN", reload);
+    other.update("ALTER TABLE u ATTACH PARTITION 0 FROM t");
+    run("COMMIT");
+    assertThat(rows("u")).isEqualTo("[4,4]");
+  }
+
   @Test
   void overlappingAttemptsThatPublishAStagedPartitionConflict() throws IOException {
     String reload =

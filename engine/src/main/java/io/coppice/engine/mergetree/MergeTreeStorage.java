@@ -33,7 +33,6 @@ import io.coppice.engine.table.AlterSteps;
 import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.table.DetachedHistory;
 import io.coppice.engine.table.PartFileRules;
-import io.coppice.engine.table.Refills;
 import io.coppice.engine.table.RestoreReceipts;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.RowPlaces;
@@ -80,7 +79,6 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
   public static final int GROUP_WRITERS = 2;
 
   private final LocalInserts localInserts;
-  private final Refills refills = new Refills();
 
   /** Whether dropped parts that are still read have found no room for their covering parts. */
   private final AtomicBoolean coversAwaitRoom = new AtomicBoolean();
@@ -127,10 +125,6 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
 
   public LocalInserts localInserts() {
     return localInserts;
-  }
-
-  public Refills refills() {
-    return refills;
   }
 
   @Override

@@ -146,7 +146,7 @@ public final class PartitionCommands {
     }
 
     /** A copy of another table's part comes, under the next number. */
-    void copy(TableState from, Part part, TableState to) throws IOException {
+    PartName copy(TableState from, Part part, TableState to) throws IOException {
       long block = to.nextBlock();
       PartName old = part.name();
       requireGranularityFits(part, to);
@@ -158,6 +158,7 @@ public final class PartitionCommands {
       new PartCopier(from).copy(part, to, directory);
       new PartAdaptation(to).copied(from, directory, name);
       place(to, directory, name);
+      return name;
     }
 
     /** A copy goes to {@code detached/}. */
@@ -708,6 +709,9 @@ public final class PartitionCommands {
             adaptation.adopted(part.getValue(), part.getKey());
             names.add(change.attach(table, part.getValue(), part.getKey()));
           }
+          names.stream()
+              .filter(name -> replaced.test(name.partition()))
+              .forEach(table.refills()::note);
         });
     return names;
   }
@@ -812,7 +816,10 @@ public final class PartitionCommands {
                   }
                 }
                 for (Part part : source) {
-                  change.copy(from, part, table);
+                  PartName name = change.copy(from, part, table);
+                  if (replace.replace()) {
+                    table.refills().note(name);
+                  }
                 }
               });
         });
@@ -827,7 +834,7 @@ public final class PartitionCommands {
                 change -> {
                   for (Part part : withRows(table, name -> partitions.contains(name.partition()))) {
                     change.drop(table, part);
-                    change.copy(table, part, table);
+                    table.refills().note(change.copy(table, part, table));
                   }
                 }));
   }

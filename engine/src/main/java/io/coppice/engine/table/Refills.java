@@ -9,9 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /**
- * The partitions of a plain table that transactions have dropped and filled again. Two such
- * transactions change no common part if the partition was empty, but they must not both commit.
- * Nothing is stored, because no transaction outlasts its table's closing. Thread-safe.
+ * The partitions of a plain table that one commit has dropped and filled again. A transaction that
+ * does the same changes no common part if the partition was empty, but it must conflict. Nothing is
+ * stored, because no transaction outlasts its table's closing. Thread-safe.
  */
 public final class Refills {
   /** By partition. The commit that took a block may have failed. */
@@ -23,8 +23,8 @@ public final class Refills {
   }
 
   /**
-   * One of the dropped partitions that another transaction may have filled again since a snapshot.
-   * The caller keeps all other writers out.
+   * One of the dropped partitions that another writer may have filled again since a snapshot. The
+   * caller keeps all other writers out.
    */
   public Optional<String> since(
       TableContents snapshot, PartSet parts, Predicate<PartName> dropped) {
@@ -33,6 +33,7 @@ public final class Refills {
         .filter(part -> part.loaded().orElseThrow().rowCount() > 0 && !snapshot.hasRowsOf(part))
         .map(Part::name)
         .filter(dropped)
+        .filter(part -> part.minBlock() <= lastBlocks.getOrDefault(part.partition(), -1L))
         .map(PartName::partition)
         .distinct()
         .filter(

@@ -76,6 +76,7 @@ public final class TableState {
   private final CommittingParts arriving = new CommittingParts();
   private final AtomicLong lastBlock = new AtomicLong();
   private final CancelledParts cancelled;
+  private final Refills refills = new Refills();
 
   private final List<DroppedParts> dropLists = new CopyOnWriteArrayList<>();
   private final List<Runnable> onRetire = new CopyOnWriteArrayList<>();
@@ -429,6 +430,10 @@ public final class TableState {
 
   public long nextBlock() {
     return lastBlock.incrementAndGet();
+  }
+
+  public Refills refills() {
+    return refills;
   }
 
   public CancelledParts cancelled() {

@@ -92,7 +92,7 @@ final class TableCommit implements AutoCloseable {
   private PartName numbered(PartName written) {
     PartName name = writes.storage.localInserts().numbered(written);
     if (writes.ids.dropsPartitionOf(name)) {
-      writes.storage.refills().note(name);
+      table.refills().note(name);
     }
     return name;
   }
@@ -103,12 +103,9 @@ final class TableCommit implements AutoCloseable {
       return;
     }
     Optional<String> partition =
-        writes
-            .storage
-            .refills()
-            .since(writes.snapshot, table.partSet(), writes.ids::dropsPartitionOf);
+        table.refills().since(writes.snapshot, table.partSet(), writes.ids::dropsPartitionOf);
     if (partition.isPresent()) {
-      throw writes.conflict("another transaction may have replaced partition " + partition.get());
+      throw writes.conflict("another writer may have replaced partition " + partition.get());
     }
   }
 
