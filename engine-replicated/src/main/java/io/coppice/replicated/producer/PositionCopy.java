@@ -47,6 +47,30 @@ public record PositionCopy(
     PositionHistory.addFormerId(own, sourceId);
   }
 
+  /**
+   * Lets {@link #applyTo} raise the positions that came from a shard and have changed since. Such a
+   * position must not be beyond the last one that either table got from a shard.
+   *
+   * @return the producers whose positions would stay behind, so that they would repeat rows
+   */
+  public Set<String> renewShardCopies(SortedMap<String, Position> own) {
+    Set<String> behind = new TreeSet<>();
+    for (String key : PositionHistory.keysFromShards(own)) {
+      Position mine = own.getOrDefault(key, Position.NONE);
+      long given = positions.getOrDefault(key, Position.NONE).sequence();
+      if (!mine.isKnown() || mine.sequence() == 0 || mine.sequence() >= given) {
+        continue;
+      }
+      if (mine.sequence() <= PositionHistory.sequenceAtShardCopy(own, key)
+          || mine.sequence() <= PositionHistory.sequenceAtShardCopy(positions, key)) {
+        PositionHistory.recordCopy(own, key, 0);
+      } else if (PositionKey.isResumed(key)) {
+        behind.add(withoutViews(key).producer());
+      }
+    }
+    return behind;
+  }
+
   /** Whether the receiver is a copy of the source from before its first row. */
   private boolean isEarlyCopy(SortedMap<String, Position> own) {
     return rowCount.equals(Optional.of(0L))

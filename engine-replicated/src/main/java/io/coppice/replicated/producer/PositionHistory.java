@@ -65,6 +65,14 @@ public final class PositionHistory {
     return copy.epoch() == FROM_SHARD ? copy.next() : 0;
   }
 
+  /** The keys under which positions came from other shards. A view may have another key by now. */
+  public static Set<String> keysFromShards(Map<String, Position> positions) {
+    return positions.keySet().stream()
+        .filter(key -> key.startsWith(COPY) && positions.get(key).epoch() == FROM_SHARD)
+        .map(key -> key.substring(COPY.length()))
+        .collect(Collectors.toSet());
+  }
+
   /**
    * Gives a table the records of a copy that only its successor has. A crash or a failed disk just
    * after a rename leaves them so.

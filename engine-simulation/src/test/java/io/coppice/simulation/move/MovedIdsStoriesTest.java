@@ -338,6 +338,86 @@ class MovedIdsStoriesTest {
     assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "2");
   }
 
+  private void empty(Integer... shards) {
+    grid.rebalance(Set.of(shards), Duration.ofMinutes(5));
+  }
+
+  @Test
+  void positionsThatWereStatedAfterARestoreFollowTheNextMove(@TempDir Path directory) {
+    produce("p", 0);
+    String first = backUp(a, directory.resolve("a"));
+    String second = backUp(c, directory.resolve("c"));
+    produce("p", 1);
+    empty(1);
+    world.everywhere("TRUNCATE TABLE t");
+    a.sql(first);
+    List.of(c, e).forEach(shard -> shard.sql(second));
+    List.of(c, e).forEach(shard -> shard.sql("SYSTEM SET PRODUCER 'p' TO 1 IN TABLE t"));
+    List.of(1, 2).forEach(k -> produce("p", k));
+    empty(1);
+    List.of(1, 2, 3).forEach(k -> produce(c, "p", k));
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "2", "3");
+  }
+
+  @Test
+  void positionsFromAnotherShardStayMarkedAfterARestore(@TempDir Path directory) {
+    produce("p", 0);
+    String first = backUp(a, directory.resolve("a"));
+    String second = backUp(c, directory.resolve("c"));
+    empty(1);
+    List.of("TRUNCATE TABLE t", backUp(c, directory.resolve("later"))).forEach(c::sql);
+    world.everywhere("TRUNCATE TABLE t");
+    a.sql(first);
+    c.sql(second);
+    Throwable refusal = catchThrowable(() -> produce(c, "p", 0));
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0");
+    assertThat(refusal).hasMessageContaining("SYSTEM SET PRODUCER");
+  }
+
+  @Test
+  void positionsOfANullTableStayMarkedUnderTheirNewKeys(@TempDir Path directory) {
+    world.everywhere("CREATE TABLE n AS t ENGINE = Null");
+    world.everywhere("CREATE MATERIALIZED VIEW v TO t AS SELECT * FROM n");
+    String insert =
+        "INSERT INTO n SETTINGS coppice_producer = 'p', coppice_producer_sequence = # VALUES (#, 0, 0)";
+    a.sql(insert.replace('#', '0'));
+    String first = backUp(a, directory.resolve("a"));
+    String second = backUp(c, directory.resolve("c"));
+    empty(1);
+    c.sql(insert.replace('#', '1'));
+    world.everywhere("TRUNCATE TABLE t");
+    a.sql(first);
+    c.sql(second);
+    c.sql(second);
+    Throwable refusal = catchThrowable(() -> c.sql(insert.replace('#', '0')));
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0");
+    assertThat(refusal).hasMessageContaining("SYSTEM SET PRODUCER");
+    c.sql("SYSTEM SET PRODUCER 'p' TO 1 IN TABLE n");
+    List.of('0', '1').forEach(k -> c.sql(insert.replace('#', k)));
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1");
+  }
+
+  @Test
+  void positionsThatWentOnSeparatelyAreNotCopied() {
+    produce("p", 0);
+    empty(1);
+    produce(c, "p", 1);
+    List.of(1, 2).forEach(k -> produce(e, "p", k));
+    assertThat(catchThrowable(() -> empty(1, 3))).hasMessageContaining("producers of its own");
+  }
+
+  @Test
+  void positionsReturnToAShardThatWasEmptied() {
+    produce("p", 0);
+    empty(1);
+    produce(c, "p", 1);
+    empty(1, 2);
+    produce(e, "p", 2);
+    empty(1, 3);
+    List.of(2, 3).forEach(k -> produce(c, "p", k));
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "2", "3");
+  }
+
   @Test
   void aProducerThatChangedShardsBeforeTheBackupGoesOn(@TempDir Path directory) {
     produce("p", 0);

@@ -18,6 +18,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -66,7 +67,8 @@ record RestoredPositions(
   private boolean reset(
       SortedMap<String, Position> before, boolean withParts, Consumer<String> warnings)
       throws IOException {
-    Map<String, Position> moved = ofMovedRows(before);
+    Set<String> arrived = cameAfterBackup(before);
+    Map<String, Position> moved = ofMovedRows(before, arrived);
     AtomicBoolean same = new AtomicBoolean();
     SortedMap<String, Position> coming =
         withParts || partitions.isPresent() ? Position.ofSomeRows(saved) : saved;
@@ -93,19 +95,18 @@ record RestoredPositions(
                               one.next() == 0 ? own.withEpochOf(one) : one.withEpochOf(own)));
               moved.forEach(
                   (key, own) -> positions.put(key, own.unknown().withEpochOf(positions.get(key))));
-              // Another run or replica must find the same positions.
-              moved.keySet().stream()
-                  .filter(key -> cameAfterBackup(before, key))
+              // Another run needs these records, and so does a RESTORE of an earlier backup.
+              PositionHistory.keysFromShards(before).stream()
                   .map(PositionHistory::copyOf)
                   .forEach(key -> positions.put(key, before.get(key)));
             });
     if (same.get() && !moved.isEmpty()) {
-      warnings.accept(warning(moved.keySet(), before));
+      warnings.accept(warning(moved.keySet(), arrived));
     }
     return same.get();
   }
 
-  private String warning(Set<String> keys, Map<String, Position> own) {
+  private String warning(Set<String> keys, Set<String> arrived) {
     return "table %s refuses some producers, because other shards may have their rows. Once all shards are restored, state these positions with SYSTEM SET PRODUCER: %s%s"
         .formatted(
             table.name().text(),
@@ -117,7 +118,7 @@ record RestoredPositions(
                         "'%s' at %s"
                             .formatted(
                                 producer(key),
-                                cameAfterBackup(own, key)
+                                arrived.contains(key)
                                     ? "that of its former shard"
                                     : Long.toString(inBackup(key))))
                 .collect(Collectors.joining(", ")),
@@ -128,17 +129,34 @@ record RestoredPositions(
     return saved.getOrDefault(key, Position.NONE).sequence();
   }
 
-  /** Whether the backup of a producer's former shard may have rows that this one does not count. */
-  private boolean cameAfterBackup(Map<String, Position> own, String key) {
-    return PositionKey.isResumed(key)
-        && PositionHistory.sequenceAtShardCopy(own, key) > inBackup(key);
+  /** The keys for which the backup of a former shard may have rows that this one does not count. */
+  private Set<String> cameAfterBackup(Map<String, Position> own) {
+    ToLongFunction<String> atCopy = key -> PositionHistory.sequenceAtShardCopy(own, key);
+    // Also by producer, since the first insert on this shard changes the key in a view's target.
+    Map<String, Long> copied = highestByProducer(PositionHistory.keysFromShards(own), atCopy);
+    Map<String, Long> counted = highestByProducer(saved.keySet(), this::inBackup);
+    return own.keySet().stream()
+        .filter(PositionKey::isResumed)
+        .filter(
+            key ->
+                atCopy.applyAsLong(key) > inBackup(key)
+                    || copied.getOrDefault(producer(key), 0L)
+                        > counted.getOrDefault(producer(key), 0L))
+        .collect(Collectors.toSet());
+  }
+
+  private static Map<String, Long> highestByProducer(
+      Set<String> keys, ToLongFunction<String> sequence) {
+    return keys.stream()
+        .filter(PositionKey::isResumed)
+        .collect(Collectors.toMap(RestoredPositions::producer, sequence::applyAsLong, Math::max));
   }
 
   /**
    * The positions of the producers that have written between the backup and a move, or have come
    * from another shard since the backup.
    */
-  private Map<String, Position> ofMovedRows(Map<String, Position> own) {
+  private Map<String, Position> ofMovedRows(Map<String, Position> own, Set<String> arrived) {
     // By producer, since the key in a view's target may have changed after the move.
     Set<String> producers =
         ReplicatedStorage.from(table).stream()
@@ -146,7 +164,7 @@ record RestoredPositions(
             .map(RestoredPositions::producer)
             .collect(Collectors.toSet());
     return beyondBackup(own)
-        .filter(key -> producers.contains(producer(key)) || cameAfterBackup(own, key))
+        .filter(key -> producers.contains(producer(key)) || arrived.contains(key))
         .collect(Collectors.toMap(key -> key, own::get));
   }
 

@@ -297,6 +297,9 @@ public final class PositionHandOver {
             any -> true,
             own -> {
               Set<String> conflicts = copy.conflicts(own);
+              if (fromShard) {
+                conflicts.addAll(copy.renewShardCopies(own));
+              }
               if (!conflicts.isEmpty()) {
                 throw EngineException.of(
                     ErrorCode.BAD_ARGUMENTS,
