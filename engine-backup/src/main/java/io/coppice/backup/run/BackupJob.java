@@ -97,6 +97,14 @@ record BackupJob(Operation operation, BackupSource source, Supplier<BackupOutput
   private Listed list(BackupSource.Snapshot snapshot, String root, BackupOutput output)
       throws IOException {
     snapshot.warnings().forEach(operation::warn);
+    if (!operation.settings().allowChangedFilters()) {
+      Definitions.requireSameFilters(
+          snapshot.selection(),
+          any -> true,
+          snapshot::definition,
+          snapshot::definition,
+          ErrorCode.CANNOT_BACKUP_TABLE);
+    }
     LocalFiles files =
         new LocalFiles(snapshot, new BackupPaths(root), operation.transfer(), output.parallelism());
     if (baseLocation().isEmpty()) {

@@ -63,6 +63,9 @@ public final class BackupSettings {
   /** Accepts a pending CLEAR of a column that the table of the backup lacks. */
   public static final String SKIP_UNKNOWN_CLEARS = "coppice_skip_unknown_clears";
 
+  /** Accepts new names under which a view filters other reads. */
+  static final String ALLOW_CHANGED_FILTERS = "coppice_allow_changed_filters";
+
   private static final String RESUMABLE = "coppice_resumable";
   private static final String TAKE_OVER = "coppice_take_over";
   private static final String NAME_GENERATOR = "data_file_name_generator";
@@ -78,6 +81,7 @@ public final class BackupSettings {
           "replica_num",
           "coppice_fsync",
           RESUMABLE,
+          ALLOW_CHANGED_FILTERS,
           NAME_GENERATOR,
           PREFIX_LENGTH,
           "allow_s3_native_copy");
@@ -338,6 +342,10 @@ public final class BackupSettings {
 
   boolean skipUnknownClears() {
     return flag(SKIP_UNKNOWN_CLEARS, false);
+  }
+
+  boolean allowChangedFilters() {
+    return flag(ALLOW_CHANGED_FILTERS, false);
   }
 
   boolean allowSeparate() {

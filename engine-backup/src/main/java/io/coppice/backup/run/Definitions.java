@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -143,11 +144,13 @@ public final class Definitions {
   /**
    * Refuses new names under which a selected view would filter other reads.
    *
+   * @param mayFilter false for a selected table that is known to have no filters
    * @param selected the definitions of the selected tables, by their former names
    * @param present the definitions of this server
    */
   static void requireSameFilters(
       Selection selection,
+      Predicate<TableName> mayFilter,
       Function<TableName, Optional<CreateTable>> selected,
       Function<TableName, Optional<CreateTable>> present,
       ErrorCode code) {
@@ -171,7 +174,10 @@ public final class Definitions {
                                 references(sources.get(name), renaming, selected).renamed(create))
                     : present.apply(name),
             name -> names.getOrDefault(name, name));
-    names.keySet().forEach(name -> reads.requireSame(name, code));
+    String remedy = "set " + BackupSettings.ALLOW_CHANGED_FILTERS + " = 1";
+    names.keySet().stream()
+        .filter(mayFilter)
+        .forEach(name -> reads.requireSame(name, code, remedy));
   }
 
   /** A table under its new name. It follows the tables that are renamed with it. */

@@ -12,7 +12,6 @@ import io.coppice.backup.store.FileStore;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
@@ -47,8 +46,6 @@ final class LocalFiles {
     this.transfer = transfer;
     Selection selection = snapshot.selection();
     Selection.Renaming renaming = selection.renaming();
-    Definitions.requireSameFilters(
-        selection, snapshot::definition, snapshot::definition, ErrorCode.CANNOT_BACKUP_TABLE);
     List<FileInfo> definitions = new ArrayList<>();
     groups.add(new FileList.Group(paths.metadata(), "", definitions));
     for (String name : selection.databases()) {

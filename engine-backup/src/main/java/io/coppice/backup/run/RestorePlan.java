@@ -3,6 +3,7 @@ package io.coppice.backup.run;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.FilteredReads;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.parse.TableReferences;
 import io.coppice.language.setting.ServerKeys;
@@ -17,6 +18,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +40,9 @@ final class RestorePlan {
   private final BackupContents backup;
   private final BackupSettings settings;
   private final Selection selection;
+
+  /** Only these definitions are read again for the check of their filters. */
+  private final Set<TableName> mayFilter = new HashSet<>();
 
   final List<CreateDatabase> databases = new ArrayList<>();
   final List<TablePlan> tables = new ArrayList<>();
@@ -137,8 +142,14 @@ final class RestorePlan {
         throw e.within(nothingRestored(item.name()));
       }
     }
-    Definitions.requireSameFilters(
-        selection, this::definition, target::definition, ErrorCode.CANNOT_RESTORE_TABLE);
+    if (!settings.allowChangedFilters()) {
+      Definitions.requireSameFilters(
+          selection,
+          mayFilter::contains,
+          this::definition,
+          target::definition,
+          ErrorCode.CANNOT_RESTORE_TABLE);
+    }
     Map<TableName, CreateTable> coming = new HashMap<>();
     tables.forEach(one -> coming.put(one.table().create().name(), one.table().create()));
     List<TablePlan> unchecked = inOrder();
@@ -271,6 +282,9 @@ final class RestorePlan {
     }
     boolean missing = creates("create_table", target.has(name), "table " + name.text());
     String text = backup.definition(source);
+    if (FilteredReads.mayFilter(text)) {
+      mayFilter.add(source);
+    }
     UUID uuid =
         agreed.apply(name.text()).map(UUID::fromString).orElseGet(() -> newUuid(name.text()));
     boolean partless =

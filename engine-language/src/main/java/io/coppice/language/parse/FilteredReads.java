@@ -78,18 +78,24 @@ public record FilteredReads(
     }
   }
 
+  /** Whether the text of a definition or a query may have filters. */
+  public static boolean mayFilter(String text) {
+    return text.contains(TableFilterText.SETTING);
+  }
+
   /** Refuses the rename if the former name is that of a view whose filters would not be kept. */
-  public void requireSame(TableName view, ErrorCode code) {
+  public void requireSame(TableName view, ErrorCode code, String remedy) {
     List<Filter> former = filters(view, before);
     List<Filter> later = former.isEmpty() ? former : filters(renaming.apply(view), after);
     for (int i = 0; i < former.size(); i++) {
       if (former.size() != later.size() || !agree(former.get(i), later.get(i), new HashSet<>())) {
         throw EngineException.of(
             code,
-            "the %s of view %s would apply to other tables under the new names; change the view"
-                + " first, or choose other names",
+            "the %s of view %s would apply to other tables under the new names; choose other"
+                + " names, or %s",
             TableFilterText.SETTING,
-            view.text());
+            view.text(),
+            remedy);
       }
     }
   }
@@ -127,7 +133,7 @@ public record FilteredReads(
           .apply(view)
           .flatMap(CreateTable::view)
           .map(CreateTable.Source.View::body)
-          .filter(body -> body.text(0).contains(TableFilterText.SETTING))
+          .filter(body -> mayFilter(body.text(0)))
           .map(body -> filters(QueryTables.of(body), view.database().orElseThrow()))
           .orElse(List.of());
     } catch (EngineException notUnderstood) {

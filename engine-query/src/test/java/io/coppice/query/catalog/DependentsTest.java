@@ -660,6 +660,42 @@ class DependentsTest {
   }
 
   @Test
+  void aSettingForcesABackupOrRestoreThatChangesFilters() {
+    try (World world = new World(Place.PLAIN, SEED)) {
+      world.run("CREATE TABLE e.ids ORDER BY id AS SELECT id FROM d.t");
+      world.run("CREATE VIEW d.outside AS SELECT id FROM e.ids");
+      world.run(
+          "CREATE VIEW e.v AS SELECT id FROM d.outside SETTINGS additional_table_filters = {'e.ids': 'id = 1'}");
+      world.run("BACKUP DATABASE e TO File('{backup}')");
+      String force = "coppice_allow_changed_filters = 1";
+      for (String statement :
+          List.of(
+              "RESTORE DATABASE e AS f FROM File('{backup}')",
+              "BACKUP DATABASE e AS g TO File('{backup}2')")) {
+        assertThatThrownBy(() -> world.run(statement)).hasMessageContaining(force);
+        world.run(statement + " SETTINGS " + force);
+      }
+      world.run("RESTORE DATABASE g FROM File('{backup}2')");
+      assertThat(world.run("SELECT * FROM f.v"))
+          .isEqualTo(world.run("SELECT * FROM g.v"))
+          .isEqualTo(world.run("SELECT * FROM e.ids"));
+    }
+  }
+
+  @Test
+  void aRenameKnowsTheFiltersOfAReplacedView() {
+    try (World world = new World(Place.PLAIN, SEED)) {
+      world.run("CREATE VIEW v AS SELECT id FROM t; RENAME TABLE t TO s");
+      world.run(
+          "CREATE OR REPLACE VIEW v AS SELECT id FROM s SETTINGS additional_table_filters = {'u': 'id = 1'}");
+      world.run("RENAME TABLE v TO w; RENAME DATABASE d TO f");
+      assertThatThrownBy(() -> world.run("RENAME TABLE f.s TO f.u"))
+          .hasMessageContaining("additional_table_filters of view f.w");
+      world.run("DROP VIEW f.w; RENAME TABLE f.s TO f.u");
+    }
+  }
+
+  @Test
   void aViewFiltersThroughOtherViewsAfterSwapsAndRestores() {
     try (World world = new World(Place.PLAIN, SEED)) {
       world.run("CREATE TABLE fresh ORDER BY id AS SELECT id FROM t");

@@ -61,6 +61,9 @@ public final class DefinitionRewrites {
   /** The followers that have former names, or whose names were not read yet. */
   private final Set<UUID> remembering = new TreeSet<>();
 
+  /** The followers that may have table filters, or whose text was not searched yet. */
+  private final Set<TableName> filtering = new TreeSet<>(NameIndex.ORDER);
+
   DefinitionRewrites(Catalog catalog, Disk disk, EngineObjects objects) {
     this.objects = objects;
     this.catalog = catalog;
@@ -101,6 +104,7 @@ public final class DefinitionRewrites {
     Optional<TableEntry> before = Optional.ofNullable(followers.remove(name));
     Optional<TableEntry> now = catalog.table(name).filter(DefinitionRewrites::follows);
     now.ifPresent(entry -> followers.put(name, entry));
+    now.ifPresentOrElse(any -> filtering.add(name), () -> filtering.remove(name));
     byTarget =
         byTarget.moved(
             name,
@@ -258,6 +262,12 @@ public final class DefinitionRewrites {
     return changes;
   }
 
+  /** The views that may have {@code additional_table_filters}. */
+  List<TableName> filtering() {
+    filtering.removeIf(name -> !FilteredReads.mayFilter(followers.get(name).create().text()));
+    return List.copyOf(filtering);
+  }
+
   /** Refuses a rename after whose changes a view would filter other reads. */
   void requireSameFilters(Map<TableName, TableName> moves, List<Change> changes) {
     Function<TableName, Optional<CreateTable>> before =
@@ -270,7 +280,9 @@ public final class DefinitionRewrites {
         one -> after.put(renaming.apply(one.before().name()), Optional.of(one.create())));
     FilteredReads reads =
         new FilteredReads(before, name -> after.getOrDefault(name, before.apply(name)), renaming);
-    followers().forEach(view -> reads.requireSame(view.name(), ErrorCode.HAVE_DEPENDENT_OBJECTS));
+    for (TableName view : filtering()) {
+      reads.requireSame(view, ErrorCode.HAVE_DEPENDENT_OBJECTS, "change the view first");
+    }
   }
 
   /** Whether a rename may change a definition. The test spares parsing most of them. */

@@ -189,7 +189,9 @@ public record Dependents(
       requireNoMutations(planned.freed());
     }
     if (access.replicated()) {
-      reading(what, () -> rewrites(planned, refusing)); // a refusal must copy no restrictions
+      if (refusing && !reading(what, definitions::filtering).isEmpty()) {
+        reading(what, () -> rewrites(planned, refusing)); // a refusal must copy no restrictions
+      }
       access.change(reading(what, () -> restrictions(planned, refusing)));
     }
     lock.change(
