@@ -223,7 +223,7 @@ final class DdlSteps {
         }
         throw new EngineException(
             e.code(),
-            "%s did not run here: this replica of table %s is still behind its shard; see system.replication_queue. The replicated commands have taken effect, so repeat only the others on this host"
+            "%s did not run here: this replica of table %s is still behind its shard; see system.replication_queue. The replicated commands have taken effect, so repeat only this one and the later local ones on this host"
                 .formatted(command.text(), step.table().text()),
             e);
       }

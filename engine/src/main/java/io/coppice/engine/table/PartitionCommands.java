@@ -301,6 +301,7 @@ public final class PartitionCommands {
   }
 
   private void change(List<TableState> of, Filling filling) throws IOException {
+    of.forEach(table -> table.refills().trim(table.partSet()));
     Change change = new Change();
     boolean filled = false;
     try {

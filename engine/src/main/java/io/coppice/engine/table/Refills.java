@@ -22,13 +22,20 @@ public final class Refills {
     lastBlocks.merge(part.partition(), part.maxBlock(), Math::max);
   }
 
+  /** Forgets the partitions that are gone. The caller keeps all other writers out. */
+  void trim(PartSet parts) {
+    if (lastBlocks.size() > 2 * parts.active().size()) {
+      lastBlocks.keySet().removeIf(partition -> parts.activeIn(partition).isEmpty());
+    }
+  }
+
   /**
    * One of the dropped partitions that another writer may have filled again since a snapshot. The
    * caller keeps all other writers out.
    */
   public Optional<String> since(
       TableContents snapshot, PartSet parts, Predicate<PartName> dropped) {
-    lastBlocks.keySet().removeIf(partition -> parts.activeIn(partition).isEmpty());
+    trim(parts);
     return parts.active().stream()
         .filter(part -> part.loaded().orElseThrow().rowCount() > 0 && !snapshot.hasRowsOf(part))
         .map(Part::name)
