@@ -1,5 +1,6 @@
 package io.coppice.query.system;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -46,6 +47,7 @@ final class SubqueryResults {
           masked.commands().stream().map(Alter.Command::text).collect(Collectors.joining(", "));
       return command.startsWith("(") ? "(" + text + ")" : text;
     } catch (EngineException notUnderstood) {
+      Heap.rethrowIfFull(notUnderstood);
       return HIDDEN;
     }
   }

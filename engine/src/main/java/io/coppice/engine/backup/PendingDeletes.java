@@ -1,5 +1,6 @@
 package io.coppice.engine.backup;
 
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.replicated.ReplicaWaits;
@@ -115,6 +116,7 @@ record PendingDeletes(AbstractMergeTreeStorage table, long nowSeconds) {
       return command.contains(VirtualColumns.ROW_EXISTS)
           || Parser.alterCommands(command).stream().anyMatch(Alter.Delete.class::isInstance);
     } catch (EngineException e) {
+      Heap.rethrowIfFull(e);
       return true; // another program wrote it
     }
   }
