@@ -49,7 +49,8 @@ public record PositionCopy(
 
   /**
    * Lets {@link #applyTo} raise the positions that came from a shard and have changed since. Such a
-   * position must not be beyond the last one that either table got from a shard.
+   * position must not be beyond the last one that either table got from a shard. A repeated copy
+   * does not raise a position that was set back, because those rows may be gone.
    *
    * @return the producers whose positions would stay behind, so that they would repeat rows
    */
@@ -61,8 +62,9 @@ public record PositionCopy(
       if (!mine.isKnown() || mine.sequence() == 0 || mine.sequence() >= given) {
         continue;
       }
-      if (mine.sequence() <= PositionHistory.sequenceAtShardCopy(own, key)
-          || mine.sequence() <= PositionHistory.sequenceAtShardCopy(positions, key)) {
+      long atCopy = PositionHistory.sequenceAtShardCopy(own, key);
+      long highest = Math.max(atCopy, PositionHistory.sequenceAtShardCopy(positions, key));
+      if (given != atCopy && mine.sequence() <= highest) {
         PositionHistory.recordCopy(own, key, 0);
       } else if (PositionKey.isResumed(key)) {
         behind.add(withoutViews(key).producer());

@@ -3,6 +3,7 @@ package io.coppice.replicated.producer;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -47,6 +48,11 @@ public final class PositionHistory {
   /** The key of the entry that records the last copy of a position. */
   public static String copyOf(String key) {
     return COPY + key;
+  }
+
+  /** Matches the entries that record the copies of some positions. */
+  public static Predicate<String> copiesOf(Predicate<String> keys) {
+    return key -> key.startsWith(COPY) && keys.test(key.substring(COPY.length()));
   }
 
   public static void recordCopy(Map<String, Position> positions, String key, long rowCount) {

@@ -407,6 +407,37 @@ class MovedIdsStoriesTest {
   }
 
   @Test
+  void positionsThatWereSetBackAreNotRaisedByARepeatedCopy() {
+    String setBack = "SYSTEM SET PRODUCER 'p' TO 1 IN TABLE t";
+    List.of(0, 1).forEach(k -> produce("p", k));
+    empty(1);
+    List.of(c, e).forEach(shard -> shard.sql("ALTER TABLE t DROP PARTITION 1"));
+    List.of(c, e).forEach(shard -> shard.sql(setBack));
+    assertThat(catchThrowable(() -> empty(1))).hasMessageContaining("SYSTEM SET PRODUCER");
+    a.sql(setBack);
+    empty(1);
+    produce(c, "p", 1);
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1");
+  }
+
+  @Test
+  void positionsOfANewProducerWithADroppedNameAreNotRaised() {
+    world.everywhere(
+        "CREATE TABLE n UUID '11111111-1111-4111-8111-111111111111' (k Int64) ENGINE = Null");
+    world.everywhere("CREATE MATERIALIZED VIEW v TO t AS SELECT k FROM n");
+    String insert = "INSERT INTO n SETTINGS coppice_producer = 'p', coppice_producer_sequence = ";
+    a.sql(insert + "0 VALUES (0)");
+    empty(1);
+    a.sql(insert + "1 VALUES (1)");
+    c.sql("SYSTEM DROP PRODUCER 'p' FROM TABLE n");
+    c.sql(insert + "0 VALUES (5)");
+    Throwable refusal = catchThrowable(() -> empty(1));
+    c.sql(insert + "1 VALUES (6)");
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "5", "6");
+    assertThat(refusal).hasMessageContaining("producers of its own");
+  }
+
+  @Test
   void positionsReturnToAShardThatWasEmptied() {
     produce("p", 0);
     empty(1);

@@ -303,7 +303,7 @@ public final class PositionHandOver {
               if (!conflicts.isEmpty()) {
                 throw EngineException.of(
                     ErrorCode.BAD_ARGUMENTS,
-                    "can't copy the producers to %s: it has producers of its own with the names %s, and would leave out the rows of the others as repeats. Let those go on under new names, and forget the old ones at their source with SYSTEM DROP PRODUCER",
+                    "can't copy the producers to %s: it has producers of its own with the names %s, and would leave out the rows of the others as repeats. Let those go on under new names, and forget the old ones at their source with SYSTEM DROP PRODUCER. If a name means one producer, state its position in both tables with SYSTEM SET PRODUCER",
                     table.name().text(),
                     conflicts);
               }

@@ -181,7 +181,7 @@ public record Producers(InsertRoute route) {
       AbstractMergeTreeStorage.of(target)
           .positions()
           .edit(
-              ofProducer,
+              ofProducer.or(PositionHistory.copiesOf(ofProducer)),
               positions ->
                   known.compareAndSet(
                       false,

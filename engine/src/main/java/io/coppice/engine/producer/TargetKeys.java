@@ -4,6 +4,7 @@ import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.parts.name.FileNames;
 import io.coppice.replicated.producer.Position;
+import io.coppice.replicated.producer.PositionHistory;
 import io.coppice.replicated.producer.PositionKey;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -149,11 +150,11 @@ final class TargetKeys {
 
   /** Deletes all positions that the source could go on with; false if there is none. */
   boolean forget(Map<String, Position> positions, boolean alsoDoubtful) {
-    return positions
-        .keySet()
-        .removeAll(
-            Stream.concat(own.stream(), (alsoDoubtful ? unowned : adopted).stream())
-                .map(PositionKey::text)
-                .collect(Collectors.toSet()));
+    Set<String> keys =
+        Stream.concat(own.stream(), (alsoDoubtful ? unowned : adopted).stream())
+            .map(PositionKey::text)
+            .collect(Collectors.toSet());
+    positions.keySet().removeIf(PositionHistory.copiesOf(keys::contains));
+    return positions.keySet().removeAll(keys);
   }
 }
