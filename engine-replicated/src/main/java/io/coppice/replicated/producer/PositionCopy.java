@@ -49,8 +49,9 @@ public record PositionCopy(
 
   /**
    * Lets {@link #applyTo} raise the positions that came from a shard and have changed since. Such a
-   * position must not be beyond the last one that either table got from a shard. A repeated copy
-   * does not raise a position that was set back, because those rows may be gone.
+   * position must not be beyond the last one that the table got from a shard: its own rows may be
+   * those of another producer with that name. A repeated copy does not raise a position that was
+   * set back, because those rows may be gone.
    *
    * @return the producers whose positions would stay behind, so that they would repeat rows
    */
@@ -63,8 +64,7 @@ public record PositionCopy(
         continue;
       }
       long atCopy = PositionHistory.sequenceAtShardCopy(own, key);
-      long highest = Math.max(atCopy, PositionHistory.sequenceAtShardCopy(positions, key));
-      if (given != atCopy && mine.sequence() <= highest) {
+      if (given != atCopy && mine.sequence() <= atCopy) {
         PositionHistory.recordCopy(own, key, 0);
       } else if (PositionKey.isResumed(key)) {
         behind.add(withoutViews(key).producer());

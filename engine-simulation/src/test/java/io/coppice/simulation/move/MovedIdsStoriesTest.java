@@ -444,6 +444,8 @@ class MovedIdsStoriesTest {
     produce(c, "p", 1);
     empty(1, 2);
     produce(e, "p", 2);
+    assertThat(catchThrowable(() -> empty(1, 3))).hasMessageContaining("SYSTEM SET PRODUCER");
+    c.sql("SYSTEM SET PRODUCER 'p' TO 3 IN TABLE t");
     empty(1, 3);
     List.of(2, 3).forEach(k -> produce(c, "p", k));
     assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "2", "3");
