@@ -132,7 +132,8 @@ class FolderPropertyTest extends FileStatements {
       run(insert);
     } catch (EngineException refused) {
       assertThat(refused)
-          .hasMessageFindingMatch("expected a date|s Nullable\\(Int64\\): expected a whole number")
+          .hasMessageFindingMatch(
+              "expected a date|s Nullable\\(Int64\\): (expected a whole number|the type would change the value '007')")
           .hasMessageContaining("schema_inference_mode = 'union'");
       assertThat(listing()).noneMatch(name -> name.startsWith("out" + seed + "/"));
       run(insert + " SETTINGS schema_inference_mode = 'union'");
