@@ -55,7 +55,7 @@ public interface DdlHost {
   /** Waits until this replica has the parts that its shard has committed in a partition. */
   default void awaitParts(TableName table, PartitionId partition, Map<String, Literal> settings) {}
 
-  /** Waits until this host has applied each DELETE and UPDATE to a partition, or throws. */
+  /** Waits until this host has applied each mutation to a partition, or throws. */
   default void awaitMutations(
       TableName table, PartitionId partition, Map<String, Literal> settings) {}
 

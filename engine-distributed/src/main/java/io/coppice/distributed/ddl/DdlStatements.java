@@ -8,6 +8,7 @@ import io.coppice.language.rewrite.StatementRewriter;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.PartKeys;
 import io.coppice.language.setting.ReplicaKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.CreateTable;
@@ -28,6 +29,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.UpdateRows;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -127,14 +129,9 @@ public final class DdlStatements {
             .anyMatch(
                 command ->
                     removesRows(command)
-                        || command instanceof Alter.Update
-                        || command instanceof Alter.MaterializeTtl
-                        || (command instanceof Alter.MaterializeElement fill
-                            && fill.element() == Alter.Element.COLUMN)
+                        || isMutation(command)
                         || (command instanceof Alter.DropElement drop
-                            && drop.element() == Alter.Element.COLUMN)
-                        || (command instanceof Alter.ClearElement clear
-                            && clear.element() == Alter.Element.COLUMN))
+                            && drop.element() == Alter.Element.COLUMN))
         : changesInPlace(statement);
   }
 
@@ -223,18 +220,38 @@ public final class DdlStatements {
   }
 
   /**
-   * The commands from the first that brings, takes or copies rows after a DELETE or UPDATE. They
-   * run as a statement of their own, because commands about parts otherwise run first.
+   * The commands from the first that brings, takes or copies rows after a change of their values.
+   * They run as a statement of their own, because commands about parts otherwise run first.
    */
   public static List<Alter.Command> afterMutation(List<Alter.Command> commands) {
     return commands.stream()
-        .dropWhile(one -> !isMutation(one))
+        .skip(firstMutation(commands))
         .dropWhile(one -> !carriesRows(one))
         .toList();
   }
 
+  /** A column's name has other values too when it is given up and then used again. */
+  private static int firstMutation(List<Alter.Command> commands) {
+    Set<String> freed = new HashSet<>();
+    for (int i = 0; i < commands.size(); i++) {
+      Alter.Command command = commands.get(i);
+      if (isMutation(command)
+          || (command instanceof Alter.AddColumn add && freed.contains(add.column().name()))
+          || (command instanceof Alter.RenameColumn rename && freed.contains(rename.to()))) {
+        return i;
+      }
+      if (command instanceof Alter.RenameColumn rename) {
+        freed.add(rename.from());
+      } else if (command instanceof Alter.DropElement drop
+          && drop.element() == Alter.Element.COLUMN) {
+        freed.add(drop.name());
+      }
+    }
+    return commands.size();
+  }
+
   /** FREEZE ignores pending mutations, and a part's name changes when they end. */
-  public static boolean needsMutatedParts(Alter.Command command) {
+  private static boolean needsMutatedParts(Alter.Command command) {
     return command instanceof Alter.FreezePartition
         || (command instanceof Alter.DetachPartition detach
             && detach.partition() instanceof PartitionId.Part)
@@ -245,12 +262,21 @@ public final class DdlStatements {
   /** Lets the mutations of an ALTER end on the active replicas, if a later step needs that. */
   static Alter awaitingMutations(Alter alter, Map<String, Literal> ofEntry) {
     Map<String, Literal> settings = new LinkedHashMap<>(alter.settings());
-    String sync = ChangeKeys.MUTATIONS_SYNC.name();
-    if (afterMutation(alter.commands()).stream().anyMatch(DdlStatements::needsMutatedParts)
-        && ChangeKeys.MUTATIONS_SYNC.in(settings.containsKey(sync) ? settings : ofEntry) < 2) {
-      settings.put(sync, Literal.IntegerLiteral.of(3));
+    Map<String, Literal> all = new LinkedHashMap<>(ofEntry);
+    all.putAll(settings);
+    for (SettingKey<Long> sync : waitsBefore(afterMutation(alter.commands()))) {
+      if (sync.in(all) < 2) {
+        sync.names().forEach(name -> settings.put(name, Literal.IntegerLiteral.of(3)));
+      }
     }
     return new Alter(alter.table(), alter.commands(), settings);
+  }
+
+  /** The settings that must wait for the mutations ahead of some commands. */
+  public static List<SettingKey<Long>> waitsBefore(List<Alter.Command> commands) {
+    return commands.stream().anyMatch(DdlStatements::needsMutatedParts)
+        ? List.of(ChangeKeys.MUTATIONS_SYNC, ChangeKeys.ALTER_SYNC)
+        : List.of();
   }
 
   /**
@@ -300,8 +326,14 @@ public final class DdlStatements {
     return ON_PARTS.contains(command.getClass()) && !perReplica(command);
   }
 
+  /** Whether a command rewrites the rows or values that a table has, and leaves its columns. */
   static boolean isMutation(Alter.Command command) {
-    return command instanceof Alter.Delete || command instanceof Alter.Update;
+    return command instanceof Alter.Delete
+        || command instanceof Alter.Update
+        || command instanceof Alter.MaterializeTtl
+        || (command instanceof Alter.MaterializeElement fill
+            && fill.element() == Alter.Element.COLUMN)
+        || (command instanceof Alter.ClearElement clear && clear.element() == Alter.Element.COLUMN);
   }
 
   /** What a command drops, brings or copies; ALL for other commands. */

@@ -341,4 +341,27 @@ class ChangedRowsTest {
     assertThat(a.tsv(rows + "t")).isEqualTo("[4,4,42,42]");
     assertThat(a.tsv(rows + "s")).isEqualTo("[30,40]");
   }
+
+  /** Commands about parts used to run before all but DELETE and UPDATE. */
+  @ParameterizedTest
+  @ValueSource(strings = {"MergeTree ORDER BY k", REPLICATED})
+  void partitionCommandsFollowTheColumnCommandsAheadOfThem(String engine) throws IOException {
+    String table = "CREATE TABLE %s (k Int8, v Int8 DEFAULT 5) ENGINE = %s PARTITION BY k";
+    a.run(
+        table.formatted("t", engine),
+        table.formatted("s", engine.replace("/t", "/s")),
+        "INSERT INTO s VALUES (1, 9)",
+        "SET mutations_sync = 0, alter_sync = 0");
+    for (String command : List.of("CLEAR COLUMN v", "DROP COLUMN v, ADD COLUMN v Int8 DEFAULT 5")) {
+      a.run(
+          "INSERT INTO t SETTINGS insert_deduplicate = 0 VALUES (0, 9), (2, 9), (3, 9)",
+          "ALTER TABLE t " + command + ", MOVE PARTITION 2 TO TABLE s, ATTACH PARTITION 1 FROM s",
+          "ALTER TABLE t DELETE WHERE k = 3 SETTINGS mutations_sync = 1");
+      assertThat(a.tsv("SELECT arraySort(groupArray(k * 10 + v)) FROM t")).isEqualTo("[5,19]");
+      assertThat(a.tsv("SELECT v FROM s WHERE k = 2")).isEqualTo("5");
+      a.run(
+          "TRUNCATE t SETTINGS alter_sync = 1",
+          "ALTER TABLE s DROP PARTITION 2 SETTINGS alter_sync = 1");
+    }
+  }
 }

@@ -550,6 +550,32 @@ class DdlQueueTest {
         .containsExactly("7");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "false, alter_sync = 0, ON CLUSTER grid",
+    "true, alter_sync = 0, ON CLUSTER grid",
+    "true, replication_alter_partitions_sync = 0, ON CLUSTER grid",
+    "true, alter_sync = 1, ON CLUSTER grid",
+    "false, alter_sync = 0, ''",
+    "true, replication_alter_partitions_sync = 0, ''"
+  })
+  void partitionCommandsFollowAClearedColumn(boolean replicated, String sync, String scope) {
+    start();
+    sql(replicated ? CREATE : CREATE.replace(DdlWorld.REPLICATED, "MergeTree"));
+    cluster.machines().forEach(one -> one.sql("INSERT INTO t VALUES (7, 3)"));
+    cluster.world.settle();
+    String part = sql("SELECT _part FROM t").get(0);
+    String clear = "ALTER TABLE t " + scope + " CLEAR COLUMN v, ";
+    sql("SET " + sync, clear + "DETACH PART '" + part + "'");
+    cluster.world.settle();
+    assertThat(sql("ALTER TABLE t ATTACH PARTITION tuple()", "SELECT v FROM t"))
+        .containsExactly("0");
+    sql("ALTER TABLE t UPDATE v = 4 WHERE 1", "ALTER TABLE t DETACH PARTITION tuple()");
+    sql("SET " + sync, clear + "ATTACH PARTITION tuple()");
+    cluster.finishMutations();
+    assertThat(sql("SELECT v FROM t")).containsExactly("4");
+  }
+
   /** Coppice 0.4 runs ATTACH as step 0, and both updates as step 1. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})

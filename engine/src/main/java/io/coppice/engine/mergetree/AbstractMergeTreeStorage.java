@@ -451,7 +451,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
         || command instanceof Alter.ClearElement;
   }
 
-  /** Divides a statement where a command would carry rows past an earlier DELETE or UPDATE. */
+  /** Divides a statement where a command would carry rows past an earlier mutation. */
   private void run(Alter alter, ChangedRows changed) throws IOException {
     List<Alter.Command> all = alter.commands();
     List<Alter.Command> rest = DdlStatements.afterMutation(all);
@@ -462,10 +462,10 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     new RowPlaces(table, rest, alter.settings()).checkBeforeRewriting();
     List<Alter.Command> first = all.subList(0, all.size() - rest.size());
     Map<String, Literal> settings = new LinkedHashMap<>(alter.settings());
-    if (ChangeKeys.MUTATIONS_SYNC.in(settings) == 0
-        && rest.stream().anyMatch(DdlStatements::needsMutatedParts)) {
-      settings.put(ChangeKeys.MUTATIONS_SYNC.name(), Literal.IntegerLiteral.of(1));
-    }
+    DdlStatements.waitsBefore(rest).stream()
+        .filter(sync -> sync.in(alter.settings()) == 0)
+        .flatMap(sync -> sync.names().stream())
+        .forEach(name -> settings.put(name, Literal.IntegerLiteral.of(1)));
     UnaryOperator<Alter> following = followingParts();
     AlterSteps steps = new AlterSteps(name());
     steps.add(first, () -> runPartsFirst(new Alter(alter.table(), first, settings), changed));
