@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -312,12 +311,8 @@ class MovedIdsStoriesTest {
     }
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "SYSTEM SET PRODUCER 'p' TO 1 IN TABLE t",
-    "SYSTEM COPY PRODUCERS FROM ZKPATH '/t/1' TO TABLE t"
-  })
-  void aProducerDoesNotReplayWhatItsFormerShardHasRestored(String repair, @TempDir Path directory) {
+  @Test
+  void aProducerDoesNotReplayWhatItsFormerShardHasRestored(@TempDir Path directory) {
     produce("p", 0);
     String first = backUp(a, directory.resolve("a"));
     String second = backUp(c, directory.resolve("c"));
@@ -333,7 +328,7 @@ class MovedIdsStoriesTest {
       assertThat(refusal).hasMessageContaining("SYSTEM SET PRODUCER");
       assertThat(result).contains("former shard");
     }
-    c.sql(repair);
+    c.sql("SYSTEM SET PRODUCER 'p' TO 1 IN TABLE t");
     List.of(1, 2).forEach(k -> produce(c, "p", k));
     assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "2");
   }
@@ -395,6 +390,47 @@ class MovedIdsStoriesTest {
     c.sql("SYSTEM SET PRODUCER 'p' TO 1 IN TABLE n");
     List.of('0', '1').forEach(k -> c.sql(insert.replace('#', k)));
     assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"t", "n"})
+  void positionsThatAreUnknownAreNotSetBackByARepeatedCopy(String table, @TempDir Path directory) {
+    world.everywhere(
+        "CREATE TABLE n UUID '11111111-1111-4111-8111-111111111111' (k Int64, p Int8) ENGINE = Null");
+    world.everywhere("CREATE MATERIALIZED VIEW v TO t AS SELECT k, p FROM n");
+    String insert =
+        "INSERT INTO %s (k, p) SETTINGS coppice_producer = 'p', coppice_producer_sequence = # VALUES (#, #)"
+            .formatted(table);
+    a.sql(insert.replace('#', '0'));
+    empty(1);
+    c.sql(insert.replace('#', '1'));
+    String restore = backUp(c, directory);
+    c.sql(insert.replace('#', '2'));
+    move(c, 2, 3);
+    List.of("TRUNCATE TABLE t", restore).forEach(c::sql);
+    Throwable copy = catchThrowable(() -> empty(1));
+    Throwable refusal = catchThrowable(() -> c.sql(insert.replace('#', '1')));
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "2");
+    assertThat(refusal).hasMessageContaining("SYSTEM SET PRODUCER");
+    assertThat(copy != null).isEqualTo(table.equals("t"));
+    c.sql("SYSTEM SET PRODUCER 'p' TO 3 IN TABLE " + table);
+    empty(1);
+    List.of('2', '3').forEach(k -> c.sql(insert.replace('#', k)));
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "2", "3");
+  }
+
+  @Test
+  void positionsThatAreUnknownAreNotRaisedByAnotherProducerWithTheirName(@TempDir Path directory) {
+    a.sql(
+        "INSERT INTO t SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0 VALUES (7, 7, 0), (8, 7, 0), (9, 7, 0)");
+    List.of(0, 1).forEach(k -> produce(c, "p", k));
+    String restore = backUp(c, directory).replace("FROM", "PARTITION 0 FROM");
+    List.of("TRUNCATE TABLE t", restore).forEach(c::sql);
+    assertThat(catchThrowable(() -> empty(1))).hasMessageContaining("SYSTEM SET PRODUCER");
+    c.sql("SYSTEM SET PRODUCER 'p' TO 1 IN TABLE t");
+    assertThat(catchThrowable(() -> empty(1))).hasMessageContaining("producers of its own");
+    produce(c, "p", 1);
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "7", "8", "9");
   }
 
   @Test

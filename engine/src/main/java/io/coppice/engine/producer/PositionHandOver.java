@@ -289,13 +289,17 @@ public final class PositionHandOver {
     if (positions.isEmpty()) {
       return;
     }
-    PositionCopy copy =
-        new PositionCopy(positions, sourceId, PositionCopy.Rows.ALL, Optional.empty());
     table
         .positions()
         .edit(
             any -> true,
             own -> {
+              PositionCopy copy =
+                  new PositionCopy(
+                      fromShard ? withoutUnknown(table, positions, own) : positions,
+                      sourceId,
+                      PositionCopy.Rows.ALL,
+                      Optional.empty());
               Set<String> conflicts = copy.conflicts(own);
               if (fromShard) {
                 conflicts.addAll(copy.renewShardCopies(own));
@@ -315,5 +319,34 @@ public final class PositionHandOver {
                     .forEach(key -> PositionHistory.recordShardCopy(own, key));
               }
             });
+  }
+
+  /**
+   * Leaves out the positions that are unknown in the table. Another shard cannot tell them: the
+   * producer may have gone on here, or its name may mean another one.
+   */
+  private static SortedMap<String, Position> withoutUnknown(
+      AbstractMergeTreeStorage table,
+      SortedMap<String, Position> given,
+      Map<String, Position> own) {
+    SortedMap<String, Position> rest = new TreeMap<>(given);
+    List<String> unknown = new ArrayList<>();
+    given.forEach(
+        (key, position) -> {
+          if (!own.getOrDefault(key, Position.NONE).isKnown()) {
+            rest.remove(key);
+            PositionKey.parse(key)
+                .filter(one -> one.source().isEmpty() && position.isKnown() && position.next() > 0)
+                .ifPresent(one -> unknown.add(one.producer()));
+          }
+        });
+    if (!unknown.isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "can't copy the producers to %s: the positions of %s are unknown there. State them first with SYSTEM SET PRODUCER",
+          table.name().text(),
+          unknown);
+    }
+    return rest;
   }
 }
