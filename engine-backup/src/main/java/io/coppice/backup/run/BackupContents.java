@@ -18,8 +18,10 @@ import io.coppice.parts.name.PartName;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -237,8 +239,26 @@ final class BackupContents implements Selection.Listing {
 
   /** The text of a table's producers; empty if it has none. */
   Optional<String> producers(TableName table) throws IOException {
-    Optional<FileInfo> file = chain.find(paths.data(table) + "/" + BackupPaths.PRODUCERS);
+    return producers(paths, table);
+  }
+
+  private Optional<String> producers(BackupPaths host, TableName table) throws IOException {
+    Optional<FileInfo> file = chain.find(host.data(table) + "/" + BackupPaths.PRODUCERS);
     return file.isPresent() ? Optional.of(ByteText.of(bytes(file.get()))) : Optional.empty();
+  }
+
+  /** The texts of {@link #producers} on all replicas of the other shards. */
+  Set<String> producersOfOtherShards(TableName table) throws IOException {
+    Set<String> texts = new HashSet<>();
+    for (String number : chain.subdirectories("shards")) {
+      String root = "shards/" + number;
+      if (!root.equals(shard)) {
+        for (String replica : chain.subdirectories(root + "/replicas")) {
+          producers(new BackupPaths(root + "/replicas/" + replica), table).ifPresent(texts::add);
+        }
+      }
+    }
+    return texts;
   }
 
   List<PendingMutation> mutations(TableName table) throws IOException {

@@ -360,7 +360,10 @@ final class RestorePlan {
         selection.renaming(),
         all.size() > restored.size()
             ? Optional.of(all.stream().map(PartName::partition).collect(Collectors.toSet()))
-            : Optional.empty());
+            : Optional.empty(),
+        settings.shardInBackup() > 0 && settings.allowNonEmpty()
+            ? backup.producersOfOtherShards(item.name())
+            : Set.of());
   }
 
   private List<Part> parts(Selection.Item item, CreateTable create) throws IOException {

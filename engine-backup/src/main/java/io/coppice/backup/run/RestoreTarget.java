@@ -308,8 +308,13 @@ public interface RestoreTarget {
    * The producers of a table in the backup.
    *
    * @param partitions those that the backup has of the table, if only some are restored
+   * @param ofOtherShards the texts of the shards that may be restored into the same table
    */
-  record Producers(String text, Selection.Renaming renaming, Optional<Set<String>> partitions) {}
+  record Producers(
+      String text,
+      Selection.Renaming renaming,
+      Optional<Set<String>> partitions,
+      Set<String> ofOtherShards) {}
 
   /**
    * Sets the producers' marks back if the table is empty, before it is filled. It may be repeated.

@@ -326,11 +326,30 @@ class MovedIdsStoriesTest {
       Throwable refusal = catchThrowable(() -> produce(c, "p", 0));
       assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0");
       assertThat(refusal).hasMessageContaining("SYSTEM SET PRODUCER");
-      assertThat(result).contains("former shard");
+      assertThat(result).contains("at 0 or, if higher, that of its former shard");
     }
     c.sql("SYSTEM SET PRODUCER 'p' TO 1 IN TABLE t");
     List.of(1, 2).forEach(k -> produce(c, "p", k));
     assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0", "1", "2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aProducerDoesNotReplayWhenTwoShardsAreRestoredIntoOne(
+      boolean emptyFirst, @TempDir Path directory) {
+    String place = "File('%s')".formatted(directory.toString().replace('\\', '/'));
+    produce("p", 0);
+    move(a, 0, 2);
+    a.sql("BACKUP TABLE t ON CLUSTER grid TO " + place);
+    world.everywhere("TRUNCATE TABLE t");
+    for (int shard : emptyFirst ? List.of(1, 2) : List.of(2, 1)) {
+      e.sql(
+          "RESTORE TABLE t FROM %s SETTINGS shard_num_in_backup = %d, allow_non_empty_tables = 1"
+              .formatted(place, shard));
+    }
+    Throwable refusal = catchThrowable(() -> produce(e, "p", 0));
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0");
+    assertThat(refusal != null).isEqualTo(emptyFirst);
   }
 
   private void empty(Integer... shards) {

@@ -11,6 +11,7 @@ import io.coppice.replicated.producer.PositionList;
 import io.coppice.replicated.replica.Znodes;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -27,11 +28,13 @@ import java.util.stream.Stream;
  * The positions of a backup on their way into a table. Each step may be repeated.
  *
  * @param partitions those that the backup has of the table, if only some of them are restored
+ * @param ofOtherShards of the backup, if they may be restored into the same table
  */
 record RestoredPositions(
     AbstractMergeTreeStorage table,
     SortedMap<String, Position> saved,
-    Optional<Set<String>> partitions) {
+    Optional<Set<String>> partitions,
+    List<SortedMap<String, Position>> ofOtherShards) {
   private static final int MAX_NAMED = 100;
 
   /** Reads the text of a backup, for tables that get other names. */
@@ -119,7 +122,7 @@ record RestoredPositions(
                             .formatted(
                                 producer(key),
                                 arrived.contains(key)
-                                    ? "that of its former shard"
+                                    ? inBackup(key) + " or, if higher, that of its former shard"
                                     : Long.toString(inBackup(key))))
                 .collect(Collectors.joining(", ")),
             keys.size() > MAX_NAMED ? ", and others as in the backup" : "");
@@ -140,9 +143,16 @@ record RestoredPositions(
         .filter(
             key ->
                 atCopy.applyAsLong(key) > inBackup(key)
+                    || isOfOtherShard(key, own.get(key))
                     || copied.getOrDefault(producer(key), 0L)
                         > counted.getOrDefault(producer(key), 0L))
         .collect(Collectors.toSet());
+  }
+
+  /** A shard without rows leaves the table empty, but its rows may be among those that follow. */
+  private boolean isOfOtherShard(String key, Position own) {
+    return ofOtherShards.stream()
+        .anyMatch(shard -> shard.getOrDefault(key, Position.NONE).sequence() == own.sequence());
   }
 
   private static Map<String, Long> highestByProducer(

@@ -793,7 +793,10 @@ record TableRestores(
                 new RestoredPositions(
                     table.storage(),
                     RestoredPositions.parse(producers.text(), producers.renaming()::of),
-                    producers.partitions()));
+                    producers.partitions(),
+                    producers.ofOtherShards().stream()
+                        .map(text -> RestoredPositions.parse(text, producers.renaming()::of))
+                        .toList()));
   }
 
   @Override
