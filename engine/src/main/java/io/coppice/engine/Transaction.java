@@ -181,10 +181,21 @@ public final class Transaction implements AutoCloseable {
    * effect.
    *
    * @throws EngineException SERIALIZATION_ERROR after a conflict, when the transaction can be run
-   *     again; UNKNOWN_STATUS_OF_TRANSACTION if the disk or ZooKeeper has failed and the writes may
-   *     still take effect
+   *     again; UNKNOWN_STATUS_OF_TRANSACTION if the disk or ZooKeeper has failed, or the JVM was
+   *     out of memory, and the writes may still take effect
    */
   public void commit() {
+    try {
+      commitAndClose();
+    } catch (OutOfMemoryError e) {
+      throw new EngineException(
+          ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
+          "the JVM ran out of memory, and the transaction may have been committed; check its rows before you run it again",
+          e);
+    }
+  }
+
+  private void commitAndClose() {
     try (Use use = use()) {
       requireUsable();
       appenders.forEach(Appender::close);

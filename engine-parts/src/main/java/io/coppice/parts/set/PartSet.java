@@ -1030,11 +1030,11 @@ public final class PartSet {
       for (String parent : parents) {
         disk.syncDirectory(parent);
       }
-    } catch (IOException e) {
+    } catch (IOException | OutOfMemoryError e) {
       withdrawalFailed = true;
       prepared.forEach(part -> part.stranded = true);
       prepared.forEach(this::rollback);
-      return Optional.of(e);
+      return Optional.of(e instanceof IOException known ? known : new IOException(e));
     }
     lock.lock();
     try {

@@ -2,6 +2,7 @@ package io.coppice.query.statement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.coppice.backup.store.Destinations;
 import io.coppice.base.disk.sim.FaultyDisk;
@@ -421,6 +422,89 @@ class DeduplicatedTransactionsTest {
       run(B);
       assertThat(rows("t")).as("seed %d, step %d", Seeds.seed(), step).isEqualTo("[4]");
     }
+  }
+
+  /** Regression: the tables deleted parts that the journal had yet to rename, and hid the rest. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void aFullHeapInACommitNeitherTearsNorDoublesIt(int failures) throws IOException {
+    LOG.setLevel(Level.OFF);
+    SimDisk before = sim.reboot();
+    boolean reached = true;
+    for (long step = 0; reached; step++) {
+      sim = before.reboot();
+      restart();
+      run("BEGIN", NAMED);
+      long first = disk.operationCount() + step;
+      runOutOfMemory(first, failures);
+      boolean committed = true;
+      try {
+        run("COMMIT");
+      } catch (EngineException e) {
+        assertThat(e.code()).as(e.toString()).isEqualTo(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION);
+        committed = false;
+      }
+      reached = disk.operationCount() > first;
+      disk.heal();
+      restart();
+      assertThat(rows("t")).isIn("[1,2,3]", committed ? "[1,2,3]" : "[]").isEqualTo(rows("w"));
+      run("BEGIN", NAMED, "COMMIT");
+      requireBoth("[1,2,3]");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void aFullHeapInAReplacementLosesNoRows(int failures) throws IOException {
+    LOG.setLevel(Level.OFF);
+    run("DROP TABLE w", "CREATE TABLE u AS t", B, "INSERT INTO u VALUES (2)");
+    SimDisk before = sim.reboot();
+    boolean reached = true;
+    for (long step = 0; reached; step++) {
+      sim = before.reboot();
+      restart();
+      long first = disk.operationCount() + step;
+      runOutOfMemory(first, failures);
+      Throwable error = catchThrowable(() -> run("ALTER TABLE u REPLACE PARTITION 0 FROM t"));
+      reached = disk.operationCount() > first;
+      disk.heal();
+      restart();
+      assertThat(rows("u")).as("step %d", step).isIn("[4]", error == null ? "[4]" : "[2]");
+    }
+  }
+
+  @Test
+  void aPartThatAFullHeapLeavesOnTheDiskDoesNotComeBack() throws IOException {
+    LOG.setLevel(Level.OFF);
+    run("DROP TABLE w");
+    SimDisk before = sim.reboot();
+    boolean reached = true;
+    for (long step = 0; reached; step++) {
+      sim = before.reboot();
+      restart();
+      run("BEGIN", B);
+      long first = disk.operationCount() + step;
+      runOutOfMemory(first, 2);
+      Throwable error = catchThrowable(() -> run("COMMIT"));
+      reached = disk.operationCount() > first;
+      disk.heal();
+      run(B);
+      engine.close();
+      open();
+      assertThat(rows("t")).as("step %d, %s", step, error).isEqualTo("[4]");
+    }
+  }
+
+  /** Lets some successive operations of the disk find no memory. */
+  private void runOutOfMemory(long first, int count) {
+    disk.runAt(
+        first,
+        () -> {
+          if (count > 1) {
+            runOutOfMemory(first + 1, count - 1);
+          }
+          throw new OutOfMemoryError("Java heap space");
+        });
   }
 
   @ParameterizedTest

@@ -50,7 +50,7 @@ final class Journal {
 
   private final Disk disk;
   private final Map<String, Disk> others;
-  private final Deque<Step> remaining = new ArrayDeque<>();
+  private Deque<Step> remaining = new ArrayDeque<>();
   private volatile Progress progress = Progress.FINISHED;
   private volatile Optional<IOException> failure = Optional.empty();
 
@@ -116,6 +116,9 @@ final class Journal {
     }
     boolean oneFile = changes.size() == 1 && changes.get(0).content().isPresent();
     String committing = oneFile ? changes.get(0).path() : FILE;
+    // A full heap must not leave a committed change with only some of its steps.
+    Deque<Step> steps = oneFile ? new ArrayDeque<>() : plan(changes);
+    steps.addFirst(() -> disk.syncDirectory(DiskPath.parent(committing)));
     List<String> staged = new ArrayList<>();
     try {
       Set<Directory> sources = new TreeSet<>(Directory.ORDER);
@@ -143,11 +146,8 @@ final class Journal {
       }
       throw e;
     }
+    remaining = steps;
     progress = Progress.COMMITTED;
-    remaining.add(() -> disk.syncDirectory(DiskPath.parent(committing)));
-    if (!oneFile) {
-      plan(changes);
-    }
     try {
       finish();
     } catch (IOException e) {
@@ -223,10 +223,11 @@ final class Journal {
       try {
         remaining.getFirst().run();
         remaining.removeFirst();
-      } catch (IOException e) {
-        failure = Optional.of(e);
+      } catch (IOException | OutOfMemoryError e) {
+        IOException cause = e instanceof IOException known ? known : new IOException(e);
+        failure = Optional.of(cause);
         if (++failures == MAX_ATTEMPTS) {
-          throw e;
+          throw cause;
         }
       }
     }
@@ -258,7 +259,7 @@ final class Journal {
       }
     }
     disk.syncDirectory(""); // the process may have ended before it made the journal durable
-    plan(changes);
+    remaining = plan(changes);
     finish();
     return true;
   }
@@ -280,21 +281,23 @@ final class Journal {
     }
   }
 
-  /** Queues the steps that carry out a durable journal. Each can be repeated. */
-  private void plan(List<Change> changes) {
-    remaining.add(() -> progress = Progress.DURABLE);
+  /** The steps that carry out a durable journal. Each can be repeated. */
+  private Deque<Step> plan(List<Change> changes) {
+    Deque<Step> steps = new ArrayDeque<>();
+    steps.add(() -> progress = Progress.DURABLE);
     Set<Directory> changed = new TreeSet<>(Directory.ORDER);
     for (Change change : changes) {
       changed.add(Directory.above(change, change.path()));
       change.to().ifPresent(to -> changed.add(Directory.above(change, to)));
-      remaining.add(() -> carryOut(change));
+      steps.add(() -> carryOut(change));
     }
-    remaining.add(() -> progress = Progress.CARRIED_OUT);
+    steps.add(() -> progress = Progress.CARRIED_OUT);
     for (Directory directory : changed) {
-      remaining.add(() -> sync(directory));
+      steps.add(() -> sync(directory));
     }
-    remaining.add(() -> deleteIfExists(FILE));
-    remaining.add(() -> disk.syncDirectory(""));
+    steps.add(() -> deleteIfExists(FILE));
+    steps.add(() -> disk.syncDirectory(""));
+    return steps;
   }
 
   private void carryOut(Change change) throws IOException {

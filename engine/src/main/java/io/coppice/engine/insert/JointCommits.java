@@ -72,10 +72,10 @@ public final class JointCommits {
             lastCheck.run();
             if (intent.isOneNewPart()) {
               intent.rename();
+              intent.activate();
             } else {
-              intent.renameThrough(catalog.get());
+              intent.commitThrough(catalog.get());
             }
-            intent.activate();
           };
       String table = intent.tables().get(0).name().text();
       intent.whileLocked(() -> catalog.change("change parts of table " + table, commit));
@@ -184,7 +184,7 @@ public final class JointCommits {
           && commit.ids().filter(ids -> !ids.isGrouped()).isPresent();
     }
 
-    private void renameThrough(Catalog journal) throws IOException {
+    private void commitThrough(Catalog journal) throws IOException {
       Map<String, String> renames = new LinkedHashMap<>();
       Map<String, String> files = new LinkedHashMap<>();
       for (PlainCommit commit : commits) {
@@ -199,8 +199,15 @@ public final class JointCommits {
           ids.get().record();
         }
       }
-      PartitionCommands.changeParts(journal, tables(), renames, files);
-      commits.forEach(PlainCommit::noteRenamed);
+      PartitionCommands.changeParts(
+          journal,
+          tables(),
+          renames,
+          files,
+          () -> {
+            commits.forEach(PlainCommit::noteRenamed);
+            activate();
+          });
     }
 
     private void activate() {

@@ -158,9 +158,9 @@ public final class PlainCommit implements AutoCloseable {
 
   /** Says that the staged parts have their names for good. */
   void noteRenamed() {
+    decided = true;
     prepared = List.copyOf(staged);
     prepared.forEach(table.partSet()::placed);
-    decided = true;
   }
 
   /** Makes all parts active at once. */

@@ -266,15 +266,20 @@ public final class PartitionCommands {
       List<TableState> of, Map<String, String> renames, Map<String, String> files, IoAction then) {
     catalog.change(
         "change parts of table " + of.get(0).name().text(),
-        () -> {
-          changeParts(catalog.get(), of, renames, files);
-          then.run();
-        });
+        () -> changeParts(catalog.get(), of, renames, files, then));
   }
 
-  /** Runs {@link Catalog#changeParts} for some open tables, under the catalog's lock. */
+  /**
+   * Runs {@link Catalog#changeParts} for some open tables, under the catalog's lock.
+   *
+   * @param then tells the tables of their new parts
+   */
   public static void changeParts(
-      Catalog catalog, List<TableState> of, Map<String, String> renames, Map<String, String> files)
+      Catalog catalog,
+      List<TableState> of,
+      Map<String, String> renames,
+      Map<String, String> files,
+      IoAction then)
       throws IOException {
     for (TableState table : of) {
       if (!table.isOpen()) {
@@ -282,18 +287,26 @@ public final class PartitionCommands {
             ErrorCode.UNKNOWN_TABLE, "table %s was removed meanwhile", table.name().text());
       }
     }
+    boolean renamed = false;
     try {
       catalog.changeParts(renames, files);
+      renamed = true;
+      then.run();
     } catch (EngineException e) {
       // The directories are renamed when the disk works again, and opening them sees that.
-      of.forEach(
-          table ->
-              table.retire(
-                  "is closed, because the disk failed in a change of its parts; DETACH and"
-                      + " ATTACH it",
-                  () -> {}));
+      retire(of, "the disk failed");
+      throw e;
+    } catch (OutOfMemoryError e) {
+      if (renamed || catalog.hasUnfinishedChange()) {
+        retire(of, "memory ran out");
+      }
       throw e;
     }
+  }
+
+  private static void retire(List<TableState> tables, String cause) {
+    String why = "is closed, because " + cause + " in a change of its parts; DETACH and ATTACH it";
+    tables.forEach(table -> table.retire(why, () -> {}));
   }
 
   private interface Filling {
