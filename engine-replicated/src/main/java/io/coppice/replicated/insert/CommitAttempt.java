@@ -199,7 +199,12 @@ final class CommitAttempt implements AutoCloseable {
   /** Commits each placed part by itself. 1 RTT. */
   void sendEach() {
     sent = true;
-    finish(tenure.pipeline(transactions));
+    try {
+      finish(tenure.pipeline(transactions));
+    } catch (OutOfMemoryError e) {
+      tenure.endForMemory();
+      throw e;
+    }
   }
 
   /**
@@ -218,6 +223,18 @@ final class CommitAttempt implements AutoCloseable {
     }
     requireFit(attempts, ops);
     attempts.forEach(attempt -> attempt.sent = true);
+    try {
+      return send(attempts, tenures, ops, starts);
+    } catch (OutOfMemoryError e) {
+      for (Tenure tenure : tenures) {
+        tenure.endForMemory();
+      }
+      throw e;
+    }
+  }
+
+  private static MultiResult send(
+      List<CommitAttempt> attempts, List<Tenure> tenures, List<Op> ops, List<Integer> starts) {
     MultiResult result = Tenure.jointly(tenures, ops);
     int finished = 0;
     try {

@@ -244,14 +244,24 @@ public final class Tenure {
     for (int i = 0; i < transactions.size(); i++) {
       sent.add(Stream.concat(preambles.get(i).stream(), transactions.get(i).stream()).toList());
     }
-    List<MultiResult> results = new ArrayList<>(session.pipeline(sent));
-    for (int i = 0; i < results.size(); i++) {
-      results.set(i, without(preambles.get(i), results.get(i)));
-      if (results.get(i) instanceof Committed) {
-        noteCommit(transactions.get(i));
+    try {
+      List<MultiResult> results = new ArrayList<>(session.pipeline(sent));
+      for (int i = 0; i < results.size(); i++) {
+        results.set(i, without(preambles.get(i), results.get(i)));
+        if (results.get(i) instanceof Committed) {
+          noteCommit(transactions.get(i));
+        }
       }
+      return results;
+    } catch (OutOfMemoryError e) {
+      endForMemory();
+      throw e;
     }
-    return results;
+  }
+
+  /** Ends it as a lost reply does, so that the next one finds out what was committed. */
+  public void endForMemory() {
+    end("memory ran out in a commit");
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.sim.Fault;
@@ -101,6 +102,26 @@ class TransactionStoriesTest extends TwoReplicas {
       client.sql("ROLLBACK");
     }
     allShow(0, 0);
+    commit(b, both(5));
+    allShow(5, 5);
+  }
+
+  /** Regression: the replica deleted the committed parts, and their ids dropped the retry. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFullHeapAfterTheMultiLosesNoRows(boolean inTransaction) {
+    a.ensemble()
+        .afterNext(
+            COMMIT,
+            () -> {
+              throw new OutOfMemoryError("Java heap space");
+            });
+    if (inTransaction) {
+      refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> commit(a, both(5)));
+    } else {
+      assertThatThrownBy(() -> a.sql(both(5)[1])).isInstanceOf(OutOfMemoryError.class);
+      b.sql(both(5)[0]);
+    }
     commit(b, both(5));
     allShow(5, 5);
   }
