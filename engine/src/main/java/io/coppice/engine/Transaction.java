@@ -423,10 +423,20 @@ public final class Transaction implements AutoCloseable {
         .in(new InsertScope(this, ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS.in(ofStatement)));
   }
 
-  /** Throws unless it can insert into a table of its snapshot. That does not fail it. */
+  /**
+   * Throws unless it can insert into a table of its snapshot. An unsupported table does not fail
+   * it, but one that cannot reach ZooKeeper does.
+   */
   @Internal
   public void requireInsertable(TableVersion table) {
-    writes.requireInsertable(table);
+    try {
+      writes.requireInsertable(table);
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.NOT_IMPLEMENTED) {
+        fail(e);
+      }
+      throw e;
+    }
   }
 
   /** Throws unless it can change the rows of a table of its snapshot. That does not fail it. */

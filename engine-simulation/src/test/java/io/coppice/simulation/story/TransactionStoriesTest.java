@@ -127,6 +127,20 @@ class TransactionStoriesTest extends TwoReplicas {
   }
 
   @Test
+  void anInsertThatFindsNoZooKeeperFailsItsTransaction() {
+    try (SimClient client = a.connect()) {
+      client.sql("BEGIN");
+      client.sql(both(5)[0]);
+      world.keeper().setAvailable(false);
+      refused(ErrorCode.TABLE_IS_READ_ONLY, () -> client.sql(both(5)[1]));
+      world.keeper().setAvailable(true);
+      seconds(60);
+      refused(ErrorCode.INVALID_TRANSACTION, () -> client.sql("COMMIT"));
+    }
+    allShow(0, 0);
+  }
+
+  @Test
   void aReplicaHidesHalfATransactionAndGoesOnWithOtherInserts() {
     commit(a, both(1));
     world.settle();
