@@ -209,3 +209,27 @@ WITH sizes AS size SELECT sum(size), sum(sizes) FROM (SELECT [3, 4] AS sizes) AR
 -- 3
 -- 4
 -- 7	7
+
+-- case subcolumn_named_like_table: the element x of a column t is not the column x of table t
+CREATE TABLE a (k UInt8, x UInt8) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE t (k UInt8, x UInt8, t Tuple(x UInt8)) ENGINE = MergeTree ORDER BY k;
+INSERT INTO a VALUES (1, 2);
+INSERT INTO t VALUES (1, 3, (4));
+SELECT t.t.x, t.x, a.x FROM a JOIN t USING k;
+SELECT j.j.x, j.x FROM a JOIN (SELECT k, x, '{"x":5}'::JSON(x UInt8) AS j FROM t) AS j USING k;
+-- expect:
+-- 4	3	2
+-- 5	3
+
+-- case nested_of_each_table: a whole Nested column has the arrays of its own table
+CREATE TABLE a (k UInt8, n Nested(x UInt8, y UInt8)) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE b (k UInt8, n Nested(x UInt8, z UInt8)) ENGINE = MergeTree ORDER BY k;
+INSERT INTO a VALUES (1, [1], [2]);
+INSERT INTO b VALUES (1, [3], [4]);
+SELECT a.n, b.n, n FROM a JOIN b USING k;
+SELECT b.n FROM (SELECT 1 AS k, 5 AS n) AS s JOIN b USING k;
+SELECT b.n FROM a JOIN b USING k ARRAY JOIN b.n.x;
+-- expect:
+-- [(1,2)]	[(3,4)]	[(1,2)]
+-- [(3,4)]
+-- [(3,4)]

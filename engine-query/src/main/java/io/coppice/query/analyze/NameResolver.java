@@ -55,6 +55,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -1003,10 +1004,17 @@ public final class NameResolver {
     String prefix = parts.get(last) + ".";
     List<Expression> arrays = new ArrayList<>();
     List<DataType.Element> elements = new ArrayList<>();
-    for (OutputColumn column : source.visible()) {
-      String name = column.name();
-      if (name.startsWith(prefix) && source.types().get(name) instanceof DataType.ArrayType array) {
-        arrays.add(Identifier.of(name));
+    Map<String, String> inPlan = new LinkedHashMap<>();
+    if (source instanceof JoinedRelation joined) {
+      inPlan.putAll(joined.arraysStartingWith(parts.subList(0, last), prefix));
+    } else {
+      source.visible().forEach(column -> inPlan.put(column.name(), column.name()));
+    }
+    for (Map.Entry<String, String> column : inPlan.entrySet()) {
+      String name = column.getKey();
+      if (name.startsWith(prefix)
+          && source.types().get(column.getValue()) instanceof DataType.ArrayType array) {
+        arrays.add(Identifier.of(column.getValue()));
         elements.add(
             new DataType.Element(Optional.of(name.substring(prefix.length())), array.element()));
       }

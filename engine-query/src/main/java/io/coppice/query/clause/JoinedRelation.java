@@ -36,6 +36,9 @@ public final class JoinedRelation implements Relation {
   /** For each table, the plan's name of each column. */
   private final List<Map<String, String>> columns = new ArrayList<>();
 
+  /** The same before USING or ARRAY JOIN has replaced any. */
+  private final List<Map<String, String>> original = new ArrayList<>();
+
   /** The columns that USING has merged or ARRAY JOIN has named. They hide those of tables. */
   private final Map<String, String> shared = new HashMap<>();
 
@@ -70,6 +73,8 @@ public final class JoinedRelation implements Relation {
     Map<String, String> names = new LinkedHashMap<>();
     columns.add(names);
     NavigableSet<String> earlier = new TreeSet<>(types.keySet());
+    NavigableSet<String> all = new TreeSet<>(earlier);
+    all.addAll(table.types().keySet());
     table
         .types()
         .forEach(
@@ -77,13 +82,16 @@ public final class JoinedRelation implements Relation {
                 names.put(
                     name,
                     newColumn(
-                        apart(types.containsKey(name) ? qualified(number, name) : name, earlier),
+                        types.containsKey(name)
+                            ? apart(qualified(number, name), all)
+                            : apart(name, earlier),
                         type)));
+    original.add(Map.copyOf(names));
     table.visible().forEach(column -> asterisk.add(new Column(number, column.name())));
     return names;
   }
 
-  /** A column {@code a.b} of the plan would hide the subcolumn of another table's {@code a}. */
+  /** A column {@code a.b} of the plan would hide the subcolumn of another column {@code a}. */
   private static String apart(String name, NavigableSet<String> others) {
     for (int dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
       if (others.contains(name.substring(0, dot))) {
@@ -157,6 +165,26 @@ public final class JoinedRelation implements Relation {
                   arrays.put(name.substring(prefix.length()), column);
                 }
               });
+    }
+    return arrays;
+  }
+
+  /**
+   * The plan's names of the visible arrays that begin with a prefix, by their own names. They are
+   * those of the first table that has any.
+   *
+   * @param qualifier of the table; empty for any
+   */
+  public Map<String, String> arraysStartingWith(List<String> qualifier, String prefix) {
+    Map<String, String> arrays = new LinkedHashMap<>();
+    for (int table = 0; table < tables.size() && arrays.isEmpty(); table++) {
+      if (qualifier.isEmpty() || tables.get(table).qualifiers().contains(qualifier)) {
+        for (OutputColumn column : tables.get(table).visible()) {
+          if (column.name().startsWith(prefix) && column.type() instanceof DataType.ArrayType) {
+            arrays.put(column.name(), original.get(table).get(column.name()));
+          }
+        }
+      }
     }
     return arrays;
   }
