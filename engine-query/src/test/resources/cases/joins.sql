@@ -233,3 +233,14 @@ SELECT b.n FROM a JOIN b USING k ARRAY JOIN b.n.x;
 -- [(1,2)]	[(3,4)]	[(1,2)]
 -- [(3,4)]
 -- [(3,4)]
+
+-- case alias_of_array_join: it does not hide a subcolumn that is written after its table
+CREATE TABLE t (m Tuple(x UInt8), n Nested(x UInt8)) ENGINE = MergeTree ORDER BY tuple();
+INSERT INTO t VALUES ((1), [2]);
+SELECT t.m.x, m.x FROM t ARRAY JOIN n AS m;
+SELECT t.m.x, `m.x` FROM t ARRAY JOIN [3] AS `m.x`;
+SELECT t.n.x, n FROM t ARRAY JOIN [4] AS n;
+-- expect:
+-- 1	2
+-- 1	3
+-- [2]	4

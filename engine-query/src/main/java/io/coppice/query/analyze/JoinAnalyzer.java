@@ -315,7 +315,7 @@ final class JoinAnalyzer {
    *
    * @param name of its elements; absent if they take the place of the array's column
    */
-  private record Array(Expression expression, Optional<String> name) {}
+  private record Array(Expression expression, Optional<String> name, boolean aliased) {}
 
   private void arrays(Join.Arrays join) {
     ArrayExpansions nested = new ArrayExpansions(context, plan);
@@ -337,7 +337,7 @@ final class JoinAnalyzer {
               context.compiler(scope.types()).compile(typed(expressions.get(i))),
               ErrorCode.TYPE_MISMATCH);
       String name = array.name().orElseGet(() -> ColumnNames.of(array.expression()));
-      String column = scope.newColumn(name, type);
+      String column = array.aliased() ? scope.newAliased(name, type) : scope.newColumn(name, type);
       made.add(column(column));
       if (array.name().isPresent()) {
         scope.element(name, column);
@@ -359,7 +359,11 @@ final class JoinAnalyzer {
           .nested(identifier)
           .forEach(
               (name, column) ->
-                  nested.add(new Array(Identifier.of(column), alias.map(one -> one + "." + name))));
+                  nested.add(
+                      new Array(
+                          Identifier.of(column),
+                          alias.map(one -> one + "." + name),
+                          alias.isPresent())));
       if (!nested.isEmpty()) {
         return nested;
       }
@@ -373,6 +377,7 @@ final class JoinAnalyzer {
                 .resolve(written)
                 .map(name::equals)
                 .orElse(scope.types().containsKey(name.name()));
-    return List.of(new Array(resolved, column ? alias : Optional.of(ColumnNames.of(item))));
+    return List.of(
+        new Array(resolved, column ? alias : Optional.of(ColumnNames.of(item)), alias.isPresent()));
   }
 }

@@ -109,6 +109,11 @@ public final class JoinedRelation implements Relation {
     return name;
   }
 
+  /** The same for a column with an alias, which must not hide a table's subcolumn. */
+  public String newAliased(String alias, DataType type) {
+    return newColumn(apart(alias, new TreeSet<>(types.keySet())), type);
+  }
+
   /** Records the types that columns have after a join. */
   public void retype(List<OutputColumn> given) {
     given.forEach(column -> types.put(column.name(), column.type()));
