@@ -361,7 +361,7 @@ final class RestorePlan {
         all.size() > restored.size()
             ? Optional.of(all.stream().map(PartName::partition).collect(Collectors.toSet()))
             : Optional.empty(),
-        settings.shardInBackup() > 0 && settings.allowNonEmpty()
+        settings.shardInBackup() > 0 || settings.oneShard()
             ? backup.producersOfOtherShards(item.name())
             : Set.of());
   }

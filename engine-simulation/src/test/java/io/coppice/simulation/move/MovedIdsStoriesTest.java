@@ -352,6 +352,25 @@ class MovedIdsStoriesTest {
     assertThat(refusal != null).isEqualTo(emptyFirst);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "FROM %s SETTINGS shard_num_in_backup = 3",
+        "ON CLUSTER grid FROM %s SETTINGS shard_num = 3, allow_non_empty_tables = 1"
+      })
+  void aProducerDoesNotReplayHoweverTheSecondShardIsChosen(String second, @TempDir Path directory) {
+    String place = "File('%s')".formatted(directory.toString().replace('\\', '/'));
+    produce("p", 0);
+    move(a, 0, 3);
+    a.sql("BACKUP TABLE t ON CLUSTER grid TO " + place);
+    world.everywhere("TRUNCATE TABLE t");
+    e.sql("RESTORE TABLE t FROM %s SETTINGS shard_num_in_backup = 1".formatted(place));
+    e.sql("RESTORE TABLE t " + second.formatted(place));
+    Throwable refusal = catchThrowable(() -> produce(e, "p", 0));
+    assertThat(grid.ofAllShards("SELECT k FROM t")).containsExactly("0");
+    assertThat(refusal).hasMessageContaining("SYSTEM SET PRODUCER");
+  }
+
   private void empty(Integer... shards) {
     grid.rebalance(Set.of(shards), Duration.ofMinutes(5));
   }
