@@ -244,3 +244,44 @@ SELECT t.n.x, n FROM t ARRAY JOIN [4] AS n;
 -- 1	2
 -- 1	3
 -- [2]	4
+
+-- case element_of_nested: after ARRAY JOIN, a Nested column or its alias is a tuple
+CREATE TABLE a (k UInt8, n Nested(x UInt8, y UInt8)) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE b (k UInt8, n Nested(x UInt8)) ENGINE = MergeTree ORDER BY k;
+INSERT INTO a VALUES (1, [1, 2], [3, 4]), (2, [], []);
+INSERT INTO b VALUES (1, [5]);
+SELECT n, a.n FROM a LEFT ARRAY JOIN n ORDER BY n;
+SELECT k, n FROM a ARRAY JOIN n AS k WHERE k.x = 2;
+SELECT n, a.n FROM b AS a ARRAY JOIN n AS n;
+SELECT n, b.n FROM a JOIN b USING k ARRAY JOIN b.n;
+-- expect:
+-- (0,0)	(0,0)
+-- (1,3)	(1,3)
+-- (2,4)	(2,4)
+-- (2,4)	[(1,3),(2,4)]
+-- (5)	[(5)]
+-- [(1,3),(2,4)]	(5)
+
+-- case element_of_subcolumn: every name of a joined subcolumn means the element
+CREATE TABLE u (t Tuple(a Array(Array(UInt8))), n Nested(x UInt8)) ENGINE = MergeTree ORDER BY tuple();
+INSERT INTO u VALUES (([[1]]), [2]);
+SELECT t.a, u.t.a, t FROM u ARRAY JOIN u.t.a;
+SELECT t.a, u.t.a FROM u ARRAY JOIN u.t.a ARRAY JOIN t.a;
+SELECT n.x, u.n.x FROM u ARRAY JOIN [tuple(3)::Tuple(x UInt8)] AS n;
+SELECT n.x FROM u ARRAY JOIN [4] AS n;
+-- expect:
+-- [1]	[1]	([[1]])
+-- 1	1
+-- 3	[2]
+-- [2]
+
+-- case nested_beside_plain_column: a column without such parts does not hide it
+CREATE TABLE r (k UInt8, n Nested(x UInt8)) ENGINE = MergeTree ORDER BY k;
+INSERT INTO r VALUES (1, [2]);
+SELECT r.n FROM (SELECT 1 AS k, 3 AS r) AS s JOIN r USING k;
+SELECT r.n.x FROM (SELECT 1 AS k, 3 AS r) AS s JOIN r USING k ARRAY JOIN r.n;
+SELECT n.x, s.n FROM r JOIN (SELECT 1 AS k, 3 AS n) AS s USING k ARRAY JOIN n;
+-- expect:
+-- [(2)]
+-- 2
+-- 2	3

@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Resolves the joins of one SELECT and makes their plan, from left to right. Used once. */
@@ -314,8 +315,9 @@ final class JoinAnalyzer {
    * An array of ARRAY JOIN.
    *
    * @param name of its elements; absent if they take the place of the array's column
+   * @param naming gives the plan's column of its elements their other names
    */
-  private record Array(Expression expression, Optional<String> name, boolean aliased) {}
+  private record Array(Expression expression, Optional<String> name, Consumer<String> naming) {}
 
   private void arrays(Join.Arrays join) {
     ArrayExpansions nested = new ArrayExpansions(context, plan);
@@ -337,13 +339,15 @@ final class JoinAnalyzer {
               context.compiler(scope.types()).compile(typed(expressions.get(i))),
               ErrorCode.TYPE_MISMATCH);
       String name = array.name().orElseGet(() -> ColumnNames.of(array.expression()));
-      String column = array.aliased() ? scope.newAliased(name, type) : scope.newColumn(name, type);
+      String column =
+          array.name().isPresent() ? scope.newAliased(name, type) : scope.newColumn(name, type);
       made.add(column(column));
       if (array.name().isPresent()) {
         scope.element(name, column);
       } else {
         scope.replace(name, column);
       }
+      array.naming().accept(column);
     }
     forShards.arrays(join.left(), arrays.stream().map(Array::expression).toList(), made);
     plan = new PlanNode.ArrayJoin(plan, plan.columns(), made, expressions, join.left());
@@ -353,20 +357,11 @@ final class JoinAnalyzer {
   private List<Array> arrays(Expression item) {
     Optional<String> alias =
         item instanceof Expression.Aliased named ? Optional.of(named.alias()) : Optional.empty();
-    if (item.bare() instanceof Identifier identifier && scope.resolve(identifier).isEmpty()) {
-      List<Array> nested = new ArrayList<>();
-      scope
-          .nested(identifier)
-          .forEach(
-              (name, column) ->
-                  nested.add(
-                      new Array(
-                          Identifier.of(column),
-                          alias.map(one -> one + "." + name),
-                          alias.isPresent())));
-      if (!nested.isEmpty()) {
-        return nested;
-      }
+    Optional<Identifier> identifier =
+        item.bare() instanceof Identifier name ? Optional.of(name) : Optional.empty();
+    Optional<JoinedRelation.Nested> nested = identifier.flatMap(scope::nested);
+    if (nested.isPresent()) {
+      return arrays(nested.get(), alias);
     }
     Expression resolved = names.resolveItem(item);
     boolean column =
@@ -377,7 +372,33 @@ final class JoinAnalyzer {
                 .resolve(written)
                 .map(name::equals)
                 .orElse(scope.types().containsKey(name.name()));
+    Optional<Identifier> subcolumn =
+        identifier
+            .filter(name -> alias.isEmpty() && !names.isAlias(name.parts().get(0)))
+            .flatMap(scope::resolve)
+            .filter(name -> name.parts().size() > 1);
     return List.of(
-        new Array(resolved, column ? alias : Optional.of(ColumnNames.of(item)), alias.isPresent()));
+        new Array(
+            resolved,
+            column ? alias : Optional.of(ColumnNames.of(item)),
+            made -> subcolumn.ifPresent(old -> scope.replace(old, made))));
+  }
+
+  private List<Array> arrays(JoinedRelation.Nested nested, Optional<String> alias) {
+    Map<String, String> members = new LinkedHashMap<>();
+    List<Array> arrays = new ArrayList<>();
+    nested
+        .arrays()
+        .forEach(
+            (name, column) ->
+                arrays.add(
+                    new Array(
+                        Identifier.of(column),
+                        alias.map(one -> one + "." + name),
+                        made -> {
+                          members.put(name, made);
+                          scope.element(nested, alias, members);
+                        })));
+    return arrays;
   }
 }

@@ -233,7 +233,7 @@ public final class NameResolver {
             .orElse(true);
   }
 
-  private boolean isAlias(String name) {
+  boolean isAlias(String name) {
     return aliases.containsKey(name) && !within.contains(name) || isReplaced(name);
   }
 
@@ -1006,7 +1006,12 @@ public final class NameResolver {
     List<DataType.Element> elements = new ArrayList<>();
     Map<String, String> inPlan = new LinkedHashMap<>();
     if (source instanceof JoinedRelation joined) {
-      inPlan.putAll(joined.arraysStartingWith(parts.subList(0, last), prefix));
+      Optional<Map<String, String>> members =
+          joined.elementOfNested(parts.subList(0, last), parts.get(last));
+      if (members.isPresent()) {
+        return members.map(this::tuple);
+      }
+      inPlan.putAll(joined.arraysOf(parts.subList(0, last), parts.get(last)));
     } else {
       source.visible().forEach(column -> inPlan.put(column.name(), column.name()));
     }
@@ -1028,6 +1033,19 @@ public final class NameResolver {
             "CAST",
             FunctionCall.of("arrayZip", arrays.toArray(Expression[]::new)),
             new Literal.StringLiteral(type.text())));
+  }
+
+  /** A named tuple of columns, which are given by the names of its elements. */
+  private Expression tuple(Map<String, String> members) {
+    List<DataType.Element> elements = new ArrayList<>();
+    members.forEach(
+        (name, column) ->
+            elements.add(new DataType.Element(Optional.of(name), source.types().get(column))));
+    return FunctionCall.of(
+        "CAST",
+        FunctionCall.of(
+            "tuple", members.values().stream().map(Identifier::of).toArray(Expression[]::new)),
+        new Literal.StringLiteral(new DataType.TupleType(elements).text()));
   }
 
   private boolean isReplaced(String name) {

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.expression.SubcolumnCalls;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Relation;
@@ -18,6 +19,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -48,6 +50,12 @@ public final class JoinedRelation implements Relation {
   /** The names that USING took from the right side of a RIGHT JOIN. */
   private final Set<String> fromRight = new HashSet<>();
 
+  /** The Nested columns of ARRAY JOIN and their aliases: the plan's name of each member. */
+  private final Map<Column, Map<String, String>> joinedNested = new HashMap<>();
+
+  /** The columns of the plan that ARRAY JOIN has put in the place of subcolumns. */
+  private final Map<Identifier, String> joinedSubcolumns = new HashMap<>();
+
   private final Set<String> elements = new HashSet<>();
   private final List<Column> asterisk = new ArrayList<>();
   private final Map<String, DataType> types = new LinkedHashMap<>();
@@ -57,6 +65,13 @@ public final class JoinedRelation implements Relation {
 
   /** A column, and the parts of a name that follow it. */
   private record Found(Column column, List<String> rest) {}
+
+  /**
+   * A Nested column of a table.
+   *
+   * @param arrays the plan's names of its arrays, by the rest of their own names
+   */
+  public record Nested(int table, String name, Map<String, String> arrays) {}
 
   public JoinedRelation(Relation first) {
     add(first);
@@ -109,7 +124,7 @@ public final class JoinedRelation implements Relation {
     return name;
   }
 
-  /** The same for a column with an alias, which must not hide a table's subcolumn. */
+  /** The same for a column with a name from the query, which must not hide a table's subcolumn. */
   public String newAliased(String alias, DataType type) {
     return newColumn(apart(alias, new TreeSet<>(types.keySet())), type);
   }
@@ -124,12 +139,26 @@ public final class JoinedRelation implements Relation {
     columns.forEach(
         names -> names.replaceAll((name, column) -> column.equals(old) ? other : column));
     shared.replaceAll((name, column) -> column.equals(old) ? other : column);
+    joinedSubcolumns.replaceAll((name, column) -> column.equals(old) ? other : column);
+  }
+
+  /** Makes the names of a subcolumn mean a column of the plan. */
+  public void replace(Identifier subcolumn, String other) {
+    joinedSubcolumns.put(subcolumn, other);
   }
 
   /** Names the element of an array. */
   public void element(String name, String column) {
     shared.put(name, column);
     elements.add(name);
+    joinedNested.remove(new Column(NO_TABLE, name));
+  }
+
+  /** Makes an alias, or else the name of a Nested column, mean the tuple of its elements. */
+  public void element(Nested nested, Optional<String> alias, Map<String, String> members) {
+    joinedNested.put(
+        new Column(alias.isPresent() ? NO_TABLE : nested.table(), alias.orElse(nested.name())),
+        members);
   }
 
   /** Makes one column of those that USING names on both sides of the last join. */
@@ -155,13 +184,16 @@ public final class JoinedRelation implements Relation {
     return candidates(name).stream().findFirst().map(this::inPlan);
   }
 
-  /** The arrays of a Nested column, by the rest of their names. */
-  public Map<String, String> nested(Identifier identifier) {
-    Map<String, String> arrays = new LinkedHashMap<>();
-    for (int table = 0; table < tables.size() && arrays.isEmpty(); table++) {
-      String prefix =
-          String.join(".", afterQualifier(table, identifier.parts()).orElse(identifier.parts()))
-              + ".";
+  /** The Nested column that a name in ARRAY JOIN means, unless it means an array or a Map. */
+  public Optional<Nested> nested(Identifier identifier) {
+    if (resolve(identifier).filter(this::mayHaveElements).isPresent()) {
+      return Optional.empty();
+    }
+    for (int table = 0; table < tables.size(); table++) {
+      String whole =
+          String.join(".", afterQualifier(table, identifier.parts()).orElse(identifier.parts()));
+      String prefix = whole + ".";
+      Map<String, String> arrays = new LinkedHashMap<>();
       columns
           .get(table)
           .forEach(
@@ -170,28 +202,53 @@ public final class JoinedRelation implements Relation {
                   arrays.put(name.substring(prefix.length()), column);
                 }
               });
+      if (!arrays.isEmpty()) {
+        return Optional.of(new Nested(table, whole, arrays));
+      }
     }
-    return arrays;
+    return Optional.empty();
+  }
+
+  private boolean mayHaveElements(Identifier inPlan) {
+    DataType type = types.get(inPlan.name());
+    return type == null || (type.bare().isContainer() && !type.bare().isTuple());
+  }
+
+  /** The plan's names of the members, if a name means an element of a Nested column. */
+  public Optional<Map<String, String>> elementOfNested(List<String> qualifier, String name) {
+    return Optional.ofNullable(joinedNested.get(new Column(NO_TABLE, name)))
+        .filter(any -> qualifier.isEmpty())
+        .or(() -> withNested(qualifier, name).map(one -> joinedNested.get(new Column(one, name))));
   }
 
   /**
-   * The plan's names of the visible arrays that begin with a prefix, by their own names. They are
-   * those of the first table that has any.
+   * The plan's names of the visible arrays of a Nested column, by their own names.
    *
-   * @param qualifier of the table; empty for any
+   * @param qualifier of the table; empty for the first that has such a column
    */
-  public Map<String, String> arraysStartingWith(List<String> qualifier, String prefix) {
+  public Map<String, String> arraysOf(List<String> qualifier, String name) {
     Map<String, String> arrays = new LinkedHashMap<>();
-    for (int table = 0; table < tables.size() && arrays.isEmpty(); table++) {
-      if (qualifier.isEmpty() || tables.get(table).qualifiers().contains(qualifier)) {
-        for (OutputColumn column : tables.get(table).visible()) {
-          if (column.name().startsWith(prefix) && column.type() instanceof DataType.ArrayType) {
-            arrays.put(column.name(), original.get(table).get(column.name()));
-          }
-        }
-      }
-    }
+    withNested(qualifier, name)
+        .ifPresent(
+            table ->
+                arraysOf(table, name)
+                    .forEach(one -> arrays.put(one, original.get(table).get(one))));
     return arrays;
+  }
+
+  private Stream<String> arraysOf(int table, String name) {
+    String prefix = name + ".";
+    return tables.get(table).visible().stream()
+        .filter(one -> one.name().startsWith(prefix) && one.type() instanceof DataType.ArrayType)
+        .map(OutputColumn::name);
+  }
+
+  private Optional<Integer> withNested(List<String> qualifier, String name) {
+    return IntStream.range(0, tables.size())
+        .filter(table -> qualifier.isEmpty() || tables.get(table).qualifiers().contains(qualifier))
+        .filter(table -> arraysOf(table, name).findAny().isPresent())
+        .boxed()
+        .findFirst();
   }
 
   /**
@@ -203,7 +260,19 @@ public final class JoinedRelation implements Relation {
     if (identifier.parts().size() == 2 && identifier.parts().get(0).equals(OF_PLAN)) {
       return Optional.of(Identifier.of(identifier.parts().get(1)));
     }
-    return find(identifier).map(found -> with(inPlan(found.column()), found.rest()));
+    return find(identifier).map(found -> joined(with(inPlan(found.column()), found.rest())));
+  }
+
+  /** A subcolumn, or what ARRAY JOIN has put in its place. */
+  private Identifier joined(Identifier inPlan) {
+    List<String> parts = inPlan.parts();
+    for (int size = parts.size(); size > 1; size--) {
+      String column = joinedSubcolumns.get(new Identifier(parts.subList(0, size)));
+      if (column != null) {
+        return joined(with(column, parts.subList(size, parts.size())));
+      }
+    }
+    return inPlan;
   }
 
   private static Identifier with(String first, List<String> rest) {
@@ -216,7 +285,19 @@ public final class JoinedRelation implements Relation {
 
   private Optional<Found> find(Identifier identifier) {
     List<String> parts = identifier.parts();
-    Optional<Found> found = unqualified(parts, parts.size());
+    if (joinedNested.containsKey(new Column(NO_TABLE, identifier.name()))) {
+      return Optional.empty();
+    }
+    String first = parts.get(0);
+    // The part of an element hides a column of a table, as the element does.
+    boolean ofElement =
+        parts.size() > 1
+            && elements.contains(first)
+            && !shared.containsKey(identifier.name())
+            && hasMember(types.get(shared.get(first)), parts.get(1));
+    Optional<Found> found =
+        unqualified(parts, parts.size())
+            .flatMap(one -> ofElement ? unqualified(parts, 1) : Optional.of(one));
     for (int table = 0; found.isEmpty() && table < tables.size(); table++) {
       List<String> rest = afterQualifier(table, parts).orElse(List.of());
       for (int size = rest.size(); found.isEmpty() && size > 0; size--) {
@@ -227,9 +308,27 @@ public final class JoinedRelation implements Relation {
       }
     }
     for (int size = parts.size() - 1; found.isEmpty() && size > 0; size--) {
-      found = unqualified(parts, size);
+      found = unqualified(parts, size).filter(one -> !isNestedOfTable(parts, one));
     }
     return found;
+  }
+
+  /** Whether {@code a.b} is a Nested column of table a, because column a has no such part. */
+  private boolean isNestedOfTable(List<String> parts, Found subcolumn) {
+    int last = parts.size() - 1;
+    DataType type = types.get(inPlan(subcolumn.column()));
+    return withNested(parts.subList(0, last), parts.get(last)).isPresent()
+        && !hasMember(type, subcolumn.rest().get(0))
+        && !SubcolumnCalls.applyTo(type);
+  }
+
+  /** Whether a type is a tuple with an element of a name, or an array of such. */
+  private static boolean hasMember(DataType type, String name) {
+    if (type instanceof DataType.ArrayType array) {
+      return hasMember(array.element(), name);
+    }
+    return type.bare() instanceof DataType.TupleType tuple
+        && tuple.elements().stream().anyMatch(one -> one.name().equals(Optional.of(name)));
   }
 
   private Optional<List<String>> afterQualifier(int table, List<String> parts) {
