@@ -236,8 +236,8 @@ public final class DdlStatements {
     for (int i = 0; i < commands.size(); i++) {
       Alter.Command command = commands.get(i);
       if (isMutation(command)
-          || (command instanceof Alter.AddColumn add && freed.contains(add.column().name()))
-          || (command instanceof Alter.RenameColumn rename && freed.contains(rename.to()))) {
+          || (command instanceof Alter.AddColumn add && reuses(freed, add.column().name()))
+          || (command instanceof Alter.RenameColumn rename && reuses(freed, rename.to()))) {
         return i;
       }
       if (command instanceof Alter.RenameColumn rename) {
@@ -248,6 +248,13 @@ public final class DdlStatements {
       }
     }
     return commands.size();
+  }
+
+  /** The name of a Nested column stands for those of its arrays. */
+  private static boolean reuses(Set<String> freed, String name) {
+    return freed.stream()
+        .anyMatch(
+            one -> one.equals(name) || one.startsWith(name + ".") || name.startsWith(one + "."));
   }
 
   /** FREEZE ignores pending mutations, and a part's name changes when they end. */

@@ -364,4 +364,21 @@ class ChangedRowsTest {
           "ALTER TABLE s DROP PARTITION 2 SETTINGS alter_sync = 1");
     }
   }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "DROP COLUMN n, ADD COLUMN `n.x` Array(Int8)",
+        "DROP COLUMN `n.x`, ADD COLUMN n Nested(x Int8)"
+      })
+  void partitionCommandsFollowANestedColumnThatIsAddedAgain(String commands) throws IOException {
+    a.run(
+        "CREATE TABLE t (k Int8, n Nested(x Int8)) ENGINE = MergeTree PARTITION BY k ORDER BY k",
+        "CREATE TABLE s AS t",
+        "INSERT INTO t VALUES (1, [7])",
+        "INSERT INTO s VALUES (2, [8])",
+        "ALTER TABLE t " + commands + ", MOVE PARTITION 1 TO TABLE s, ATTACH PARTITION 2 FROM s");
+    assertThat(a.tsv("SELECT n.x FROM t")).isEqualTo("[8]");
+    assertThat(a.tsv("SELECT n.x FROM s WHERE k = 1")).isEqualTo("[]");
+  }
 }
