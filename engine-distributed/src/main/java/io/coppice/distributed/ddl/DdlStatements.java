@@ -276,6 +276,25 @@ public final class DdlStatements {
         sync.names().forEach(name -> settings.put(name, Literal.IntegerLiteral.of(3)));
       }
     }
+    return awaitingDetached(new Alter(alter.table(), alter.commands(), settings), ofEntry);
+  }
+
+  /**
+   * Lets a DETACH end on this replica if a later command of its ALTER looks for detached parts.
+   *
+   * @param ofEntry the settings that hold unless the statement has its own
+   */
+  public static Alter awaitingDetached(Alter alter, Map<String, Literal> ofEntry) {
+    Map<String, Literal> all = new LinkedHashMap<>(ofEntry);
+    all.putAll(alter.settings());
+    if (ChangeKeys.ALTER_SYNC.in(all) != 0
+        || alter.commands().stream()
+            .dropWhile(one -> !(one instanceof Alter.DetachPartition))
+            .noneMatch(one -> one instanceof Alter.AttachPartition || dropsDetached(one))) {
+      return alter;
+    }
+    Map<String, Literal> settings = new LinkedHashMap<>(alter.settings());
+    ChangeKeys.ALTER_SYNC.names().forEach(name -> settings.put(name, Literal.IntegerLiteral.of(1)));
     return new Alter(alter.table(), alter.commands(), settings);
   }
 

@@ -576,6 +576,22 @@ class DdlQueueTest {
     assertThat(sql("SELECT v FROM t")).containsExactly("4");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"", "ON CLUSTER grid"})
+  void laterCommandsFindThePartsThatTheirStatementDetaches(String scope) {
+    start();
+    sql(CREATE, "INSERT INTO t VALUES (7, 3)");
+    cluster.world.settle();
+    String detach = "ALTER TABLE t " + scope + " DETACH PARTITION tuple(), ";
+    String set = "SET alter_sync = 0, allow_drop_detached = 1";
+    sql(set, detach + "ATTACH PARTITION tuple()");
+    cluster.world.settle();
+    assertThat(cluster.b.sql("SELECT k FROM t")).containsExactly("7");
+    sql(set, detach + "DROP DETACHED PARTITION tuple()");
+    cluster.world.settle();
+    assertThat(sql("SELECT name FROM system.detached_parts")).isEmpty();
+  }
+
   /** Coppice 0.4 runs ATTACH as step 0, and both updates as step 1. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
