@@ -335,9 +335,21 @@ final class FromBinder {
     String alias = binding.fresh("_element");
     Value element = Value.of(Identifier.of(alias), array.type().children().get(0));
     if (written instanceof Aliased named) {
+      String prefix = named.alias() + ".";
+      if (scope.fields.stream()
+          .anyMatch(field -> field.name().regionMatches(true, 0, prefix, 0, prefix.length()))) {
+        throw Refusals.unsupported("ARRAY JOIN with the name of a Nested column as its alias");
+      }
       scope.fields.removeIf(field -> field.name().equalsIgnoreCase(named.alias()));
       scope.fields.add(new Field(named.alias(), element, true));
     } else {
+      if (written instanceof Identifier
+          && Stream.concat(
+                  scope.fields.stream(),
+                  scope.sources.stream().flatMap(source -> source.fields().stream()))
+              .noneMatch(field -> field.value().equals(array))) {
+        throw Refusals.unsupported("ARRAY JOIN of " + written.text() + " without an alias");
+      }
       UnaryOperator<Field> change =
           field -> field.value().equals(array) ? field.with(element) : field;
       scope.fields.replaceAll(change);
