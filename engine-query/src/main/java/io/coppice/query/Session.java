@@ -579,6 +579,7 @@ public final class Session {
       }
       return result;
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
+      transaction.noteFailure(statement, e);
       if (statement instanceof Insert
           && read.rows() == 0
           && statistics.count(Event.ASYNC_INSERT_QUERY) == queuedBefore
@@ -588,6 +589,7 @@ public final class Session {
       }
       throw Failures.counted(statistics, e, access, read);
     } catch (OutOfMemoryError e) {
+      transaction.noteFailure(statement, e);
       if (effect.changes()) {
         throw e; // a change may be half done
       }

@@ -64,6 +64,20 @@ public final class SessionTransaction {
         .in(open().filter(any -> role(statement) == Role.READ || role(statement) == Role.WRITE));
   }
 
+  /**
+   * Fails the open transaction if a write has failed, also one that a quota or a setting kept from
+   * beginning. Bad syntax and what transactions do not support leave it usable.
+   */
+  public void noteFailure(Statement statement, Throwable cause) {
+    boolean harmless =
+        cause instanceof EngineException known
+            && (known.code() == ErrorCode.NOT_IMPLEMENTED
+                || known.code() == ErrorCode.SYNTAX_ERROR);
+    if (!harmless && role(statement) == Role.WRITE) {
+      open().ifPresent(open -> open.fail(cause));
+    }
+  }
+
   boolean commitsEachStatement() {
     return autoCommit && open().isEmpty();
   }

@@ -82,6 +82,29 @@ class TransactionsTest {
     assertThat(run(own, ALL)).isEqualTo(BEFORE);
   }
 
+  /** Regression: COMMIT stored the DELETE without the rows that were to take its place. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CREATE QUOTA q FOR INTERVAL 1 YEAR MAX query_inserts = 1 TO u; INSERT INTO t VALUES (5, 0)",
+        "SELECT 1; INSERT INTO t SETTINGS readonly = 1 VALUES (5, 0)",
+        "SELECT 1; INSERT INTO t SETTINGS max_threads = 9 VALUES (5, 0)",
+        "SELECT 1; INSERT INTO t SETTINGS standard_sql = 1 VALUES (5, 0)"
+      })
+  void aWriteThatIsRefusedBeforeItRunsFailsTheTransaction(String script) throws IOException {
+    String[] steps = script.split("; ", -1);
+    run(own, "CREATE USER u IDENTIFIED BY 'p' SETTINGS max_threads = 1 MAX 2; GRANT ALL ON t TO u");
+    run(own, steps[0]);
+    Session user = Session.of(engine, "u", "p");
+    run(user, "BEGIN; INSERT INTO t VALUES (4, 0); DELETE FROM t WHERE 1");
+    assertThatThrownBy(() -> run(user, steps[1])).isInstanceOf(EngineException.class);
+    assertThatThrownBy(() -> run(user, "COMMIT"))
+        .isInstanceOfSatisfying(
+            EngineException.class,
+            e -> assertThat(e.code()).isEqualTo(ErrorCode.INVALID_TRANSACTION));
+    assertThat(run(own, ALL)).isEqualTo(BEFORE);
+  }
+
   /** The UPDATE asked the table's present parts whether they store the column, and d became 8. */
   @Test
   void aStandardUpdateKeepsADefaultThatOnlyThePartsOfTheTransactionLack() throws IOException {
