@@ -16,6 +16,7 @@ import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.set.PartSet;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
@@ -493,6 +494,54 @@ class DeduplicatedTransactionsTest {
       open();
       assertThat(rows("t")).as("step %d, %s", step, error).isEqualTo("[4]");
     }
+  }
+
+  /** Regression: the parts were taken back although queries saw them, and their ids were lost. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "INSERT INTO one VALUES (1)",
+        "BEGIN; INSERT INTO one VALUES (1); COMMIT",
+        "INSERT INTO plain SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0 VALUES (1)",
+        "INSERT INTO source VALUES (1)"
+      })
+  void aFullHeapWhilePartsBecomeActiveNeitherTearsNorDoublesAnInsert(String insert)
+      throws IOException {
+    LOG.setLevel(Level.OFF);
+    run(
+        "CREATE TABLE one AS t",
+        "CREATE TABLE plain (k Int32) ORDER BY k",
+        "CREATE TABLE source AS plain",
+        "CREATE MATERIALIZED VIEW feed TO plain AS SELECT k FROM source");
+    // A table logs its parts when they have just become active.
+    Logger parts = Logger.getLogger(PartSet.class.getName());
+    parts.setLevel(Level.ALL);
+    parts.setFilter(
+        record -> {
+          if (record.getMessage().contains("are active")) {
+            parts.setLevel(null);
+            throw new OutOfMemoryError("Java heap space");
+          }
+          return false;
+        });
+    try {
+      assertThatThrownBy(() -> run(insert)).hasStackTraceContaining("Java heap space");
+    } finally {
+      parts.setLevel(null);
+      parts.setFilter(null);
+    }
+    for (String table : List.of("one", "plain", "source")) {
+      run("DETACH TABLE " + table, "ATTACH TABLE " + table);
+    }
+    if (insert.contains("source")) {
+      assertThat(List.of(rows("source"), rows("plain"))).containsOnly("[1]");
+      return;
+    }
+    String table = insert.contains("one") ? "one" : "plain";
+    assertThat(rows(table)).isEqualTo("[1]");
+    run(insert);
+    restart();
+    assertThat(rows(table)).isEqualTo("[1]");
   }
 
   /** Lets some successive operations of the disk find no memory. */

@@ -211,8 +211,24 @@ public final class JointCommits {
     }
 
     private void activate() {
-      TablePublisher.together(tables(), () -> commits.forEach(PlainCommit::activate));
+      try {
+        TablePublisher.together(tables(), () -> commits.forEach(PlainCommit::activate));
+      } catch (OutOfMemoryError e) {
+        keepAllOrNone();
+        throw e;
+      }
       fulfilled();
+    }
+
+    /** For a full heap among the activations: if one table keeps its parts, then all do. */
+    public void keepAllOrNone() {
+      // No iterator, because that needs memory.
+      for (int i = 0; i < commits.size(); i++) {
+        fulfilled |= commits.get(i).isDecided();
+      }
+      for (int i = 0; fulfilled && i < commits.size(); i++) {
+        commits.get(i).decide();
+      }
     }
 
     /** Says that all tables have committed. */

@@ -163,12 +163,20 @@ public final class LocalPositions implements PositionStore {
     records.requireNoneAbandoned();
     try (JointCommits.Intent intent = jointCommits.begin(List.of(commit.with(change)))) {
       synchronized (visible) {
-        commit.activate();
-        publish(now);
+        try {
+          commit.activate();
+        } finally {
+          if (commit.isDecided()) { // also after a full heap, for which the parts stay
+            unsaved.add(intent.keep());
+            publish(now);
+          }
+        }
       }
-      unsaved.add(intent.keep());
+    } finally {
+      if (commit.isDecided()) {
+        Cleanup.run("write " + FILE, () -> save(now));
+      }
     }
-    Cleanup.run("write " + FILE, () -> save(now));
     return commit.number();
   }
 
@@ -270,7 +278,7 @@ public final class LocalPositions implements PositionStore {
         } else {
           PositionList.write(table.disks().home(), FILE, stored(now));
         }
-      } catch (IOException e) {
+      } catch (IOException | OutOfMemoryError e) {
         takeBack(before, e);
         throw e;
       }
@@ -281,12 +289,12 @@ public final class LocalPositions implements PositionStore {
   }
 
   @GuardedBy("this")
-  private void takeBack(SortedMap<String, Position> before, IOException failure) {
+  private void takeBack(SortedMap<String, Position> before, Throwable failure) {
     try {
       if (!PositionList.read(table.disks().home(), FILE).equals(before)) {
         save(before);
       }
-    } catch (IOException again) {
+    } catch (IOException | OutOfMemoryError again) {
       throw new EngineException(
           ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
           "table %s: the disk failed a change of its producers and its undoing; a restart can find the change: %s"

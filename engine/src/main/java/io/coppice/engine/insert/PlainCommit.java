@@ -3,6 +3,7 @@ package io.coppice.engine.insert;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.runtime.IoAction;
+import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.JointPublications;
 import io.coppice.parts.name.PartName;
@@ -43,6 +44,7 @@ public final class PlainCommit implements AutoCloseable {
   private boolean locked;
   private boolean placed;
   private boolean decided;
+  private boolean active;
   private final List<Part> staged = new ArrayList<>();
   private List<Part> prepared = List.of();
 
@@ -169,9 +171,24 @@ public final class PlainCommit implements AutoCloseable {
       hidden = List.copyOf(directories.keySet());
       table.publisher().hide(hidden);
     }
-    table.partSet().replace(prepared, List.of());
-    decided = true;
+    try {
+      table.partSet().replace(prepared, List.of());
+    } catch (OutOfMemoryError e) {
+      decide(); // readers may have seen them
+      throw e;
+    }
+    decide();
     ids.ifPresent(CommitIds::remember);
+    active = true;
+  }
+
+  /** Says that the placed parts stay. If they do not become active, their table closes. */
+  void decide() {
+    decided = true;
+  }
+
+  boolean isDecided() {
+    return decided;
   }
 
   /**
@@ -187,6 +204,9 @@ public final class PlainCommit implements AutoCloseable {
     try {
       if (!decided) {
         takeBack();
+      } else if (!active && table.isOpen()) {
+        // Only the disk knows all of the parts and their ids.
+        PartitionCommands.retire(List.of(table), "memory ran out");
       }
     } finally {
       // A merge would reveal hidden rows.

@@ -304,7 +304,8 @@ public final class PartitionCommands {
     }
   }
 
-  private static void retire(List<TableState> tables, String cause) {
+  /** Closes tables whose parts on the disk are not those in memory. */
+  public static void retire(List<TableState> tables, String cause) {
     String why = "is closed, because " + cause + " in a change of its parts; DETACH and ATTACH it";
     tables.forEach(table -> table.retire(why, () -> {}));
   }

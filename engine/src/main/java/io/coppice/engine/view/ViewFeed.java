@@ -675,12 +675,17 @@ public final class ViewFeed implements GatheredBlock.Observer {
             .flatMap(insert -> insert.staged().stream())
             .toList();
     try (JointCommits.Intent intent = table.context().jointCommits().begin(staged)) {
-      if (localRoot.isPresent()) {
-        result = Optional.of(localRoot.get().commitOwn());
-        anyCommitted = true;
-      }
-      for (Delivery delivery : local) {
-        commit(delivery, committed);
+      try {
+        if (localRoot.isPresent()) {
+          result = Optional.of(localRoot.get().commitOwn());
+          anyCommitted = true;
+        }
+        for (Delivery delivery : local) {
+          commit(delivery, committed);
+        }
+      } catch (OutOfMemoryError e) {
+        intent.keepAllOrNone();
+        throw e;
       }
       intent.fulfilled();
       return result;
