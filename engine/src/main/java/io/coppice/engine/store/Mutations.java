@@ -366,7 +366,11 @@ public final class Mutations {
     try {
       Mutation mutation = known.get(number);
       if (mutation != null) {
-        directory.delete(mutation.file());
+        try {
+          directory.delete(mutation.file());
+        } catch (OutOfMemoryError e) {
+          directory.deleteRecursively(mutation.file()); // it may be gone already
+        }
         known.remove(number);
         failures.clear(); // a part goes through several at once, so any may be of this one
         kills.incrementAndGet();
@@ -414,7 +418,7 @@ public final class Mutations {
       try {
         directory.syncDirectory("");
         return;
-      } catch (IOException e) {
+      } catch (IOException | OutOfMemoryError e) {
         if (attempt == MAX_SYNC_ATTEMPTS) {
           throw new EngineException(
               ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,

@@ -1,6 +1,7 @@
 package io.coppice.engine.table;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Cancellation;
@@ -602,9 +603,9 @@ public final class TableMutations {
   }
 
   /**
-   * As {@link #finish}, for the statement that has just stored the mutation. An interrupt or an
-   * error of the disk does not leave it failed and yet in effect: the mutation is withdrawn if no
-   * part has gone through it, and finished otherwise.
+   * As {@link #finish}, for the statement that has just stored the mutation. An interrupt, a full
+   * heap or an error of the disk does not leave it failed and yet in effect: the mutation is
+   * withdrawn if no part has gone through it, and finished otherwise.
    */
   public void finishForStatement(Mutation mutation, Stored how) throws IOException {
     boolean interrupted = false;
@@ -613,10 +614,11 @@ public final class TableMutations {
         try {
           finish(mutation);
           return;
-        } catch (IOException | EngineException e) {
+        } catch (IOException | EngineException | OutOfMemoryError e) {
           boolean now = Thread.interrupted();
           interrupted |= now;
-          if (Cancellation.current().ended() || !now && IoFailures.cause(e).isEmpty()) {
+          boolean full = e instanceof OutOfMemoryError;
+          if (Cancellation.current().ended() || !now && !full && IoFailures.cause(e).isEmpty()) {
             throw e;
           }
           if (how == Stored.AS_DEFINITION) {
@@ -628,8 +630,12 @@ public final class TableMutations {
           if (!now && ++failures == MAX_DISK_ATTEMPTS) {
             throw new EngineException(
                 ErrorCode.UNFINISHED,
-                "%s of table %s is not finished, and continues when the disk works again: %s"
-                    .formatted(mutation.file(), table.name().text(), IoFailures.describe(e)),
+                "%s of table %s is not finished, and continues when %s: %s"
+                    .formatted(
+                        mutation.file(),
+                        table.name().text(),
+                        full ? "there is memory" : "the disk works again",
+                        IoFailures.describe(e)),
                 e);
           }
           mutations.failure(mutation.number()).ifPresent(last -> mutations.succeeded(last.part()));
@@ -642,7 +648,10 @@ public final class TableMutations {
     }
   }
 
-  private EngineException withdrawn(boolean interrupted, Exception cause) {
+  private EngineException withdrawn(boolean interrupted, Throwable cause) {
+    if (!interrupted && cause instanceof OutOfMemoryError full) {
+      return Heap.exhausted(full);
+    }
     String what = "change rows of table " + table.name().text();
     return interrupted
         ? new EngineException(
