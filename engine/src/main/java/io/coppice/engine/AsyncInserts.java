@@ -595,6 +595,9 @@ public final class AsyncInserts {
       if (e.getCause() instanceof EngineException known) {
         throw known;
       }
+      if (e.getCause() instanceof OutOfMemoryError full) {
+        throw full; // an error of the disk would say that nothing is stored
+      }
       throw new EngineException(
           ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
           "an asynchronous insert failed: " + IoFailures.describe(e.getCause()),

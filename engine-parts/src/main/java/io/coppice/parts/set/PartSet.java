@@ -978,6 +978,7 @@ public final class PartSet {
   public List<Part> prepare(Map<PartName, String> directories) throws IOException {
     List<Part> staged = new ArrayList<>();
     int renamed = 0;
+    boolean renaming = false;
     try {
       Set<String> parents = new TreeSet<>();
       for (Map.Entry<PartName, String> one : directories.entrySet()) {
@@ -989,10 +990,12 @@ public final class PartSet {
         staged.add(stage(directory, one.getKey()));
         parents.add(DiskPath.parent(directory));
       }
+      renaming = true;
       for (Part part : staged) {
         disk.rename(directories.get(part.name()), part.name().text());
         renamed++;
       }
+      renaming = false;
       if (settings.fsyncPartDirectory() && renamed > 0) {
         renames.sync();
         parents.remove("");
@@ -1001,6 +1004,9 @@ public final class PartSet {
         }
       }
     } catch (Throwable e) {
+      if (renaming && e instanceof OutOfMemoryError && mayHaveItsName(staged.get(renamed))) {
+        renamed++;
+      }
       staged.subList(renamed, staged.size()).forEach(this::unstage);
       staged.subList(0, renamed).forEach(this::placed);
       withdraw(staged.subList(0, renamed), directories).ifPresent(e::addSuppressed);
@@ -1008,6 +1014,15 @@ public final class PartSet {
     }
     staged.forEach(this::placed);
     return staged;
+  }
+
+  /** The heap can run out after a rename has taken effect. */
+  private boolean mayHaveItsName(Part part) {
+    try {
+      return disk.exists(part.name().text());
+    } catch (IOException | OutOfMemoryError unknown) {
+      return true;
+    }
   }
 
   /**

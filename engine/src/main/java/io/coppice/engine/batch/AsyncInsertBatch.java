@@ -210,7 +210,7 @@ public final class AsyncInsertBatch {
   }
 
   /** The commit finds such a key before it changes its table. */
-  private boolean isDuplicateKey(Exception e) {
+  private boolean isDuplicateKey(Throwable e) {
     return e instanceof EngineException known
         && known.code().equals(ErrorCode.VIOLATED_CONSTRAINT)
         && !route.feedsViews()
@@ -255,7 +255,7 @@ public final class AsyncInsertBatch {
                 Iterator<InsertResult> results = gathering.write().iterator();
                 left.forEach(entry -> outcomes.add(() -> entry.result().complete(results.next())));
               });
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
       left.addAll(waiting);
       waiting.clear();
       if (e instanceof InsertCommit.Unfit && left.size() > 1) {
@@ -280,7 +280,7 @@ public final class AsyncInsertBatch {
           InsertResult result = into.commit();
           left.forEach(entry -> outcomes.add(() -> entry.result().complete(own(entry, result))));
         }
-      } catch (IOException | RuntimeException e) {
+      } catch (IOException | RuntimeException | OutOfMemoryError e) {
         // A replica commits before the targets of its views, whose errors are of another class.
         boolean untouched = e instanceof InsertCommit.Unfit || isDuplicateKey(e);
         fail(left, e, committing && !untouched);
@@ -292,7 +292,7 @@ public final class AsyncInsertBatch {
   /**
    * Fails the inserts. Before the commit, each of several is tried alone to find the faulty one.
    */
-  private void fail(List<Entry> left, Exception cause, boolean committing) {
+  private void fail(List<Entry> left, Throwable cause, boolean committing) {
     if (left.size() > 1 && !committing) {
       left.forEach(entry -> write(List.of(entry)));
     } else {

@@ -508,7 +508,7 @@ public final class Catalog {
   private static void tidy(Step step) {
     try {
       step.run();
-    } catch (IOException e) {
+    } catch (IOException | OutOfMemoryError e) {
       LOG.log(
           System.Logger.Level.WARNING,
           "can''t tidy the data directory after a change: {0}",

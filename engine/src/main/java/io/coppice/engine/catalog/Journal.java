@@ -119,6 +119,7 @@ final class Journal {
     // A full heap must not leave a committed change with only some of its steps.
     Deque<Step> steps = oneFile ? new ArrayDeque<>() : plan(changes);
     steps.addFirst(() -> disk.syncDirectory(DiskPath.parent(committing)));
+    steps.addFirst(() -> carryOut(Change.write(committing, "")));
     List<String> staged = new ArrayList<>();
     try {
       Set<Directory> sources = new TreeSet<>(Directory.ORDER);
@@ -135,8 +136,10 @@ final class Journal {
       if (!oneFile) {
         stage(FILE, write(changes), staged);
       }
-      disk.replace(temporary(committing), committing);
-    } catch (IOException | RuntimeException e) {
+      if (commits(temporary(committing), committing)) {
+        steps.removeFirst();
+      }
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
       for (String path : staged) {
         try {
           deleteIfExists(path);
@@ -155,6 +158,16 @@ final class Journal {
           System.Logger.Level.ERROR,
           "a committed change of the catalog waits for the disk: {0}",
           IoFailures.describe(e));
+    }
+  }
+
+  /** Returns false if the heap ran out, before or after the rename. A step then repeats it. */
+  private boolean commits(String from, String to) throws IOException {
+    try {
+      disk.replace(from, to);
+      return true;
+    } catch (OutOfMemoryError e) {
+      return false;
     }
   }
 

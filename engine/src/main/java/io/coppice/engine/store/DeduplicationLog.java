@@ -311,7 +311,7 @@ public final class DeduplicationLog implements AutoCloseable {
     save();
     try {
       write("1", entries);
-    } catch (IOException e) {
+    } catch (IOException | OutOfMemoryError e) {
       abandon(entries); // the lines may be in the file
       throw e;
     }
@@ -369,7 +369,7 @@ public final class DeduplicationLog implements AutoCloseable {
     }
     try {
       append(operation, entries);
-    } catch (IOException e) {
+    } catch (IOException | OutOfMemoryError e) {
       // The file may end in half a line, so later records go to a new one.
       try (DeduplicationLog closing = this) {
         throw e;
