@@ -51,7 +51,15 @@ final class FaultTrial {
     DEAD_DISK,
     /** Every rename fails until the statement has ended. What cleans up still works. */
     STUCK_RENAMES,
-    POWER_CUT;
+    POWER_CUT,
+    /** An OutOfMemoryError comes instead of that operation. */
+    FULL_HEAP,
+    /** An OutOfMemoryError comes when that operation has changed the disk. */
+    FULL_HEAP_AFTERWARDS;
+
+    boolean fillsHeap() {
+      return this == FULL_HEAP || this == FULL_HEAP_AFTERWARDS;
+    }
 
     /** Whether it may keep a statement from undoing its steps. */
     boolean lasts() {
@@ -78,6 +86,7 @@ final class FaultTrial {
   private final String before;
   private final String after;
   private final long operations;
+  private final List<String> steps;
   private final List<Long> commitSteps = new ArrayList<>();
   private final boolean refused;
 
@@ -127,6 +136,7 @@ final class FaultTrial {
           commitSteps.add(at - first);
         }
       }
+      steps = names.subList((int) first, (int) (first + operations));
       after = machine.state();
     }
   }
@@ -143,7 +153,7 @@ final class FaultTrial {
     disk.syncDirectory("");
     try (Machine machine = new Machine(site)) {
       for (String sql : statements) {
-        Optional<Exception> failure = machine.attempt(sql);
+        Optional<Throwable> failure = machine.attempt(sql);
         if (failure.isPresent() && !mayBeRefused) {
           throw new AssertionError(sql, failure.get());
         }
@@ -154,6 +164,11 @@ final class FaultTrial {
 
   long operations() {
     return operations;
+  }
+
+  /** What the operations are, by their numbers. */
+  List<String> steps() {
+    return steps;
   }
 
   /** The operations of a COMMIT that change or sync something, other than the files of a part. */
@@ -171,7 +186,7 @@ final class FaultTrial {
     try (Machine machine = new Machine(base.reboot())) {
       long at = machine.disk.operationCount() + operation;
       machine.arm(fault, at);
-      Optional<Exception> failure = machine.attempt(statement);
+      Optional<Throwable> failure = machine.attempt(statement);
       boolean reached = machine.disk.operationCount() > at;
       machine.disk.heal();
       boolean interrupted = Thread.interrupted();
@@ -184,7 +199,7 @@ final class FaultTrial {
                   operation,
                   reached ? machine.disk.operations().get((int) at) : "not reached",
                   seed,
-                  failure.map(Exception::toString).orElse("succeeded"));
+                  failure.map(Throwable::toString).orElse("succeeded"));
       try {
         assertThat(interrupted).isEqualTo(fault == Fault.INTERRUPT && reached);
         failure.ifPresent(error -> checkError(fault, error));
@@ -195,7 +210,12 @@ final class FaultTrial {
     }
   }
 
-  private static void checkError(Fault fault, Exception error) {
+  private static void checkError(Fault fault, Throwable error) {
+    if (fault.fillsHeap()) {
+      assertThat(code(error).map(ErrorCode::kind))
+          .isNotEqualTo(Optional.of(ErrorCode.Kind.CORRUPTION));
+      return;
+    }
     assertThat(error.getMessage()).doesNotContain("java.");
     if (fault == Fault.INTERRUPT) {
       assertThat(code(error)).contains(ErrorCode.QUERY_WAS_CANCELLED);
@@ -206,21 +226,26 @@ final class FaultTrial {
     }
   }
 
-  private static Optional<ErrorCode> code(Exception error) {
+  private static Optional<ErrorCode> code(Throwable error) {
     return error instanceof EngineException known ? Optional.of(known.code()) : Optional.empty();
   }
 
   private void check(
-      Machine machine, Fault fault, Optional<Exception> failure, SplittableRandom random)
+      Machine machine, Fault fault, Optional<Throwable> failure, SplittableRandom random)
       throws IOException {
     Optional<ErrorCode> open = failure.flatMap(FaultTrial::code).filter(OPEN_OUTCOMES::contains);
-    if (open.isPresent() && fault != Fault.POWER_CUT && !resumable) {
+    if (open.isPresent() && fault != Fault.POWER_CUT && !fault.fillsHeap() && !resumable) {
       // Only a mutation that has changed some parts cannot be undone on a disk that is just full.
       assertThat(fault.lasts() || fault == Fault.FULL_DISK && open.get() == ErrorCode.UNFINISHED)
           .as("the outcome may be open")
           .isTrue();
     }
     boolean done = failure.isEmpty();
+    if (fault.fillsHeap() && !done) {
+      // The error can come at any time, so it does not say whether the statement has taken effect.
+      machine.engine.runBackgroundWork();
+      done = machine.state().equals(after);
+    }
     // A backup that could not delete its files says so, and keeps its location until a person does.
     boolean abandoned =
         statement.startsWith("BACKUP") && (fault == Fault.POWER_CUT || fault == Fault.DEAD_DISK);
@@ -248,9 +273,9 @@ final class FaultTrial {
       assertThat(machine.state()).as("after the retry").isEqualTo(after);
     }
     machine.engine.runBackgroundWork();
-    // The error of an open outcome says that a power cut can still undo the statement.
+    // What a failed statement has left on a dead disk is not synced, so a power cut can undo it.
     machine.restart(
-        random.nextBoolean() && !(done && open.isPresent() && fault == Fault.DEAD_DISK));
+        random.nextBoolean() && !(done && failure.isPresent() && fault == Fault.DEAD_DISK));
     assertThat(machine.state()).as("in the end").isEqualTo(after);
   }
 
@@ -320,14 +345,20 @@ final class FaultTrial {
         case DEAD_DISK -> disk.failFrom(at);
         case STUCK_RENAMES -> disk.failRenamesFrom(at);
         case POWER_CUT -> disk.runAt(at, sim::crash);
+        case FULL_HEAP -> disk.runAt(at, Machine::runOutOfMemory);
+        case FULL_HEAP_AFTERWARDS -> disk.runAfter(at, Machine::runOutOfMemory);
       }
     }
 
-    Optional<Exception> attempt(String sql) {
+    private static void runOutOfMemory() {
+      throw new OutOfMemoryError("Java heap space");
+    }
+
+    Optional<Throwable> attempt(String sql) {
       try {
         sql(sql);
         return Optional.empty();
-      } catch (EngineException | IOException e) {
+      } catch (EngineException | IOException | OutOfMemoryError e) {
         return Optional.of(e);
       }
     }

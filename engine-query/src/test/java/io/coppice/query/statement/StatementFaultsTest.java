@@ -33,9 +33,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * An interrupt, an I/O error, a full disk, a dead disk and a power cut at the steps of every
- * writing statement. The statement happens whole or not at all, at once and after a restart, and
- * its retry does the rest.
+ * An interrupt, an I/O error, a full disk, a dead disk, a power cut and a full heap at the steps of
+ * every writing statement. The statement happens whole or not at all, at once and after a restart,
+ * and its retry does the rest.
  *
  * <p>{@code -Dcoppice.steps=N} tries N steps of each statement with each fault, and 0 one fault,
  * {@code -Dcoppice.case=REGEX} selects statements, {@code -Dcoppice.share=1} tries all on several
@@ -181,7 +181,7 @@ class StatementFaultsTest {
           + "; INSERT INTO moved VALUES (1, 1, 1, 'a'); ";
 
   /** Statements that need several disks. The first part after a start goes to the disk slow. */
-  private static final List<String> MOVES =
+  static final List<String> MOVES =
       List.of(
           MOVED + "ALTER TABLE moved MOVE PARTITION 1 TO DISK 'far'",
           MOVED
@@ -328,7 +328,7 @@ class StatementFaultsTest {
   private static void tryCommit(String script) throws IOException {
     FaultTrial trial = trial(tables, script, false);
     assertThat(trial.commitSteps()).isNotEmpty();
-    int stride = Integer.getInteger("coppice.stride", Sweep.size(60, 12));
+    int stride = Integer.getInteger("coppice.stride", Sweep.size(80, 16));
     long turn = FIRST_SEED;
     for (Fault fault : Fault.values()) {
       for (long step : trial.commitSteps()) {
@@ -347,6 +347,29 @@ class StatementFaultsTest {
     FaultTrial trial = trial(tables, script, false);
     for (int step = 1; step < 6; step++) {
       trial.run(Fault.STUCK_RENAMES, trial.operations() * step / 6, FIRST_SEED);
+    }
+  }
+
+  /** Regression: only the disk knew of the change, so a restart brought it after the retry. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "INSERT INTO q VALUES (2, 0), (3, 0)",
+        "ALTER TABLE q UPDATE v = v + 1 WHERE 1",
+        "SYSTEM STOP MERGES q; ALTER TABLE q UPDATE v = throwIf(k > 0) WHERE 1 SETTINGS mutations_sync = 0; KILL MUTATION WHERE 1 FORMAT Null"
+      })
+  void soItDoesIfTheHeapIsFullAfterARenameOrDeletion(String script) throws IOException {
+    FaultTrial trial =
+        trial(
+            Site.plain(FIRST_SEED),
+            "CREATE TABLE q (k Int8, v Int8) PARTITION BY k ORDER BY k; INSERT INTO q VALUES (1, 0); "
+                + script,
+            false);
+    assertThat(trial.refused()).isFalse();
+    for (int step = 0; step < trial.operations(); step++) {
+      if (trial.steps().get(step).matches("(rename|replace|delete) data/.*")) {
+        trial.run(Fault.FULL_HEAP_AFTERWARDS, step, step);
+      }
     }
   }
 
@@ -442,7 +465,7 @@ class StatementFaultsTest {
                 + " SELECT 9; EXCHANGE TABLES t AND u",
             false);
     assertThat(trial.refused()).isFalse();
-    int stride = Integer.getInteger("coppice.stride", Sweep.size(8, 1));
+    int stride = Integer.getInteger("coppice.stride", Sweep.size(11, 1));
     for (long operation = Math.floorMod(FIRST_SEED, stride);
         operation < trial.operations();
         operation += stride) {

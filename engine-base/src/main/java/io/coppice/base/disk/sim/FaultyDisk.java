@@ -73,6 +73,9 @@ public final class FaultyDisk implements Disk {
   @GuardedBy("lock")
   private long actAt = NEVER;
 
+  @GuardedBy("lock")
+  private long actAfter = NEVER;
+
   private volatile Runnable action = () -> {};
   private volatile Predicate<String> unsynced = path -> false;
 
@@ -120,6 +123,16 @@ public final class FaultyDisk implements Disk {
     return this;
   }
 
+  /** Runs an action after operation {@code number} has taken effect, if that changes the disk. */
+  public FaultyDisk runAfter(long number, Runnable newAction) {
+    Check.argument(number >= 0, "operation %d", number);
+    synchronized (lock) {
+      actAfter = number;
+      action = newAction;
+    }
+    return this;
+  }
+
   /** Cancels the failures, the full disk and the action that were ordered. */
   public FaultyDisk heal() {
     synchronized (lock) {
@@ -128,6 +141,7 @@ public final class FaultyDisk implements Disk {
       renamesFailFrom = NEVER;
       fullFrom = NEVER;
       actAt = NEVER;
+      actAfter = NEVER;
     }
     return this;
   }
@@ -190,7 +204,7 @@ public final class FaultyDisk implements Disk {
     }
   }
 
-  private void operation(String name, boolean writes) throws IOException {
+  private long operation(String name, boolean writes) throws IOException {
     synchronized (lock) {
       long number = operations++;
       if (names.size() < MAX_NAMED) {
@@ -209,6 +223,15 @@ public final class FaultyDisk implements Disk {
       }
       if (writes && number >= fullFrom) {
         throw new FileSystemException(name, null, "No space left on device");
+      }
+      return number;
+    }
+  }
+
+  private void done(long number) {
+    synchronized (lock) {
+      if (number == actAfter) {
+        action.run();
       }
     }
   }
@@ -283,26 +306,30 @@ public final class FaultyDisk implements Disk {
 
   @Override
   public void createDirectories(String directory) throws IOException {
-    operation("create directories " + directory, true);
+    long number = operation("create directories " + directory, true);
     disk.createDirectories(directory);
+    done(number);
   }
 
   @Override
   public void rename(String from, String to) throws IOException {
-    operation("rename " + from + " to " + to, false);
+    long number = operation("rename " + from + " to " + to, false);
     disk.rename(from, to);
+    done(number);
   }
 
   @Override
   public void replace(String from, String to) throws IOException {
-    operation("replace " + to + " by " + from, false);
+    long number = operation("replace " + to + " by " + from, false);
     disk.replace(from, to);
+    done(number);
   }
 
   @Override
   public void link(String from, String to) throws IOException {
-    operation("link " + from + " as " + to, true);
+    long number = operation("link " + from + " as " + to, true);
     disk.link(from, to);
+    done(number);
   }
 
   @Override
@@ -324,14 +351,16 @@ public final class FaultyDisk implements Disk {
 
       @Override
       public void overwrite(byte[] content) throws IOException {
-        operation("overwrite " + path, false);
+        long number = operation("overwrite " + path, false);
         file.overwrite(content);
+        done(number);
       }
 
       @Override
       public void sync() throws IOException {
-        operation("sync " + path, false);
+        long number = operation("sync " + path, false);
         file.sync();
+        done(number);
       }
 
       @Override
@@ -343,20 +372,23 @@ public final class FaultyDisk implements Disk {
 
   @Override
   public void delete(String path) throws IOException {
-    operation("delete " + path, false);
+    long number = operation("delete " + path, false);
     disk.delete(path);
+    done(number);
   }
 
   @Override
   public void deleteRecursively(String directory) throws IOException {
-    operation("delete all of " + directory, false);
+    long number = operation("delete all of " + directory, false);
     disk.deleteRecursively(directory);
+    done(number);
   }
 
   @Override
   public void syncDirectory(String directory) throws IOException {
-    operation("sync directory " + directory, false);
+    long number = operation("sync directory " + directory, false);
     disk.syncDirectory(directory);
+    done(number);
   }
 
   @Override
@@ -397,8 +429,9 @@ public final class FaultyDisk implements Disk {
 
     @Override
     public void write(ByteBuffer bytes) throws IOException {
+      long number;
       try {
-        operation("write " + path, true);
+        number = operation("write " + path, true);
       } catch (IOException e) {
         // A failing write may have written a part.
         ByteBuffer half = bytes.duplicate().limit(bytes.position() + bytes.remaining() / 2);
@@ -406,14 +439,16 @@ public final class FaultyDisk implements Disk {
         throw e;
       }
       file.write(bytes);
+      done(number);
     }
 
     @Override
     public void sync() throws IOException {
-      operation("sync " + path, false);
+      long number = operation("sync " + path, false);
       if (!unsynced.test(path)) {
         file.sync();
       }
+      done(number);
     }
 
     @Override
