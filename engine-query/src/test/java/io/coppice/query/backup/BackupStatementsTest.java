@@ -631,6 +631,43 @@ class BackupStatementsTest {
     assertThat(sql("SELECT sum(v) FROM b WHERE k = 3").strip()).isEqualTo("49800");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "INDEX i a TYPE minmax, RESTORE TABLE t FROM File('t')",
+    "INDEX i b TYPE set(10), RESTORE TABLE t FROM File('t')",
+    "PROJECTION p (SELECT * ORDER BY a), RESTORE TABLE t FROM File('t')",
+    "PROJECTION p (SELECT * ORDER BY a), ALTER TABLE t REPLACE PARTITION tuple() FROM old"
+  })
+  void whatWasBuiltOfAFormerAliasHidesNoRows(String element, String refill) throws IOException {
+    sql(
+        "CREATE TABLE t (k Int64, v Int64, w Int64, a Int64 ALIAS v, b Int64 ALIAS a + 1, %s) ORDER BY k SETTINGS index_granularity = 4"
+            .formatted(element));
+    sql("INSERT INTO t SELECT number, number, 99 - number FROM numbers(100)");
+    sql("BACKUP TABLE t TO File('t')");
+    sql("RESTORE TABLE t AS old FROM File('t')");
+    sql("ALTER TABLE t MODIFY COLUMN a Int64 ALIAS w");
+    sql("TRUNCATE TABLE t");
+    sql(refill);
+    String query = "SELECT k FROM %s WHERE %s = 90 AND %<s + 1 = 91";
+    assertThat(sql(query.formatted("t", "w"))).isEqualTo("9");
+    assertThat(sql(query.formatted("old", "v") + " SETTINGS max_rows_to_read = 20"))
+        .isEqualTo("90");
+  }
+
+  @Test
+  void anImplicitIndexDoesNotOutliveATableWithoutIt() throws IOException {
+    String create =
+        "CREATE TABLE %s (k Int64, v Int64) ORDER BY k SETTINGS min_bytes_for_wide_part = 0, add_minmax_index_for_numeric_columns = %d";
+    sql(create.formatted("a", 1));
+    sql(create.formatted("b", 0));
+    sql("INSERT INTO a VALUES (1, 1)");
+    sql("BACKUP TABLE a TO File('a')");
+    sql("RESTORE TABLE a AS b FROM File('a')");
+    sql("ALTER TABLE b UPDATE v = 9 WHERE 1");
+    sql("ALTER TABLE a REPLACE PARTITION tuple() FROM b");
+    assertThat(sql("SELECT k FROM a WHERE v = 9")).isEqualTo("1");
+  }
+
   @Test
   void restoredRowsExpireByTheRuleOfTheirNewTable() throws IOException {
     String create = "CREATE TABLE %s (d Date) ORDER BY d TTL d + INTERVAL %d YEAR";

@@ -639,10 +639,7 @@ record TableRestores(
         () -> {
           Map<PartName, String> ready = new LinkedHashMap<>();
           PartAdaptation adaptation = new PartAdaptation(table);
-          TableDefinition original =
-              table.create().columns().equals(wanted.create().columns())
-                  ? table.definition()
-                  : definition(wanted.create());
+          TableDefinition original = definition(wanted.create());
           try {
             for (StagedPart part : parts) {
               String directory = table.temporary();
@@ -650,7 +647,7 @@ record TableRestores(
               Scratch place = part.scratch().orElse(scratch);
               String path = mutated(table, original, part, place);
               table.disks().take(table.definition(), place.disk(), path, directory);
-              adaptation.redefined(wanted.create(), directory, part.name());
+              adaptation.redefined(wanted.create(), original, directory, part.name());
             }
             table.directory().syncDirectory("");
             RestoredParts.Admission admission =

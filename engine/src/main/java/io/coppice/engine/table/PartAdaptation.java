@@ -19,6 +19,7 @@ import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.projection.Projection;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.scan.VirtualColumns;
@@ -37,6 +38,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -112,20 +114,32 @@ public final class PartAdaptation {
       replace(directory, name, defaults, source.definition());
     }
     adopted(directory, name);
-    redefined(source.create(), directory, name);
+    redefined(source.create(), source.definition(), directory, name);
   }
 
   /**
-   * Adapts a part that was written for other TTL rules or projections, in its temporary directory.
+   * Adapts a part that was written for other TTL rules, skip indexes or projections, in its
+   * temporary directory.
+   *
+   * @param original the definition of the source, in which the same ALIAS may have other values
    */
-  public void redefined(CreateTable source, String directory, PartName name) throws IOException {
+  public void redefined(
+      CreateTable source, TableDefinition original, String directory, PartName name)
+      throws IOException {
     List<Command> commands = new ArrayList<>();
+    for (CreateTable.Index index : original.indexes()) {
+      if (!definition.indexes().contains(index)) {
+        commands.add(new Alter.DropElement(Alter.Element.INDEX, index.name(), true));
+      }
+    }
+    boolean sameColumns = original.columns().equals(definition.columns());
     for (CreateTable.Projection projection : source.projections()) {
-      if (table.create().projections().stream()
-          .noneMatch(
-              own ->
-                  own.name().equals(projection.name())
-                      && own.select().equals(projection.select()))) {
+      if ((!sameColumns && !layout(original, projection).equals(layout(definition, projection)))
+          || table.create().projections().stream()
+              .noneMatch(
+                  own ->
+                      own.name().equals(projection.name())
+                          && own.select().equals(projection.select()))) {
         commands.add(new Alter.DropElement(Alter.Element.PROJECTION, projection.name(), true));
       }
     }
@@ -136,6 +150,20 @@ public final class PartAdaptation {
     if (!commands.isEmpty()) {
       replace(directory, name, commands, definition);
     }
+  }
+
+  /** The columns and the key of a projection, with aliases written out; empty if there is none. */
+  private static Optional<List<Object>> layout(
+      TableDefinition parent, CreateTable.Projection declared) {
+    return Projection.supported(parent).stream()
+        .filter(one -> one.name().equals(declared.name()))
+        .findFirst()
+        .map(Projection::table)
+        .map(
+            own ->
+                List.of(
+                    own.columns().stream().map(ColumnDefinition::name).collect(Collectors.toSet()),
+                    own.sortingKey()));
   }
 
   /**
