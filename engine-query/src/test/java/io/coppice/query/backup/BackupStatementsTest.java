@@ -654,6 +654,45 @@ class BackupStatementsTest {
         .isEqualTo("90");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "ALIAS, DELETE WHERE c = 2, v, 2",
+    "ALIAS, UPDATE v = c WHERE 1, v, 6",
+    "MATERIALIZED, UPDATE v = 5 WHERE k = 1, c, 14"
+  })
+  void aPendingMutationKeepsTheExpressionsOfItsTable(
+      String kind, String command, String column, String sum) throws IOException {
+    String create = "CREATE TABLE %s (k Int64, v Int64, c Int64 %s v * %d) ORDER BY k";
+    sql(create.formatted("a", kind, 2));
+    sql(create.formatted("b", kind, 1));
+    sql("INSERT INTO a VALUES (1, 1), (2, 2)");
+    sql("SYSTEM STOP MERGES a");
+    sql("ALTER TABLE a %s SETTINGS mutations_sync = 0".formatted(command));
+    sql("BACKUP TABLE a TO File('a')");
+    sql("RESTORE TABLE a AS b FROM File('a')");
+    assertThat(sql("SELECT sum(%s) FROM b".formatted(column))).isEqualTo(sum);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, RESTORE TABLE a AS b FROM File('a')",
+    "1, RESTORE TABLE a AS b FROM File('a')",
+    "0, ALTER TABLE b REPLACE PARTITION tuple() FROM a"
+  })
+  void theTtlOfAFormerTableDeletesNoRows(int pending, String fill) throws IOException {
+    sql("CREATE TABLE a (k Int64) ORDER BY k");
+    sql("INSERT INTO a VALUES (1)");
+    sql("ALTER TABLE a ADD COLUMN d Date DEFAULT '2000-06-01'");
+    sql("SYSTEM STOP MERGES a");
+    sql(
+        "ALTER TABLE a MODIFY TTL d + 1 SETTINGS alter_sync = 0, mutations_sync = 0, materialize_ttl_after_modify = "
+            + pending);
+    sql("BACKUP TABLE a TO File('a')");
+    sql("CREATE TABLE b (k Int64, d Date) ORDER BY k TTL d + INTERVAL 100 YEAR");
+    sql(fill);
+    assertThat(sql("SELECT k, d FROM b")).isEqualTo("1\t2000-06-01");
+  }
+
   @Test
   void anImplicitIndexDoesNotOutliveATableWithoutIt() throws IOException {
     String create =

@@ -670,14 +670,17 @@ record TableRestores(
   /**
    * The path of a staged part after its pending mutations.
    *
-   * @param original has the defaults of the backup
+   * @param original has the defaults and aliases of the backup, which its mutations mean
    */
   private static String mutated(
       TableState table, TableDefinition original, StagedPart part, Scratch scratch)
       throws IOException {
     List<Alter.Command> defaults =
         PartAdaptation.keepingDefaults(original, table.definition(), scratch.disk(), part.path());
-    TableDefinition definition = defaults.isEmpty() ? table.definition() : original;
+    TableDefinition definition =
+        expressions(original).equals(expressions(table.definition()))
+            ? table.definition()
+            : PartAdaptation.withoutOtherTtl(original, table.definition());
     List<Alter.Command> commands =
         Stream.concat(
                 part.pending().stream().filter(one -> table.concerns(one, part.name(), definition)),
@@ -703,6 +706,12 @@ record TableRestores(
           "can't apply the pending mutations to part %s of %s; coppice_skip_mutations = 1 restores the rows without them"
               .formatted(part.name(), table.name().text()));
     }
+  }
+
+  private static List<Object> expressions(TableDefinition table) {
+    return table.columns().stream()
+        .<Object>map(column -> List.of(column.defaultKind(), column.expression()))
+        .toList();
   }
 
   @Override

@@ -111,7 +111,7 @@ public final class PartAdaptation {
     List<Command> defaults =
         keepingDefaults(source.definition(), definition, table.directory(), directory);
     if (!defaults.isEmpty()) {
-      replace(directory, name, defaults, source.definition());
+      replace(directory, name, defaults, withoutOtherTtl(source.definition(), definition));
     }
     adopted(directory, name);
     redefined(source.create(), source.definition(), directory, name);
@@ -168,7 +168,7 @@ public final class PartAdaptation {
 
   /**
    * The commands that write the columns which a part lacks, and which its new table would fill with
-   * other values. They run under the old definition.
+   * other values. They run under {@link #withoutOtherTtl}.
    */
   public static List<Command> keepingDefaults(
       TableDefinition old, TableDefinition now, Disk disk, String part) throws IOException {
@@ -196,6 +196,33 @@ public final class PartAdaptation {
             name ->
                 new Alter.MaterializeElement(Alter.Element.COLUMN, name, true, Optional.empty()))
         .toList();
+  }
+
+  /**
+   * The definition for commands that mean the columns of a part's old table. TTL rules that the new
+   * one does not share must delete no rows; {@link #redefined} then applies its own.
+   */
+  public static TableDefinition withoutOtherTtl(TableDefinition old, TableDefinition now) {
+    if (old.ttl().equals(now.ttl())) {
+      return old;
+    }
+    return new TableDefinition(
+        old.name(),
+        old.columns(),
+        old.kind(),
+        old.engineArguments(),
+        old.sortingKey(),
+        old.descending(),
+        old.primaryKeySize(),
+        old.partitionKey(),
+        old.indexes(),
+        old.projections(),
+        old.oldSyntax(),
+        List.of(),
+        old.constraints(),
+        old.settings(),
+        Optional.empty(),
+        old.declaredProjections());
   }
 
   private static List<String> columnNames(Disk disk, String part) throws IOException {
