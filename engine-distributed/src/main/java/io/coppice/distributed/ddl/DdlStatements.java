@@ -36,6 +36,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 
 /** What the queue needs to know about the statements that it carries. Stateless. */
 public final class DdlStatements {
@@ -276,26 +277,49 @@ public final class DdlStatements {
         sync.names().forEach(name -> settings.put(name, Literal.IntegerLiteral.of(3)));
       }
     }
-    return awaitingDetached(new Alter(alter.table(), alter.commands(), settings), ofEntry);
+    // Each replica catches up by itself before it runs the commands about its own files.
+    return awaitingRemovals(
+        new Alter(alter.table(), alter.commands(), settings), ofEntry, one -> !perReplica(one));
+  }
+
+  /** Lets parts leave this replica before a later command of their ALTER uses its files. */
+  public static Alter awaitingRemovals(Alter alter) {
+    return awaitingRemovals(alter, Map.of(), any -> true);
   }
 
   /**
-   * Lets a DETACH end on this replica if a later command of its ALTER looks for detached parts.
+   * The same for some of the later commands.
    *
    * @param ofEntry the settings that hold unless the statement has its own
    */
-  public static Alter awaitingDetached(Alter alter, Map<String, Literal> ofEntry) {
+  private static Alter awaitingRemovals(
+      Alter alter, Map<String, Literal> ofEntry, Predicate<Alter.Command> counts) {
     Map<String, Literal> all = new LinkedHashMap<>(ofEntry);
     all.putAll(alter.settings());
+    List<Alter.Command> commands = alter.commands();
     if (ChangeKeys.ALTER_SYNC.in(all) != 0
-        || alter.commands().stream()
-            .dropWhile(one -> !(one instanceof Alter.DetachPartition))
-            .noneMatch(one -> one instanceof Alter.AttachPartition || dropsDetached(one))) {
+        || IntStream.range(0, commands.size())
+            .filter(i -> counts.test(commands.get(i)))
+            .noneMatch(i -> seesRemoval(commands.get(i), commands.subList(0, i)))) {
       return alter;
     }
     Map<String, Literal> settings = new LinkedHashMap<>(alter.settings());
     ChangeKeys.ALTER_SYNC.names().forEach(name -> settings.put(name, Literal.IntegerLiteral.of(1)));
-    return new Alter(alter.table(), alter.commands(), settings);
+    return new Alter(alter.table(), commands, settings);
+  }
+
+  /**
+   * Whether a command finds other files once the replica has run some earlier ones. The log orders
+   * the other commands, so they need not wait for a replica that is behind.
+   */
+  private static boolean seesRemoval(Alter.Command command, List<Alter.Command> earlier) {
+    if (command instanceof Alter.FreezePartition) {
+      return earlier.stream().anyMatch(one -> changesParts(one) && removesRows(one));
+    }
+    return (command instanceof Alter.AttachPartition
+            || command instanceof Alter.FetchPartition
+            || dropsDetached(command))
+        && earlier.stream().anyMatch(Alter.DetachPartition.class::isInstance);
   }
 
   /** The settings that must wait for the mutations ahead of some commands. */

@@ -592,6 +592,41 @@ class DdlQueueTest {
     assertThat(sql("SELECT name FROM system.detached_parts")).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"", "ON CLUSTER grid"})
+  void freezeLacksThePartsThatItsStatementRemoves(String scope) {
+    start();
+    sql(CREATE + " PARTITION BY k");
+    for (String command : List.of("DROP PARTITION 1", "DETACH PARTITION 1")) {
+      sql("INSERT INTO t SETTINGS insert_deduplicate = 0 VALUES (1, 0)");
+      cluster.world.settle();
+      sql("SET alter_sync = 0", "ALTER TABLE t " + scope + " " + command + ", FREEZE");
+      assertThat(sql(FROZEN)).as(command).containsExactly("0");
+    }
+  }
+
+  @Test
+  void fetchFindsThePartsThatItsStatementDetaches() {
+    start();
+    sql(CREATE, "INSERT INTO t VALUES (7, 3)");
+    cluster.c.sql("INSERT INTO t VALUES (8, 4)");
+    String alter = "ALTER TABLE t DETACH PARTITION tuple(), FETCH PARTITION tuple() FROM '/t/2'";
+    assertThat(refused(ErrorCode.PARTITION_ALREADY_EXISTS, "SET alter_sync = 0", alter))
+        .contains("already in detached/");
+  }
+
+  @Test
+  void commandsThatTheLogOrdersDoNotWaitForTheReplica() {
+    start();
+    sql(CREATE + " PARTITION BY k", "INSERT INTO t VALUES (1, 0), (2, 0), (3, 0)");
+    sql(
+        "SYSTEM STOP REPLICATION QUEUES t",
+        "ALTER TABLE t DROP PARTITION 1, DETACH PARTITION 2 SETTINGS alter_sync = 0",
+        "SYSTEM START REPLICATION QUEUES t",
+        "SYSTEM SYNC REPLICA t");
+    assertThat(sql("SELECT k FROM t")).containsExactly("3");
+  }
+
   /** Coppice 0.4 runs ATTACH as step 0, and both updates as step 1. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})

@@ -439,7 +439,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       if (!table.readOnly() && alter.commands().stream().anyMatch(DdlStatements::removesRows)) {
         noteRemoval();
       }
-      run(DdlStatements.awaitingDetached(alter, Map.of()), changed);
+      run(DdlStatements.awaitingRemovals(alter), changed);
     }
   }
 
