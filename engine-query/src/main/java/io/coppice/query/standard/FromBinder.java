@@ -15,6 +15,7 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.SubcolumnCalls;
 import io.coppice.query.analyze.KnownColumns;
 import io.coppice.query.analyze.TableFilters;
 import io.coppice.query.context.Context;
@@ -336,8 +337,10 @@ final class FromBinder {
     Value element = Value.of(Identifier.of(alias), array.type().children().get(0));
     if (written instanceof Aliased named) {
       String prefix = named.alias() + ".";
-      if (scope.fields.stream()
-          .anyMatch(field -> field.name().regionMatches(true, 0, prefix, 0, prefix.length()))) {
+      boolean hasParts = element.type().isContainer() || SubcolumnCalls.applyTo(element.type());
+      if (hasParts
+          && scope.fields.stream()
+              .anyMatch(field -> field.name().regionMatches(true, 0, prefix, 0, prefix.length()))) {
         throw Refusals.unsupported("ARRAY JOIN with the name of a Nested column as its alias");
       }
       scope.fields.removeIf(field -> field.name().equalsIgnoreCase(named.alias()));
