@@ -285,3 +285,14 @@ SELECT n.x, s.n FROM r JOIN (SELECT 1 AS k, 3 AS n) AS s USING k ARRAY JOIN n;
 -- [(2)]
 -- 2
 -- 2	3
+
+-- case later_name_hides_nested: an alias or a column of USING hides a Nested column or its alias
+CREATE TABLE r (k UInt8, n Nested(x UInt8)) ENGINE = MergeTree ORDER BY k;
+INSERT INTO r VALUES (1, [2]);
+WITH [7] AS n SELECT e FROM r JOIN (SELECT 1 AS k, 3 AS n) AS s USING k ARRAY JOIN n AS e;
+SELECT e.x, e FROM r ARRAY JOIN n AS e ARRAY JOIN [tuple(8)::Tuple(x UInt8)] AS e;
+SELECT k FROM r ARRAY JOIN n AS k JOIN (SELECT 1 AS k) AS s USING k;
+-- expect:
+-- 7
+-- 8	(8)
+-- 1

@@ -359,7 +359,11 @@ final class JoinAnalyzer {
         item instanceof Expression.Aliased named ? Optional.of(named.alias()) : Optional.empty();
     Optional<Identifier> identifier =
         item.bare() instanceof Identifier name ? Optional.of(name) : Optional.empty();
-    Optional<JoinedRelation.Nested> nested = identifier.flatMap(scope::nested);
+    // An alias that hides a column hides a Nested column of that name too.
+    Optional<JoinedRelation.Nested> nested =
+        identifier
+            .filter(name -> !names.isAlias(name.name()) || scope.resolve(name).isEmpty())
+            .flatMap(scope::nested);
     if (nested.isPresent()) {
       return arrays(nested.get(), alias);
     }

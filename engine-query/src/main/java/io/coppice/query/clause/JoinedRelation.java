@@ -147,8 +147,14 @@ public final class JoinedRelation implements Relation {
     joinedSubcolumns.put(subcolumn, other);
   }
 
-  /** Names the element of an array. */
+  /** Names the element of an array. Its parts hide those of an earlier element of that name. */
   public void element(String name, String column) {
+    String prefix = name + ".";
+    elements.stream()
+        .filter(one -> one.startsWith(prefix) && !asterisk.contains(new Column(NO_TABLE, one)))
+        .filter(one -> hasMember(types.get(column), one.substring(prefix.length())))
+        .forEach(shared::remove);
+    elements.retainAll(shared.keySet());
     shared.put(name, column);
     elements.add(name);
     joinedNested.remove(new Column(NO_TABLE, name));
@@ -171,6 +177,7 @@ public final class JoinedRelation implements Relation {
           merged.addAll(sides);
           asterisk.removeAll(sides);
           shared.put(name, column);
+          joinedNested.remove(new Column(NO_TABLE, name));
           first.add(new Column(NO_TABLE, name));
         });
     asterisk.addAll(0, first);
