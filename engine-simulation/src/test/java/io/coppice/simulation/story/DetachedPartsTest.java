@@ -23,6 +23,21 @@ class DetachedPartsTest extends TwoReplicas {
   }
 
   @Test
+  void aDetachedPartIsComputedAgainAfterAnAliasHasChanged() {
+    create();
+    a.sql(
+        "ALTER TABLE t ADD COLUMN y Int32 ALIAS v, ADD COLUMN m Int32 MATERIALIZED y SETTINGS alter_sync = 2");
+    insert(a, 7);
+    a.sql("ALTER TABLE t DETACH PARTITION 0 SETTINGS alter_sync = 2");
+    b.sql("ALTER TABLE t MODIFY COLUMN y Int32 ALIAS -v SETTINGS alter_sync = 2");
+
+    a.sql("ALTER TABLE t ATTACH PARTITION 0");
+
+    endsWith(7);
+    assertThat(b.sql("SELECT m FROM t")).containsExactly("-7");
+  }
+
+  @Test
   void aPartitionStaysUntilItsMutationsAreDone() {
     create();
     world.everywhere(table("u"));

@@ -22,7 +22,7 @@ import java.util.TreeSet;
  * becomes a number, or a new expression of an ALIAS, functions of the column give other values.
  * Skip indexes, TTL times and MATERIALIZED columns over it are then computed again. Stateless.
  */
-final class Recomputation {
+public final class Recomputation {
   private Recomputation() {}
 
   /**
@@ -42,19 +42,15 @@ final class Recomputation {
         continue;
       }
       if (alias(old.get()) || alias(now.get())) {
-        if (!old.get().type().equals(now.get().type())
-            || !old.get().expression().equals(now.get().expression())
-            || alias(old.get()) != alias(now.get())) {
+        if (revalued(old.get(), now.get())) {
           revalued.add(name);
         }
       } else if (command instanceof Alter.ModifyColumn modify
           && modify.column().type().isPresent()) {
-        DataType from = old.get().type();
-        DataType to = now.get().type();
-        if (TableDependencies.reinterpreted(from, to)) {
+        if (TableDependencies.reinterpreted(old.get().type(), now.get().type())) {
           retyped.put(name, command);
         }
-        if (!zones(from).equals(zones(to)) && !zones(from).isEmpty() && !zones(to).isEmpty()) {
+        if (revalued(old.get(), now.get())) {
           revalued.add(name);
         }
       }
@@ -63,8 +59,6 @@ final class Recomputation {
 
     List<Command> added = new ArrayList<>();
     Set<String> indexes = redefinedIndexes(before, after, revalued);
-    Set<String> ttlInputs = new TreeSet<>();
-    after.ttl().forEach(rule -> ttlInputs.addAll(dependencies.ttlInputs(rule)));
     retyped.forEach(
         (name, command) -> {
           if (!dependencies.indexesComputedFrom(name).isEmpty()) {
@@ -73,18 +67,67 @@ final class Recomputation {
           }
         });
     indexes.forEach(index -> added.add(new Alter.DropElement(Alter.Element.INDEX, index, true)));
-    for (ColumnDefinition column : dependencies.materializedFrom(revalued)) {
-      added.add(
-          new Alter.MaterializeElement(
-              Alter.Element.COLUMN, column.name(), false, Optional.empty()));
-    }
+    dependencies.materializedFrom(revalued).forEach(column -> added.add(materializing(column)));
     for (String index : indexes) {
       added.add(new Alter.MaterializeElement(Alter.Element.INDEX, index, false, Optional.empty()));
     }
-    if (!Collections.disjoint(ttlInputs, revalued)) {
+    if (ttlReads(after, revalued)) {
       added.add(new Alter.MaterializeTtl(Optional.empty()));
     }
     return added;
+  }
+
+  /**
+   * The commands of a replica's history, and then those that compute MATERIALIZED columns and TTL
+   * times again, which that history does not keep.
+   */
+  public static List<Command> completed(
+      TableDefinition before, TableDefinition after, List<Command> history) {
+    // A renamed column changes the text of an ALIAS, but not its values.
+    if (history.stream().anyMatch(Alter.RenameColumn.class::isInstance)) {
+      return history;
+    }
+    Set<String> revalued = new TreeSet<>();
+    for (ColumnDefinition now : after.columns()) {
+      if (before.column(now.name()).filter(old -> revalued(old, now)).isPresent()) {
+        revalued.add(now.name());
+      }
+    }
+    if (revalued.isEmpty()) {
+      return history;
+    }
+    TableDependencies dependencies = TableDependencies.of(after);
+    List<Command> commands = new ArrayList<>(history);
+    dependencies.materializedFrom(revalued).stream()
+        .filter(column -> dependencies.obstacleToRecomputing(column).isEmpty())
+        .forEach(column -> commands.add(materializing(column)));
+    if (ttlReads(after, revalued)) {
+      commands.add(new Alter.MaterializeTtl(Optional.empty()));
+    }
+    return commands;
+  }
+
+  /** Whether functions of a column give other values for the same stored bytes. */
+  private static boolean revalued(ColumnDefinition old, ColumnDefinition now) {
+    if (alias(old) || alias(now)) {
+      return !old.type().equals(now.type())
+          || !old.expression().equals(now.expression())
+          || alias(old) != alias(now);
+    }
+    List<String> from = zones(old.type());
+    List<String> to = zones(now.type());
+    return !from.equals(to) && !from.isEmpty() && !to.isEmpty();
+  }
+
+  private static Command materializing(ColumnDefinition column) {
+    return new Alter.MaterializeElement(
+        Alter.Element.COLUMN, column.name(), false, Optional.empty());
+  }
+
+  private static boolean ttlReads(TableDefinition table, Set<String> columns) {
+    TableDependencies dependencies = TableDependencies.of(table);
+    return table.ttl().stream()
+        .anyMatch(rule -> !Collections.disjoint(dependencies.ttlInputs(rule), columns));
   }
 
   private static String modified(Command command) {

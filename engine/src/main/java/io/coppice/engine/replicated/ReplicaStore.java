@@ -11,6 +11,7 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Durability;
 import io.coppice.engine.MergeInfo;
 import io.coppice.engine.TableProtection;
+import io.coppice.engine.alter.Recomputation;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.background.BackgroundTask;
@@ -169,12 +170,17 @@ final class ReplicaStore implements LocalTable {
       UnaryOperator<CreateTable> change, SchemaHistory history, Consumer<TableEntry> then) {
     CreateTable after = change.apply(create());
     // Either refuses what could not be opened again.
-    TableState.definition(after, Durability.FAST, profile());
+    TableDefinition definition = TableState.definition(after, Durability.FAST, profile());
     Map<String, String> files = new LinkedHashMap<>();
     if (!history.equals(history())) {
       files.put(SchemaHistory.FILE, history.text());
       try {
-        files.putAll(DetachedHistory.after(table, after, history.since(history().version())));
+        files.putAll(
+            DetachedHistory.after(
+                table,
+                after,
+                Recomputation.completed(
+                    table.definition(), definition, history.since(history().version()))));
       } catch (IOException e) {
         throw new EngineException(
             ErrorCode.CANNOT_READ_FROM_FILE_DESCRIPTOR,
