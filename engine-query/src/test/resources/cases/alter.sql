@@ -57,6 +57,45 @@ SELECT id FROM people ORDER BY id;
 -- expect:
 -- 1
 
+-- case attach_partition_other_fixed_granules: fixed granules must have the size by which the new table reads them
+CREATE TABLE src (k UInt8, v UInt8) ENGINE = MergeTree PARTITION BY k < 100 ORDER BY k SETTINGS min_bytes_for_wide_part = 0, index_granularity_bytes = 0, index_granularity = 30;
+CREATE TABLE dst (k UInt8, v UInt8) ENGINE = MergeTree PARTITION BY k < 100 ORDER BY k SETTINGS index_granularity = 32;
+INSERT INTO src SELECT number, number FROM numbers(130);
+ALTER TABLE dst ATTACH PARTITION 1 FROM src;
+ALTER TABLE dst ATTACH PARTITION 0 FROM src;
+SELECT k FROM dst WHERE v IN (98, 128);
+-- expect:
+-- error 36
+-- 128
+
+-- case attach_partition_other_engine: merged rows of another engine are not taken for collapsed
+CREATE TABLE src (k UInt8, s Int8) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE dst (k UInt8, s Int8) ENGINE = CollapsingMergeTree(s) ORDER BY k;
+INSERT INTO src VALUES (1, 1), (2, 1);
+INSERT INTO src VALUES (1, -1);
+OPTIMIZE TABLE src FINAL;
+ALTER TABLE dst ATTACH PARTITION tuple() FROM src;
+SELECT k FROM dst FINAL;
+BEGIN TRANSACTION;
+ALTER TABLE dst REPLACE PARTITION tuple() FROM src;
+COMMIT;
+SELECT k FROM dst FINAL;
+-- expect:
+-- 2
+-- 2
+
+-- case attach_partition_other_alias_type: a column that a part lacks keeps the value of its former default
+CREATE TABLE src (k Int64, x Int8 ALIAS k * 100) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE dst (k Int64, x Int64 ALIAS k * 100, c Int64 DEFAULT x) ENGINE = MergeTree ORDER BY k;
+INSERT INTO src VALUES (3);
+ALTER TABLE src ADD COLUMN c Int64 DEFAULT x;
+ALTER TABLE dst ATTACH PARTITION tuple() FROM src;
+SELECT c FROM src;
+SELECT c FROM dst;
+-- expect:
+-- 44
+-- 44
+
 -- case replace_partition_other_granularity: a table of fixed granularity takes no adaptive part
 CREATE TABLE src (k UInt8) ENGINE = MergeTree ORDER BY k SETTINGS min_bytes_for_wide_part = 0;
 CREATE TABLE dst (k UInt8) ENGINE = MergeTree ORDER BY k SETTINGS min_bytes_for_wide_part = 0, index_granularity_bytes = 0;

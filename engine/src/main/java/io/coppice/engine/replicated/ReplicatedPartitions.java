@@ -454,7 +454,8 @@ public final class ReplicatedPartitions {
             new PartCopier(from).requireNoPatches(part);
             new PartCopier(from).copy(part, table, directory);
             new PartAdaptation(table).copied(from, directory, part.name());
-            parts.add(taken(directory, part.name(), false));
+            parts.add(
+                taken(directory, PartitionCommands.copiedName(from, part.name(), table), false));
           }
         }
       }

@@ -86,7 +86,7 @@ public final class PartAdaptation {
       throws IOException {
     String from = "detached/" + detached;
     try {
-      LoadedPart part = open(from, name);
+      LoadedPart part = open(from, name, definition);
       List<Command> commands = commands(part, missed);
       if (standard) {
         AddedChecks.requirePassed(table.create(), List.of());
@@ -108,6 +108,7 @@ public final class PartAdaptation {
    * Adapts a part of another table, in its directory in this one. Its TTL times are computed again.
    */
   public void copied(TableState source, String directory, PartName name) throws IOException {
+    requireSameGranules(source, directory, name);
     List<Command> defaults =
         keepingDefaults(source.definition(), definition, table.directory(), directory);
     if (!defaults.isEmpty()) {
@@ -115,6 +116,26 @@ public final class PartAdaptation {
     }
     adopted(directory, name);
     redefined(source.create(), source.definition(), directory, name);
+  }
+
+  /** Marks without row counts are read by the index_granularity of the table that has the part. */
+  private void requireSameGranules(TableState source, String directory, PartName name)
+      throws IOException {
+    long written = source.definition().settings().indexGranularity();
+    long read = definition.settings().indexGranularity();
+    if (written == read) {
+      return;
+    }
+    LoadedPart part = open(directory, name, source.definition());
+    if (!part.markFormat().rows() && part.rowCount() > Math.min(written, read)) {
+      throw EngineException.of(
+          ErrorCode.BAD_ARGUMENTS,
+          "table %s has a part with fixed granules of %d rows, and table %s has index_granularity = %d; use INSERT SELECT",
+          source.name().text(),
+          written,
+          table.name().text(),
+          read);
+    }
   }
 
   /**
@@ -176,6 +197,7 @@ public final class PartAdaptation {
     Predicate<ColumnDefinition> differs =
         column ->
             !now.column(column.name())
+                .filter(own -> own.type().equals(column.type()))
                 .flatMap(ColumnDefinition::expression)
                 .equals(column.expression());
     // A default may use an ALIAS or EPHEMERAL column.
@@ -304,17 +326,18 @@ public final class PartAdaptation {
       String directory, PartName name, List<Command> commands, TableDefinition under)
       throws IOException {
     String adapted = table.temporary();
-    rewrite(open(directory, name), directory, adapted, commands, under);
+    rewrite(open(directory, name, definition), directory, adapted, commands, under);
     table.directory().deleteRecursively(directory);
     table.directory().rename(adapted, directory);
     table.directory().syncDirectory("");
   }
 
-  private LoadedPart open(String directory, PartName name) throws IOException {
+  private LoadedPart open(String directory, PartName name, TableDefinition under)
+      throws IOException {
     return LoadedPart.open(
         table.directory().within(directory),
         name.text(),
-        PartSetSettings.of(definition).hints(),
+        PartSetSettings.of(under).hints(),
         table.allocator());
   }
 

@@ -148,7 +148,7 @@ public final class PartitionCommands {
     /** A copy of another table's part comes, under the next number. */
     PartName copy(TableState from, Part part, TableState to) throws IOException {
       long block = to.nextBlock();
-      PartName old = part.name();
+      PartName old = copiedName(from, part.name(), to);
       requireGranularityFits(part, to);
       PartName name = new PartName(old.partition(), block, block, old.level(), 0, old.days());
       String directory = CLONING + name.text();
@@ -662,6 +662,21 @@ public final class PartitionCommands {
   /** Rows that were folded stay known as such, so that FINAL and merges need not. */
   public static long attachedLevel(TableState table, PartName old) {
     return table.definition().kind() != MergingKind.PLAIN ? Math.min(old.level(), 1) : 0;
+  }
+
+  /**
+   * The name that the copy of a part is numbered from. A level above 0 says that the rows are
+   * folded, which does not hold for an engine that folds by other rules.
+   */
+  public static PartName copiedName(TableState from, PartName old, TableState to) {
+    TableDefinition a = from.definition();
+    TableDefinition b = to.definition();
+    return b.kind() == MergingKind.PLAIN
+            || (a.kind() == b.kind()
+                && texts(a.engineArguments()).equals(texts(b.engineArguments())))
+        ? old
+        : new PartName(
+            old.partition(), old.minBlock(), old.maxBlock(), 0, old.mutation(), old.days());
   }
 
   public void attach(TableState table, PartitionId partition, Map<String, Literal> settings)

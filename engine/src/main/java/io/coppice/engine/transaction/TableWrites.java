@@ -350,7 +350,8 @@ final class TableWrites {
       for (Part part : source.storedParts()) {
         if (!part.name().patch() && rows(part) > 0 && meant.test(part.name())) {
           Part whole = from.asRead(part, from.files.surroundings());
-          copies.add(files.copy(from.files, whole, added.numbered(part.name())));
+          PartName name = PartitionCommands.copiedName(from.table, part.name(), table);
+          copies.add(files.copy(from.files, whole, added.numbered(name)));
           if (!whole.equals(part)) {
             from.files.discard(whole);
           }
