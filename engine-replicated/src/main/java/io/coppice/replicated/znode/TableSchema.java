@@ -71,6 +71,47 @@ public record TableSchema(String metadata, String columns) {
     refuse(ErrorCode.INCOMPATIBLE_COLUMNS, columnDifferences(inZooKeeper));
   }
 
+  /** The key or the granularity by which this table would misread the parts of another, if any. */
+  public Optional<String> layoutDifference(TableSchema source) {
+    MetadataText local = new MetadataText(metadata);
+    MetadataText stored = new MetadataText(source.metadata);
+    List<Line> compared = new ArrayList<>();
+    if (local.has(Line.PRIMARY_KEY)) {
+      compared.add(Line.PRIMARY_KEY);
+    }
+    if (!local.has(Line.DATE_COLUMN) && !stored.has(Line.DATE_COLUMN)) {
+      compared.add(Line.PARTITION_KEY);
+    }
+    if (!source.adaptive()) {
+      compared.add(Line.INDEX_GRANULARITY);
+    }
+    return compared.stream()
+        .filter(line -> !local.same(line, stored))
+        .findFirst()
+        .or(() -> Optional.of(Line.SORTING_KEY).filter(line -> !source.isSortedBy(local.key(line))))
+        .map(Line::label);
+  }
+
+  /** A key may be shorter than this table's, or go on with columns that this table lacks. */
+  private boolean isSortedBy(CreateTable.SortingKey key) {
+    CreateTable.SortingKey own = new MetadataText(metadata).key(Line.SORTING_KEY);
+    int common = Math.min(own.elements().size(), key.elements().size());
+    Set<String> names =
+        ColumnsText.read(columns).stream().map(Column::name).collect(Collectors.toSet());
+    return start(own, common).equals(start(key, common))
+        && key.elements().stream()
+            .skip(common)
+            .allMatch(
+                more ->
+                    more.bare() instanceof Expression.Identifier column
+                        && !names.contains(column.name()));
+  }
+
+  private static String start(CreateTable.SortingKey key, int size) {
+    return Spelling.COMPARED.key(
+        key.elements().subList(0, size), key.descending().subList(0, size));
+  }
+
   private static void refuse(ErrorCode code, List<String> differences) {
     if (!differences.isEmpty()) {
       throw EngineException.of(

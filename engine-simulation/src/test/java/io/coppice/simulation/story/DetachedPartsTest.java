@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Parts that leave a replicated table and come back lose nothing and bring nothing back. */
 class DetachedPartsTest extends TwoReplicas {
@@ -53,6 +55,45 @@ class DetachedPartsTest extends TwoReplicas {
     a.sql("ALTER TABLE t ATTACH PARTITION 0");
 
     endsWith(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          primary key       | ) %s ORDER BY x | ) %s ORDER BY v
+          sorting key       | ) %s ORDER BY x | ) %s PRIMARY KEY x ORDER BY (x, v)
+          partition key     | ) %s PARTITION BY x ORDER BY x | ) %s PARTITION BY v ORDER BY x
+          index granularity | ) %s ORDER BY x SETTINGS index_granularity_bytes = 0, index_granularity = 30 | ) %s ORDER BY x
+          index i           | , INDEX i x TYPE minmax) %s ORDER BY x | , INDEX i v TYPE minmax) %s ORDER BY x
+          projection p      | , PROJECTION p (SELECT * ORDER BY x)) %s ORDER BY x | , PROJECTION p (SELECT * ORDER BY v)) %s ORDER BY x
+          """)
+  void partsThatWouldBeMisreadAreNotFetched(String different, String source, String target) {
+    String engine = "ENGINE = ReplicatedMergeTree('/%s', '{replica}')";
+    a.sql("CREATE TABLE u (x Int32, v Int32" + source.formatted(engine.formatted("u")));
+    a.sql("CREATE TABLE t (x Int32, v Int32" + target.formatted(engine.formatted("t")));
+    a.sql("INSERT INTO u VALUES (1, 2)");
+
+    assertThat(
+            refused(
+                ErrorCode.BAD_ARGUMENTS,
+                () -> a.sql("ALTER TABLE t FETCH PARTITION ALL FROM '/u'")))
+        .contains("a different " + different);
+  }
+
+  @Test
+  void aFetchedIndexDoesNotServeALaterOneOfItsName() {
+    create();
+    world.everywhere(table("u"));
+    a.sql("ALTER TABLE u ADD INDEX i x TYPE minmax SETTINGS alter_sync = 2");
+    a.sql("INSERT INTO u VALUES (0, 1, 2)");
+    a.sql("ALTER TABLE t FETCH PARTITION 0 FROM '/u'");
+    a.sql("ALTER TABLE t ATTACH PARTITION 0");
+
+    a.sql("ALTER TABLE t ADD INDEX i v TYPE minmax SETTINGS alter_sync = 2");
+
+    assertThat(a.sql("SELECT x FROM t WHERE v = 2")).containsExactly("1");
   }
 
   @Test

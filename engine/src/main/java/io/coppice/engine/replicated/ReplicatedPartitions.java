@@ -149,11 +149,31 @@ public final class ReplicatedPartitions {
   /** FETCH PARTITION and FETCH PART. */
   void fetch(Alter.FetchPartition fetch) throws IOException {
     Replication.Place from = replication.place(fetch.from());
+    Membership.find(from.ensemble().session(), from.paths())
+        .ifPresent(source -> requireReadable(source.schema(), fetch.from()));
     store.expectForeignParts();
     protocol.fetchToDetached(
         from.ensemble().session(),
         from.paths(),
         PartitionIds.meant(table.definition(), fetch.partition(), table.allocator()));
+  }
+
+  /** A part does not say by which keys and indexes it was written, so ATTACH could not tell. */
+  private void requireReadable(TableSchema source, String path) {
+    TableSchema own = replica.schema();
+    Optional<String> different =
+        own.layoutDifference(source)
+            .or(
+                () ->
+                    PartAdaptation.clash(
+                        table, source.appliedTo(table.create()), own.appliedTo(table.create())));
+    if (different.isPresent()) {
+      throw replica.error(
+          ErrorCode.BAD_ARGUMENTS,
+          "can't fetch from %s, which has a different %s; fetch into a table that is defined like it, and use INSERT SELECT",
+          path,
+          different.get());
+    }
   }
 
   /** Commits directories of detached/ as an insert would; each goes when it is known to be in. */

@@ -18,6 +18,7 @@ import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.format.ColumnsFile;
+import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.projection.Projection;
 import io.coppice.parts.scan.LoadedPart;
@@ -147,7 +148,26 @@ public final class PartAdaptation {
   public void redefined(
       CreateTable source, TableDefinition original, String directory, PartName name)
       throws IOException {
-    List<Command> commands = new ArrayList<>();
+    List<Command> commands = new ArrayList<>(unfit(source, original, table.create(), definition));
+    if (!definition.ttl().isEmpty()
+        && !DetachedHistory.ttlRules(source).equals(DetachedHistory.ttlRules(table.create()))) {
+      commands.add(new Alter.MaterializeTtl(Optional.empty()));
+    }
+    if (!commands.isEmpty()) {
+      replace(directory, name, commands, definition);
+    }
+  }
+
+  /**
+   * What drops the skip indexes and projections of a source that its target lacks or builds
+   * differently.
+   */
+  private static List<Alter.DropElement> unfit(
+      CreateTable source,
+      TableDefinition original,
+      CreateTable target,
+      TableDefinition definition) {
+    List<Alter.DropElement> commands = new ArrayList<>();
     for (CreateTable.Index index : original.indexes()) {
       if (!definition.indexes().contains(index)) {
         commands.add(new Alter.DropElement(Alter.Element.INDEX, index.name(), true));
@@ -156,7 +176,7 @@ public final class PartAdaptation {
     boolean sameColumns = original.columns().equals(definition.columns());
     for (CreateTable.Projection projection : source.projections()) {
       if ((!sameColumns && !layout(original, projection).equals(layout(definition, projection)))
-          || table.create().projections().stream()
+          || target.projections().stream()
               .noneMatch(
                   own ->
                       own.name().equals(projection.name())
@@ -164,13 +184,22 @@ public final class PartAdaptation {
         commands.add(new Alter.DropElement(Alter.Element.PROJECTION, projection.name(), true));
       }
     }
-    if (!definition.ttl().isEmpty()
-        && !DetachedHistory.ttlRules(source).equals(DetachedHistory.ttlRules(table.create()))) {
-      commands.add(new Alter.MaterializeTtl(Optional.empty()));
-    }
-    if (!commands.isEmpty()) {
-      replace(directory, name, commands, definition);
-    }
+    return commands;
+  }
+
+  /** A skip index or projection that both tables have by name, and build differently. */
+  public static Optional<String> clash(TableState table, CreateTable source, CreateTable target) {
+    TableDefinition own = table.definition(target);
+    return unfit(source, table.definition(source), target, own).stream()
+        .filter(
+            drop ->
+                drop.element() == Alter.Element.INDEX
+                    ? own.indexes().stream().anyMatch(index -> index.name().equals(drop.name()))
+                    : own.projections().contains(drop.name()))
+        .map(
+            drop ->
+                (drop.element() == Alter.Element.INDEX ? "index " : "projection ") + drop.name())
+        .findFirst();
   }
 
   /** The columns and the key of a projection, with aliases written out; empty if there is none. */
@@ -390,6 +419,9 @@ public final class PartAdaptation {
         commands.add(new Alter.DropElement(Alter.Element.PROJECTION, projection, true));
       }
     }
+    for (String index : unknownIndexes(part)) {
+      commands.add(new Alter.DropElement(Alter.Element.INDEX, index, true));
+    }
     for (String name : recomputed) {
       if (definition
           .column(name)
@@ -400,6 +432,27 @@ public final class PartAdaptation {
       }
     }
     return commands;
+  }
+
+  /**
+   * The skip indexes of a part that the table lacks. ADD INDEX may give such a name another
+   * meaning.
+   */
+  private List<String> unknownIndexes(LoadedPart part) {
+    String prefix = FileNames.stemOfIndex("", true);
+    return part.files().keySet().stream()
+        .filter(file -> file.startsWith(prefix))
+        .flatMap(
+            file ->
+                FileNames.tryUnescape(file.substring(prefix.length()).split("\\.", 2)[0]).stream())
+        .distinct()
+        // A name that is stored unescaped may go on after a dot.
+        .filter(
+            name ->
+                definition.indexes().stream()
+                    .noneMatch(own -> (own.name() + ".").startsWith(name + ".")))
+        .sorted()
+        .toList();
   }
 
   /**
