@@ -296,3 +296,12 @@ SELECT k FROM r ARRAY JOIN n AS k JOIN (SELECT 1 AS k) AS s USING k;
 -- 7
 -- 8	(8)
 -- 1
+
+-- case quoted_name_beside_part: a part of a later element leaves an earlier one its quoted name
+CREATE TABLE r (a Array(Tuple(x UInt8))) ENGINE = MergeTree ORDER BY tuple();
+INSERT INTO r VALUES ([tuple(8)]);
+SELECT `e.x`, e.x FROM r ARRAY JOIN [5] AS `e.x`, a AS e;
+SELECT `a.x` FROM r ARRAY JOIN a.x, a AS a;
+-- expect:
+-- 5	8
+-- 8

@@ -56,6 +56,9 @@ public final class JoinedRelation implements Relation {
   /** The columns of the plan that ARRAY JOIN has put in the place of subcolumns. */
   private final Map<Identifier, String> joinedSubcolumns = new HashMap<>();
 
+  /** The elements like {@code a.b} that a part of a later element hides, unless they are quoted. */
+  private final Set<String> hiddenByParts = new HashSet<>();
+
   private final Set<String> elements = new HashSet<>();
   private final List<Column> asterisk = new ArrayList<>();
   private final Map<String, DataType> types = new LinkedHashMap<>();
@@ -153,8 +156,8 @@ public final class JoinedRelation implements Relation {
     elements.stream()
         .filter(one -> one.startsWith(prefix) && !asterisk.contains(new Column(NO_TABLE, one)))
         .filter(one -> hasMember(types.get(column), one.substring(prefix.length())))
-        .forEach(shared::remove);
-    elements.retainAll(shared.keySet());
+        .forEach(hiddenByParts::add);
+    hiddenByParts.remove(name);
     shared.put(name, column);
     elements.add(name);
     joinedNested.remove(new Column(NO_TABLE, name));
@@ -177,6 +180,7 @@ public final class JoinedRelation implements Relation {
           merged.addAll(sides);
           asterisk.removeAll(sides);
           shared.put(name, column);
+          hiddenByParts.remove(name);
           joinedNested.remove(new Column(NO_TABLE, name));
           first.add(new Column(NO_TABLE, name));
         });
@@ -348,6 +352,9 @@ public final class JoinedRelation implements Relation {
   /** Of two tables the left one counts; of more, a name must be in one only. */
   private Optional<Found> unqualified(List<String> parts, int size) {
     String name = String.join(".", parts.subList(0, size));
+    if (size > 1 && hiddenByParts.contains(name)) {
+      return Optional.empty();
+    }
     List<Column> candidates = candidates(name);
     if (candidates.size() > 1 && tables.size() > 2 && !elements.contains(name)) {
       throw EngineException.of(
