@@ -236,6 +236,11 @@ final class MetadataText {
     return value(line).equals(other.value(line)) || meaning(line).equals(other.meaning(line));
   }
 
+  /** Whether the engine is CollapsingMergeTree. */
+  boolean collapses() {
+    return value(Line.MODE).equals(mode(MergingKind.COLLAPSING));
+  }
+
   private String meaning(Line line) {
     return switch (line) {
       case SAMPLING_EXPRESSION, PRIMARY_KEY, PARTITION_KEY ->

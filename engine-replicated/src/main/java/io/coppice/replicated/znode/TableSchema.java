@@ -71,7 +71,7 @@ public record TableSchema(String metadata, String columns) {
     refuse(ErrorCode.INCOMPATIBLE_COLUMNS, columnDifferences(inZooKeeper));
   }
 
-  /** The key or the granularity by which this table would misread the parts of another, if any. */
+  /** The property by which this table would misread the parts of another, if any. */
   public Optional<String> layoutDifference(TableSchema source) {
     MetadataText local = new MetadataText(metadata);
     MetadataText stored = new MetadataText(source.metadata);
@@ -84,6 +84,9 @@ public record TableSchema(String metadata, String columns) {
     }
     if (!source.adaptive()) {
       compared.add(Line.INDEX_GRANULARITY);
+    }
+    if (local.collapses()) { // FINAL takes the rows of a merged part for collapsed
+      compared.addAll(List.of(Line.SIGN_COLUMN, Line.MODE));
     }
     return compared.stream()
         .filter(line -> !local.same(line, stored))

@@ -3,6 +3,7 @@ package io.coppice.simulation.story;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -80,6 +81,26 @@ class DetachedPartsTest extends TwoReplicas {
                 ErrorCode.BAD_ARGUMENTS,
                 () -> a.sql("ALTER TABLE t FETCH PARTITION ALL FROM '/u'")))
         .contains("a different " + different);
+    a.sql("ALTER TABLE t FETCH PARTITION ALL FROM '/u' SETTINGS coppice_allow_row_loss = 1");
+    assertThat(a.sql("SELECT count() FROM system.detached_parts")).containsExactly("1");
+  }
+
+  /** FINAL took a merged part for collapsed, and showed the rows that cancel each other. */
+  @Test
+  void aCollapsingTableFetchesOnlyCollapsedParts() {
+    String table = "CREATE TABLE %1$s (x Int32, s Int8) ENGINE = %2$s('/%1$s', 'a'%3$s) ORDER BY x";
+    a.sql(table.formatted("u", "ReplicatedMergeTree", ""));
+    for (String name : List.of("t", "same")) {
+      a.sql(table.formatted(name, "ReplicatedCollapsingMergeTree", ", s"));
+    }
+    a.sql("INSERT INTO u VALUES (1, 1), (1, -1)");
+    a.sql("INSERT INTO same VALUES (2, 1)");
+
+    refused(ErrorCode.BAD_ARGUMENTS, () -> a.sql("ALTER TABLE t FETCH PARTITION ALL FROM '/u'"));
+    a.sql("ALTER TABLE t FETCH PARTITION ALL FROM '/same'");
+    a.sql("ALTER TABLE t ATTACH PARTITION ALL");
+
+    assertThat(a.sql("SELECT x FROM t FINAL")).containsExactly("2");
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.ReplicaHooks;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.format.ChecksumsFile;
@@ -147,10 +148,12 @@ public final class ReplicatedPartitions {
   }
 
   /** FETCH PARTITION and FETCH PART. */
-  void fetch(Alter.FetchPartition fetch) throws IOException {
+  void fetch(Alter.FetchPartition fetch, boolean forced) throws IOException {
     Replication.Place from = replication.place(fetch.from());
-    Membership.find(from.ensemble().session(), from.paths())
-        .ifPresent(source -> requireReadable(source.schema(), fetch.from()));
+    if (!forced) {
+      Membership.find(from.ensemble().session(), from.paths())
+          .ifPresent(source -> requireReadable(source.schema(), fetch.from()));
+    }
     store.expectForeignParts();
     protocol.fetchToDetached(
         from.ensemble().session(),
@@ -170,9 +173,10 @@ public final class ReplicatedPartitions {
     if (different.isPresent()) {
       throw replica.error(
           ErrorCode.BAD_ARGUMENTS,
-          "can't fetch from %s, which has a different %s; fetch into a table that is defined like it, and use INSERT SELECT",
+          "can't fetch from %s, which has a different %s; fetch into a table that is defined like it and use INSERT SELECT, or set %s = 1",
           path,
-          different.get());
+          different.get(),
+          ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
     }
   }
 

@@ -1066,7 +1066,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
         to.table.using(() -> partitions.move(move.partition(), to.partitions, forced, awaited));
       }
     } else if (command instanceof Alter.FetchPartition fetch) {
-      partitions.fetch(fetch);
+      partitions.fetch(fetch, forced);
     } else {
       partitions.forget(((Alter.ForgetPartition) command).partition(), forced);
     }
