@@ -96,6 +96,8 @@ public final class PartSet {
   private volatile Listener listener = Listener.NONE;
   private volatile Duration oldPartsLifetime;
   private volatile boolean withdrawalFailed;
+  private volatile boolean stale;
+  private volatile Runnable onHalfChange = () -> {};
   private volatile Predicate<PartName> kept = name -> false;
 
   /** All parts but those that are gone. */
@@ -280,6 +282,31 @@ public final class PartSet {
   /** Tells {@code other} from now on, and nobody else. */
   public void listener(Listener other) {
     listener = other;
+  }
+
+  /** Sets what runs, without the set's lock, after a full heap has left it half changed. */
+  @Internal
+  public void onHalfChange(Runnable step) {
+    onHalfChange = step;
+  }
+
+  /**
+   * Says that only the disk knows the parts. The set then takes no new part, deletes none, and
+   * keeps showing its last version.
+   */
+  @Internal
+  public void markStale() {
+    stale = true;
+  }
+
+  /** Throws after {@link #markStale}. */
+  @Internal
+  public void requireNotStale() {
+    if (stale) {
+      throw new EngineException(
+          ErrorCode.UNKNOWN_TABLE,
+          "the table is closed, because a change of its parts has failed; DETACH and ATTACH it");
+    }
   }
 
   /** What was found when the directory was loaded. */
@@ -1077,6 +1104,7 @@ public final class PartSet {
    * @throws EngineException as {@link #prepare} does
    */
   public Part stage(String directory, PartName name) throws IOException {
+    requireNotStale();
     if (withdrawalFailed) {
       // What a failed commit has left may have this name, or would cover this part after a crash.
       new PartCleaner(this, Integer.MAX_VALUE)
@@ -1188,11 +1216,29 @@ public final class PartSet {
    *     that one of these does not go with; NO_SUCH_DATA_PART when one to be taken out is not
    *     active. All that were prepared are then outdated, and nothing else has changed
    */
-  @SuppressWarnings("ReferenceEquality") // the set's own object, not an equal view of it
   public List<Part> replace(List<Part> prepared, List<PartName> removed) {
-    List<Part> covered = new ArrayList<>();
+    List<Part> covered;
+    try {
+      covered = exchange(prepared, removed);
+    } catch (OutOfMemoryError e) {
+      onHalfChange.run();
+      throw e;
+    }
+    LOG.log(
+        System.Logger.Level.DEBUG,
+        "parts {0} are active, {1} covered, {2} removed",
+        prepared,
+        covered,
+        removed);
+    prepared.forEach(listener::activated);
+    return List.copyOf(covered);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // the set's own object, not an equal view of it
+  private List<Part> exchange(List<Part> prepared, List<PartName> removed) {
     lock.lock();
     try {
+      List<Part> covered = new ArrayList<>();
       for (Part part : prepared) {
         Check.argument(parts.get(part.name()) == part, "part %s is not of this set", part);
         Check.argument(part.state() == PartState.PRE_ACTIVE, "part %s is not prepared", part);
@@ -1238,17 +1284,13 @@ public final class PartSet {
         enter(part);
       }
       publish();
+      return covered;
+    } catch (OutOfMemoryError e) {
+      markStale(); // the next version could lack both a part and those that it covers
+      throw e;
     } finally {
       lock.unlock();
     }
-    LOG.log(
-        System.Logger.Level.DEBUG,
-        "parts {0} are active, {1} covered, {2} removed",
-        prepared,
-        covered,
-        removed);
-    prepared.forEach(listener::activated);
-    return List.copyOf(covered);
   }
 
   /** Takes a prepared part back; the cleaner deletes it. */
@@ -1408,6 +1450,9 @@ public final class PartSet {
 
   @GuardedBy("lock")
   private void publish() {
+    if (stale) {
+      return;
+    }
     active = index.all();
     observer.accept(new Version(active, rewrites, change));
   }
@@ -1469,7 +1514,8 @@ public final class PartSet {
       long now = time.monotonicNanos();
       for (Iterator<Part> all = aged(now).iterator(); all.hasNext() && taken.size() < most; ) {
         Part part = all.next();
-        boolean free = part.state() == PartState.OUTDATED && part.leases == 0 && among.test(part);
+        boolean free =
+            !stale && part.state() == PartState.OUTDATED && part.leases == 0 && among.test(part);
         if (free && isDue(part, now) && !kept.test(part.name()) && !pinned.test(part)) {
           part.move(PartState.DELETING);
           taken.add(part);
@@ -1522,6 +1568,9 @@ public final class PartSet {
   public void checkInvariants() {
     lock.lock();
     try {
+      if (stale) {
+        return;
+      }
       Part before = null;
       for (Part part : active) {
         Check.invariant(part.state() == PartState.ACTIVE, "%s is published", part);

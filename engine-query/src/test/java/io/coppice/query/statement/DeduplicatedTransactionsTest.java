@@ -12,6 +12,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.insert.LocalInserts;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
@@ -21,10 +22,12 @@ import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.logging.Level;
@@ -542,6 +545,74 @@ class DeduplicatedTransactionsTest {
     run(insert);
     restart();
     assertThat(rows(table)).isEqualTo("[1]");
+  }
+
+  /** Regression: the closed table lacked the ids, and took the rows of the retry too. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"INSERT INTO one VALUES (1)", "BEGIN; INSERT INTO one VALUES (1); COMMIT"})
+  void aWaitingRetryAddsNothingToATableThatHasClosed(String first) throws IOException {
+    LOG.setLevel(Level.OFF);
+    run("CREATE TABLE one AS t");
+    String insert = "INSERT INTO one VALUES (1)";
+    FutureTask<String> retry = task(insert);
+    Thread retrying = new Thread(retry);
+    Logger parts = Logger.getLogger(PartSet.class.getName());
+    parts.setLevel(Level.ALL);
+    parts.setFilter(
+        record -> {
+          if (record.getMessage().contains("are active")) {
+            parts.setLevel(null);
+            retrying.start();
+            while (!retry.isDone() && !waitsForIds(retrying)) {
+              Thread.onSpinWait();
+            }
+            throw new OutOfMemoryError("Java heap space");
+          }
+          return false;
+        });
+    try {
+      assertThatThrownBy(() -> run(first)).hasStackTraceContaining("Java heap space");
+    } finally {
+      parts.setLevel(null);
+      parts.setFilter(null);
+    }
+    Throwable refusal = catchThrowable(() -> retry.get(1, TimeUnit.MINUTES));
+    run("DETACH TABLE one", "ATTACH TABLE one", insert);
+    assertThat(rows("one")).isEqualTo("[1]");
+    assertThat(refusal).hasMessageContaining("DETACH and ATTACH");
+  }
+
+  private static boolean waitsForIds(Thread thread) {
+    return LockSupport.getBlocker(thread) != null
+        && Arrays.stream(thread.getStackTrace())
+            .anyMatch(frame -> frame.getClassName().equals(LocalInserts.class.getName()));
+  }
+
+  /** Regression: the sources were gone and the result had not come, so queries missed rows. */
+  @ParameterizedTest
+  @ValueSource(strings = {"OPTIMIZE TABLE one FINAL", "ALTER TABLE one DELETE WHERE k = 0"})
+  void aFullHeapWhileAPartReplacesOthersClosesTheTable(String statement) throws IOException {
+    LOG.setLevel(Level.OFF);
+    run("CREATE TABLE one (k Int32) ORDER BY k");
+    run("INSERT INTO one VALUES (1)", "INSERT INTO one VALUES (2)");
+    AtomicBoolean full = new AtomicBoolean(true);
+    engine
+        .table(TableName.of("one"))
+        .storage()
+        .state()
+        .partSet()
+        .watch(
+            part -> {
+              if (full.getAndSet(false)) {
+                throw new OutOfMemoryError("Java heap space");
+              }
+            });
+    assertThat(catchThrowable(() -> run(statement))).isNotNull();
+    assertThatThrownBy(() -> run("INSERT INTO one VALUES (3)"))
+        .hasMessageContaining("DETACH and ATTACH");
+    run("DETACH TABLE one", "ATTACH TABLE one", statement);
+    assertThat(rows("one")).isEqualTo("[1,2]");
   }
 
   /** Lets some successive operations of the disk find no memory. */

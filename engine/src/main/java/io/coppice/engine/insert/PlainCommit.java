@@ -112,6 +112,7 @@ public final class PlainCommit implements AutoCloseable {
     ids.ifPresent(CommitIds::lock);
     lock.lock();
     locked = true;
+    table.partSet().requireNotStale(); // before any id is written
     fitting.run();
   }
 
@@ -204,8 +205,9 @@ public final class PlainCommit implements AutoCloseable {
     try {
       if (!decided) {
         takeBack();
-      } else if (!active && table.isOpen()) {
+      } else if (!active) {
         // Only the disk knows all of the parts and their ids.
+        table.partSet().markStale(); // first, because it needs no memory
         PartitionCommands.retire(List.of(table), "memory ran out");
       }
     } finally {

@@ -116,6 +116,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
             table, merges, () -> context.tables().requireViewsRun(name(), uuid()), this);
     this.updates = new TableUpdates(table, reader, partitionCommands, mutating, this::renumber);
     table.partSet().listener(partLog);
+    table.partSet().onHalfChange(() -> PartitionCommands.retire(List.of(table), "memory ran out"));
     table.onRetire(mutating::cancelAll);
     table.onRetire(merges::cancelAll);
     table.onRetire(moves::cancelAll);

@@ -304,10 +304,16 @@ public final class PartitionCommands {
     }
   }
 
-  /** Closes tables whose parts on the disk are not those in memory. */
+  /**
+   * Closes tables whose parts on the disk are not those in memory. Work that has begun on them
+   * cannot commit any more.
+   */
   public static void retire(List<TableState> tables, String cause) {
+    for (TableState table : tables) {
+      table.partSet().markStale();
+    }
     String why = "is closed, because " + cause + " in a change of its parts; DETACH and ATTACH it";
-    tables.forEach(table -> table.retire(why, () -> {}));
+    tables.stream().filter(TableState::isOpen).forEach(table -> table.retire(why, () -> {}));
   }
 
   private interface Filling {
