@@ -579,7 +579,6 @@ public final class Session {
       }
       return result;
     } catch (EngineException | FileSystemException | InterruptedIOException e) {
-      transaction.noteFailure(statement, e);
       if (statement instanceof Insert
           && read.rows() == 0
           && statistics.count(Event.ASYNC_INSERT_QUERY) == queuedBefore
@@ -587,14 +586,22 @@ public final class Session {
           && refusal.code().kind() == ErrorCode.Kind.USAGE) {
         changed = changedBefore; // it was refused before its first row was read or queued
       }
-      throw Failures.counted(statistics, e, access, read);
+      EngineException shown = Failures.counted(statistics, e, access, read);
+      noteFailure(statement, shown);
+      throw shown;
     } catch (OutOfMemoryError e) {
-      transaction.noteFailure(statement, e);
+      noteFailure(statement, e);
       if (effect.changes()) {
         throw e; // a change may be half done
       }
       throw Failures.counted(statistics, Heap.exhausted(e), access, read);
     }
+  }
+
+  /** Fails the session's transaction if a statement that has failed or was refused is a write. */
+  @Internal
+  public void noteFailure(Statement statement, Throwable cause) {
+    transaction.noteFailure(statement, cause, engine.transactions());
   }
 
   /**
@@ -784,7 +791,7 @@ public final class Session {
     List<String> path = AccessPaths.of(engine, name);
     if (!access.shows(path)) {
       EngineException denied = access.denied(new Right(Privilege.INSERT, path));
-      transaction.open().ifPresent(open -> open.fail(denied)); // as the INSERT would
+      transaction.failWrite(denied, engine.transactions()); // as the INSERT would
       throw denied;
     }
     return engine.storage(name);

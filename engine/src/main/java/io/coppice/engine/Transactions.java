@@ -79,6 +79,15 @@ public final class Transactions {
   public Transaction begin(Optional<String> user, Map<String, Literal> settings) {
     context.resources().asyncInserts().flushAcknowledged(); // a DELETE would miss their rows
     context.resources().versions().announced().awaitAll();
+    return beginAtOnce(user, settings);
+  }
+
+  /** Begins one that will only hold a failure, and so waits for no rows. */
+  public Transaction beginToFail() {
+    return beginAtOnce(Optional.empty(), Map.of());
+  }
+
+  private Transaction beginAtOnce(Optional<String> user, Map<String, Literal> settings) {
     Transaction transaction =
         new Transaction(this, lastId.incrementAndGet(), user, Map.copyOf(settings));
     open.add(transaction);

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.ddl.DdlStatements;
 import io.coppice.engine.Transaction;
+import io.coppice.engine.Transactions;
 import io.coppice.engine.access.Permissions;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.table.PartitionCommands;
@@ -27,12 +28,20 @@ import io.coppice.query.context.Context;
 import io.coppice.query.exec.ReadProgress;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The transaction of a session, and the way in which each statement runs beside it. The copies of a
  * session for single requests share it.
  */
 public final class SessionTransaction {
+  private static final Set<ErrorCode> HARMLESS =
+      Set.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          ErrorCode.SYNTAX_ERROR,
+          ErrorCode.BAD_QUERY_PARAMETER,
+          ErrorCode.UNKNOWN_QUERY_PARAMETER);
+
   private volatile Optional<Transaction> last = Optional.empty();
   private volatile boolean autoCommit = true;
 
@@ -66,16 +75,21 @@ public final class SessionTransaction {
 
   /**
    * Fails the open transaction if a write has failed, also one that a quota or a setting kept from
-   * beginning. Bad syntax and what transactions do not support leave it usable.
+   * beginning. Bad syntax or parameters and what transactions do not support leave it usable.
    */
-  public void noteFailure(Statement statement, Throwable cause) {
-    boolean harmless =
-        cause instanceof EngineException known
-            && (known.code() == ErrorCode.NOT_IMPLEMENTED
-                || known.code() == ErrorCode.SYNTAX_ERROR);
+  public void noteFailure(Statement statement, Throwable cause, Transactions all) {
+    boolean harmless = cause instanceof EngineException known && HARMLESS.contains(known.code());
     if (!harmless && role(statement) == Role.WRITE) {
-      open().ifPresent(open -> open.fail(cause));
+      failWrite(cause, all);
     }
+  }
+
+  /** Fails the open transaction, or the one that a write begins without auto-commit. */
+  public void failWrite(Throwable cause, Transactions all) {
+    if (!autoCommit && open().isEmpty()) {
+      last = Optional.of(all.beginToFail());
+    }
+    open().ifPresent(open -> open.fail(cause));
   }
 
   boolean commitsEachStatement() {

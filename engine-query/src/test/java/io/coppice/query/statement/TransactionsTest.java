@@ -105,6 +105,21 @@ class TransactionsTest {
     assertThat(run(own, ALL)).isEqualTo(BEFORE);
   }
 
+  /** Regression: no transaction had begun, so COMMIT stored the later writes. */
+  @Test
+  void aRefusedFirstWriteWithoutAutoCommitFailsItsTransaction() throws IOException {
+    run(own, "CREATE USER u IDENTIFIED BY 'p'; GRANT ALL ON t TO u");
+    run(own, "CREATE QUOTA q FOR INTERVAL 1 YEAR MAX query_inserts = 1 TO u");
+    Session user = Session.of(engine, "u", "p");
+    user.autoCommit(false);
+    run(user, "INSERT INTO t VALUES (4, 0); ROLLBACK");
+    assertThatThrownBy(() -> run(user, "INSERT INTO t VALUES (5, 0)"))
+        .isInstanceOf(EngineException.class);
+    assertThatThrownBy(() -> run(user, "DELETE FROM t WHERE k < 5; COMMIT"))
+        .hasMessageContaining("can only be rolled back");
+    assertThat(run(user, "ROLLBACK; " + ALL)).isEqualTo(BEFORE);
+  }
+
   /** The UPDATE asked the table's present parts whether they store the column, and d became 8. */
   @Test
   void aStandardUpdateKeepsADefaultThatOnlyThePartsOfTheTransactionLack() throws IOException {
