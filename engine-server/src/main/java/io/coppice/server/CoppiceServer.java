@@ -38,6 +38,7 @@ public final class CoppiceServer implements AutoCloseable {
 
   private final Optional<Keeper> keeper;
   private final Engine engine;
+  private final Admission admission;
   private final HttpInterface http;
   private final TcpInterface tcp;
   private final ServerState state;
@@ -89,7 +90,7 @@ public final class CoppiceServer implements AutoCloseable {
       settings
           .ddl()
           .ifPresent(worker -> ClusterDdl.startFollowing(engine, worker, () -> ddlSession));
-      Admission admission = new Admission(engine, state, List.of(), settings.http().mostQueries());
+      admission = new Admission(engine, state, List.of(), settings.http().mostQueries());
       tcp = new TcpInterface(admission, settings.tcp());
       shutdown.before("ending the statements of the native port", tcp::close);
       http = new HttpInterface(admission, settings.http());
@@ -262,5 +263,9 @@ public final class CoppiceServer implements AutoCloseable {
    */
   public void stop() {
     shutdown.runWithin(settings.stopLimit(), engine.config().time());
+  }
+
+  Admission admission() {
+    return admission;
   }
 }

@@ -1,18 +1,28 @@
 package io.coppice.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.protocol.Endpoint;
 import io.coppice.protocol.NativeClient;
 import io.coppice.protocol.QueryPacket;
+import io.coppice.protocol.RemoteResult;
 import io.coppice.protocol.Timeouts;
+import io.coppice.protocol.WireSettings;
+import io.coppice.server.admission.QuerySlots;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ServerTransactionsTest {
   @Test
@@ -36,6 +46,60 @@ class ServerTransactionsTest {
       assertThat(http.sql(sum).strip()).isEqualTo("5");
       assertThat(http.sql("SELECT * FROM system.transactions")).isEmpty();
     }
+  }
+
+  /** Regression: COMMIT stored the TRUNCATE without the rows that were to follow it. */
+  @ParameterizedTest
+  @CsvSource({"many, 0", "1, 1", "1, 5"})
+  void aWriteThatTheServerRefusesFailsTheTransaction(
+      String threads, int takenSlots, @TempDir Path directory) throws IOException {
+    try (CoppiceServer server = NativeSql.start(directory, "max_concurrent_queries: 1")) {
+      Client http = new Client(server.addresses().get(0));
+      http.sql("CREATE TABLE t ORDER BY n AS SELECT 1 AS n");
+      http.sql("BEGIN", "session_id=s");
+      for (String sql : List.of("SELECT 2", "INSERT INTO", "INSERT INTO t SELECT 2")) {
+        http.sql("TRUNCATE TABLE t", "session_id=s"); // a query or bad syntax leaves it usable
+        List<QuerySlots.Slot> taken = take(server, takenSlots);
+        assertThatThrownBy(() -> http.sql(sql, "session_id=s", "max_threads=" + threads))
+            .isInstanceOf(EngineException.class);
+        taken.forEach(QuerySlots.Slot::close);
+      }
+      NativeSql.refused(ErrorCode.INVALID_TRANSACTION, () -> http.sql("COMMIT", "session_id=s"));
+      assertThat(http.sql("SELECT n FROM t").strip()).isEqualTo("1");
+    }
+  }
+
+  /** This client sends nothing after an error, so the list of usable transactions must tell. */
+  @ParameterizedTest
+  @CsvSource({
+    "many, 0, TRUNCATE t, 0",
+    "1, 1, TRUNCATE t, 0",
+    "1, 5, TRUNCATE t, 0",
+    "1, 5, SELECT 2, 1"
+  })
+  void soDoesOneOnTheNativePort(
+      String threads, int takenSlots, String sql, String usable, @TempDir Path directory)
+      throws IOException {
+    try (CoppiceServer server = NativeSql.start(directory, "max_concurrent_queries: 1");
+        BufferAllocator allocator = new RootAllocator();
+        NativeClient client =
+            NativeClient.connect(
+                Endpoint.of("127.0.0.1", NativeSql.port(server)), Timeouts.DEFAULT, allocator)) {
+      Client http = new Client(server.addresses().get(0));
+      http.sql("CREATE TABLE t ORDER BY n AS SELECT 1 AS n");
+      client.execute(QueryPacket.of("BEGIN"));
+      List<QuerySlots.Slot> taken = take(server, takenSlots);
+      WireSettings settings = WireSettings.of(Map.of("max_threads", threads));
+      try (RemoteResult refused = client.query(QueryPacket.of(sql).withSettings(settings))) {
+        assertThatThrownBy(refused::next).isInstanceOf(EngineException.class);
+        taken.forEach(QuerySlots.Slot::close);
+        assertThat(http.sql("SELECT count() FROM system.transactions").strip()).isEqualTo(usable);
+      }
+    }
+  }
+
+  private static List<QuerySlots.Slot> take(CoppiceServer server, int slots) {
+    return Stream.generate(server.admission()::slot).limit(slots).toList();
   }
 
   @Test

@@ -8,8 +8,10 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Dialect;
 import io.coppice.language.parse.Script;
+import io.coppice.language.statement.Statement;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.text.Quoted;
+import io.coppice.query.Session;
 import io.coppice.query.statement.ParsedQueries;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -130,6 +132,28 @@ public record ClientStatement(Script.Item item, InputStream data) {
         new ByteArrayInputStream(ByteText.bytes(script.behindInsert())),
         onlyRows || cut,
         body);
+  }
+
+  /** A way to the statement of a request that has failed. */
+  public interface Reading {
+    Statement read() throws IOException;
+  }
+
+  /**
+   * Fails a session's transaction if a failed request is a write. The server may have refused it
+   * before the session saw it.
+   */
+  public static void noteFailure(Session session, Reading request, EngineException cause) {
+    if (session.transaction().isEmpty()) {
+      return;
+    }
+    Statement statement;
+    try {
+      statement = request.read();
+    } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError unreadable) {
+      return; // as with bad syntax
+    }
+    session.noteFailure(statement, cause);
   }
 
   /** The place of the first line feed, or -1 if it is not near the start. */

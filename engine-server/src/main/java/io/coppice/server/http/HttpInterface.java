@@ -4,9 +4,11 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Engine;
 import io.coppice.language.statement.TableName;
+import io.coppice.query.Session;
 import io.coppice.query.system.ProcessList;
 import io.coppice.query.system.ServerState;
 import io.coppice.server.admission.Admission;
+import io.coppice.server.admission.ClientStatement;
 import io.coppice.server.admission.QuerySlots;
 import io.coppice.server.listen.Listener;
 import io.coppice.server.listen.Port;
@@ -216,19 +218,32 @@ public final class HttpInterface implements AutoCloseable {
         request, failure -> connection.setIdleTimeout(settings.idle().toMillis()));
     AnswerEncoding encoding = AnswerEncoding.of(asked, engine.allocator());
     ByteBuffer last;
+    boolean admitted = false;
     try (QuerySlots.Slot place = admission.slot()) {
       InputStream body = asked.body();
       try (Sessions.Lease lease = sessions.take(asked)) {
+        admitted = true;
         last =
             new QueryCall(engine, server, asked, response, encoding, lease.session(), place)
                 .run(body, settings.mostRequestBytes());
       }
     } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError e) {
-      fail(request, response, Admission.typed(e), encoding, callback);
+      EngineException failure = Admission.typed(e);
+      if (!admitted) {
+        sessions.find(asked).ifPresent(session -> noteRefusal(asked, session, failure));
+      }
+      fail(request, response, failure, encoding, callback);
       return;
     }
     response.write(
         true, last, callback); // only now: the client's next request may want the session
+  }
+
+  private void noteRefusal(RequestParameters asked, Session session, EngineException failure) {
+    ClientStatement.noteFailure(
+        session,
+        () -> QueryCall.unread(engine, asked, session, asked.body(), settings.mostRequestBytes()),
+        failure);
   }
 
   private void fail(

@@ -55,6 +55,8 @@ final class QueryCall {
   private final LongAdder resultRows = new LongAdder();
   private final LongAdder resultBytes = new LongAdder();
   private volatile Optional<InsertResult> inserted = Optional.empty();
+  private boolean readsBody;
+  private Optional<Statement> known = Optional.empty();
 
   /** A call in a session, of which only SET and USE change anything. */
   QueryCall(
@@ -96,6 +98,7 @@ final class QueryCall {
       return last;
     } catch (IOException | RuntimeException | Error e) {
       EngineException failure = Admission.typed(e);
+      ClientStatement.noteFailure(session, () -> failed(body, mostBytes), failure);
       listed.ifPresent(
           running -> running.end(counts(), Optional.of(failure), statementText, logged));
       progress.ifPresent(ProgressHeaders::end);
@@ -135,25 +138,11 @@ final class QueryCall {
     if (database.isPresent() && !database.get().equals(session.database())) {
       session.execute(new UseDatabase(database.get())).close();
     }
-    FileCompression sent =
-        FileCompression.of(
-            asked
-                .header("Content-Encoding")
-                .filter(name -> !name.equals("identity"))
-                .orElse("none"),
-            "");
-    try (InputStream plain = sent.open(Bodies.bounded(body, mostBytes))) {
-      InputStream bounded = Bodies.bounded(plain, mostBytes);
-      ClientStatement text =
-          ClientStatement.read(
-              asked.parameter("query"),
-              asked.flag("decompress")
-                  ? Bodies.bounded(Bodies.unframed(bounded, engine.allocator()), mostBytes)
-                  : bounded,
-              session.parameters(asked.values()),
-              session.maxQueryBytes(),
-              session.dialect());
+    readsBody = true;
+    try (InputStream plain = plain(asked, body, mostBytes)) {
+      ClientStatement text = read(engine, asked, session, plain, mostBytes);
       Statement statement = text.item().statement();
+      known = Optional.of(statement);
       statementText = text.item().text();
       logged = session.logs(statement);
       place.admit(statement, session.database());
@@ -189,6 +178,58 @@ final class QueryCall {
         return answer(result);
       }
     }
+  }
+
+  private static InputStream plain(RequestParameters asked, InputStream body, long mostBytes)
+      throws IOException {
+    FileCompression sent =
+        FileCompression.of(
+            asked
+                .header("Content-Encoding")
+                .filter(name -> !name.equals("identity"))
+                .orElse("none"),
+            "");
+    return sent.open(Bodies.bounded(body, mostBytes));
+  }
+
+  private static ClientStatement read(
+      Engine engine, RequestParameters asked, Session session, InputStream plain, long mostBytes)
+      throws IOException {
+    InputStream bounded = Bodies.bounded(plain, mostBytes);
+    return ClientStatement.read(
+        asked.parameter("query"),
+        asked.flag("decompress")
+            ? Bodies.bounded(Bodies.unframed(bounded, engine.allocator()), mostBytes)
+            : bounded,
+        session.parameters(asked.values()),
+        session.maxQueryBytes(),
+        session.dialect());
+  }
+
+  /** Reads the statement of a request that was refused before its body was read. */
+  static Statement unread(
+      Engine engine, RequestParameters asked, Session session, InputStream body, long mostBytes)
+      throws IOException {
+    try (InputStream plain = plain(asked, body, mostBytes)) {
+      return read(engine, asked, session, plain, mostBytes).item().statement();
+    }
+  }
+
+  /** The statement of a call that has failed. Of a damaged body, only the URL may tell. */
+  private Statement failed(InputStream body, long mostBytes) throws IOException {
+    if (known.isPresent()) {
+      return known.get();
+    }
+    return readsBody
+        ? ClientStatement.read(
+                asked.parameter("query"),
+                InputStream.nullInputStream(),
+                session.parameters(asked.values()),
+                session.maxQueryBytes(),
+                session.dialect())
+            .item()
+            .statement()
+        : unread(engine, asked, session, body, mostBytes);
   }
 
   private ByteBuffer answer(QueryResult result) throws IOException {

@@ -76,7 +76,7 @@ final class Sessions {
           LONGEST_SECONDS);
     }
     endExpired();
-    List<String> key = List.of(Admission.identity(asked.user()), User.hash(id.get()));
+    List<String> key = key(asked, id.get());
     Kept known = kept.get(key);
     long open =
         known != null
@@ -107,6 +107,15 @@ final class Sessions {
           }
           release(key, session, Duration.ofSeconds(closes ? 0 : Integer.parseInt(seconds)));
         });
+  }
+
+  /** The session that a request names, if it exists. Another request may be using it. */
+  synchronized Optional<Session> find(RequestParameters asked) {
+    return asked.parameter("session_id").map(id -> kept.get(key(asked, id))).map(Kept::session);
+  }
+
+  private static List<String> key(RequestParameters asked, String id) {
+    return List.of(Admission.identity(asked.user()), User.hash(id));
   }
 
   private synchronized void endExpired() {

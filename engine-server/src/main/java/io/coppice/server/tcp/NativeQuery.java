@@ -171,10 +171,23 @@ final class NativeQuery implements AutoCloseable {
       setWatched(false, reportsProgress);
       connection.whileWaiting(() -> {});
     }
+    if (failure.isPresent()) {
+      Session own = session.orElse(client.session());
+      ClientStatement.noteFailure(own, () -> read(own).item().statement(), failure.get());
+    }
     if (listed.isPresent()) {
       listed.get().end(counts(), failure, packet.text(), logged);
     }
     finish(failure);
+  }
+
+  private ClientStatement read(Session own) throws IOException {
+    return ClientStatement.read(
+        Optional.empty(),
+        new ByteArrayInputStream(ByteText.bytes(packet.text())),
+        own.parameters(packet.parameters()),
+        own.maxQueryBytes(),
+        own.dialect());
   }
 
   private void execute(QuerySlots.Slot slot) throws IOException {
@@ -204,13 +217,7 @@ final class NativeQuery implements AutoCloseable {
       own.leaveStandardSql(); // the other server has translated the statement
     }
     externalTables.addTo(own);
-    ClientStatement text =
-        ClientStatement.read(
-            Optional.empty(),
-            new ByteArrayInputStream(ByteText.bytes(packet.text())),
-            own.parameters(packet.parameters()),
-            own.maxQueryBytes(),
-            own.dialect());
+    ClientStatement text = read(own);
     Statement statement = withoutClientFiles(text.item().statement());
     if (secondary() && statement instanceof Query) {
       own.runFor(sent.keySet());
