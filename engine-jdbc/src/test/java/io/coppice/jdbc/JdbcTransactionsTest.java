@@ -18,6 +18,7 @@ import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.sql.Statement;
 import java.util.List;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.flywaydb.core.Flyway;
 import org.hibernate.SessionFactory;
 import org.hibernate.cfg.Configuration;
@@ -25,6 +26,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
@@ -221,5 +224,53 @@ class JdbcTransactionsTest {
       connection.commit();
     }
     assertThat(amounts()).containsExactly(2);
+  }
+
+  /** Regression: COMMIT stored the TRUNCATE without the rows that were to follow it. */
+  @ParameterizedTest
+  @ValueSource(strings = {"missing VALUES (?)", "Sale (missing) VALUES (?)", "Sale VALUES (?, 1)"})
+  void aPreparedInsertThatFitsNoTableFailsTheTransaction(String target) throws SQLException {
+    jdbc.execute("CREATE TABLE Sale ORDER BY () AS SELECT 1 AS amount");
+    try (Connection connection = pool.getConnection();
+        Statement statement = connection.createStatement();
+        PreparedStatement insert = connection.prepareStatement("INSERT INTO " + target)) {
+      connection.setAutoCommit(false);
+      insert.setInt(1, 2);
+      for (ThrowingCallable write : List.<ThrowingCallable>of(insert::execute, insert::addBatch)) {
+        statement.execute("TRUNCATE TABLE Sale");
+        assertThatThrownBy(write).isInstanceOf(SQLException.class);
+        assertThatThrownBy(connection::commit).hasMessageContaining("can only be rolled back");
+      }
+      assertThatThrownBy(insert::execute).isInstanceOf(SQLException.class);
+      assertThatThrownBy(connection::commit).hasMessageContaining("can only be rolled back");
+    }
+    assertThat(amounts()).containsExactly(1);
+  }
+
+  /** Regression: the pool could not turn auto-commit on again, so the next INSERT was lost. */
+  @Test
+  void aRefusedBatchLeavesNoTransactionInThePool() throws SQLException {
+    jdbc.execute("CREATE TABLE Sale ORDER BY () AS SELECT 1 AS amount");
+    jdbc.execute("CREATE USER u IDENTIFIED BY 'p'");
+    jdbc.execute("GRANT INSERT ON Sale TO u");
+    try (HikariDataSource ofUser = new HikariDataSource()) {
+      ofUser.setJdbcUrl(pool.getJdbcUrl());
+      ofUser.setUsername("u");
+      ofUser.setPassword("p");
+      ofUser.setMaximumPoolSize(1);
+      assertThatThrownBy(
+              () -> {
+                try (Connection connection = ofUser.getConnection();
+                    PreparedStatement insert =
+                        connection.prepareStatement("INSERT INTO hidden VALUES (?)")) {
+                  connection.setAutoCommit(false);
+                  insert.setInt(1, 3);
+                  insert.addBatch();
+                }
+              })
+          .hasMessageContaining("ACCESS_DENIED");
+      assertThat(new JdbcTemplate(ofUser).update("INSERT INTO Sale VALUES (2)")).isOne();
+    }
+    assertThat(amounts()).containsExactlyInAnyOrder(1, 2);
   }
 }

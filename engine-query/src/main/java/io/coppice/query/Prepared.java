@@ -156,7 +156,15 @@ public final class Prepared {
               }
               return expression(values, index);
             });
-    return new InsertBatch(session, this, (Insert) head.statement(), rows);
+    try {
+      return new InsertBatch(session, this, (Insert) head.statement(), rows);
+    } catch (EngineException e) {
+      // Only a run may begin a transaction, because a pool rolls back only after one.
+      if (values != null || session.transaction().isPresent()) {
+        session.noteFailure(head.statement(), e);
+      }
+      throw e;
+    }
   }
 
   boolean isStandard() {

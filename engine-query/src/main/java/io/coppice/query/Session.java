@@ -790,9 +790,7 @@ public final class Session {
     Permissions access = permissions();
     List<String> path = AccessPaths.of(engine, name);
     if (!access.shows(path)) {
-      EngineException denied = access.denied(new Right(Privilege.INSERT, path));
-      transaction.failWrite(denied, engine.transactions()); // as the INSERT would
-      throw denied;
+      throw access.denied(new Right(Privilege.INSERT, path));
     }
     return engine.storage(name);
   }

@@ -74,18 +74,15 @@ public final class SessionTransaction {
   }
 
   /**
-   * Fails the open transaction if a write has failed, also one that a quota or a setting kept from
-   * beginning. Bad syntax or parameters and what transactions do not support leave it usable.
+   * Fails the open transaction, or the one that a write begins without auto-commit, if a write has
+   * failed, also one that a quota or a setting kept from beginning. Bad syntax or parameters and
+   * what transactions do not support leave it usable.
    */
   public void noteFailure(Statement statement, Throwable cause, Transactions all) {
     boolean harmless = cause instanceof EngineException known && HARMLESS.contains(known.code());
-    if (!harmless && role(statement) == Role.WRITE) {
-      failWrite(cause, all);
+    if (harmless || role(statement) != Role.WRITE) {
+      return;
     }
-  }
-
-  /** Fails the open transaction, or the one that a write begins without auto-commit. */
-  public void failWrite(Throwable cause, Transactions all) {
     if (!autoCommit && open().isEmpty()) {
       last = Optional.of(all.beginToFail());
     }
