@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.coppice.query.InsertBatch;
 import io.coppice.query.Session;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
@@ -17,6 +18,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
 import java.sql.Statement;
+import java.util.AbstractList;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.flywaydb.core.Flyway;
@@ -270,6 +272,32 @@ class JdbcTransactionsTest {
               })
           .hasMessageContaining("ACCESS_DENIED");
       assertThat(new JdbcTemplate(ofUser).update("INSERT INTO Sale VALUES (2)")).isOne();
+    }
+    assertThat(amounts()).containsExactlyInAnyOrder(1, 2);
+  }
+
+  /** Regression: the first row of the refused values stayed, so their retry doubled it. */
+  @Test
+  void aFullHeapLeavesNothingOfTheRefusedValuesInABatch() throws IOException, SQLException {
+    jdbc.execute("CREATE TABLE Sale (amount Int32, items Array(Int32)) ORDER BY ()");
+    List<Integer> tooLarge =
+        new AbstractList<>() {
+          @Override
+          public int size() {
+            return 1;
+          }
+
+          @Override
+          public Integer get(int index) {
+            throw new OutOfMemoryError("Java heap space");
+          }
+        };
+    try (Connection connection = pool.getConnection()) {
+      Session session = connection.unwrap(Session.class);
+      InsertBatch batch = session.prepare("INSERT INTO Sale VALUES (1, []), (2, ?)").batch();
+      assertThatThrownBy(() -> batch.add(tooLarge)).isInstanceOf(OutOfMemoryError.class);
+      batch.add(List.of(1));
+      batch.execute().close();
     }
     assertThat(amounts()).containsExactlyInAnyOrder(1, 2);
   }

@@ -200,7 +200,7 @@ public final class InsertBatch {
         }
         buffer.endRow();
       }
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       buffer.truncate(before);
       throw e;
     }
