@@ -13,6 +13,7 @@ import io.coppice.protocol.Timeouts;
 import io.coppice.protocol.WireSettings;
 import io.coppice.server.admission.QuerySlots;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,30 @@ class ServerTransactionsTest {
       }
       NativeSql.refused(ErrorCode.INVALID_TRANSACTION, () -> http.sql("COMMIT", "session_id=s"));
       assertThat(http.sql("SELECT n FROM t").strip()).isEqualTo("1");
+    }
+  }
+
+  /** The server reads these parameters before it begins the statement. */
+  @Test
+  void soDoesOneWithABadParameterOfTheRequest(@TempDir Path directory) throws IOException {
+    try (CoppiceServer server = NativeSql.start(directory, "")) {
+      Client http = new Client(server.addresses().get(0));
+      http.sql("CREATE TABLE t ORDER BY n AS SELECT 1 AS n");
+      String form =
+          "--b\r\nContent-Disposition: form-data; name=\"query\"\r\n\r\nTRUNCATE t\r\n--b--\r\n";
+      Map<String, String> bodies =
+          Map.of("text/plain", "TRUNCATE t", "multipart/form-data; boundary=b", form);
+      for (String name : List.of("http_receive_timeout", "readonly", "session_timeout")) {
+        bodies.forEach(
+            (type, body) -> {
+              http.sql("BEGIN", "session_id=s");
+              String target = "?session_id=s&" + name + "=many";
+              byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
+              assertThat(http.ask(target, bytes, "Content-Type", type).statusCode()).isEqualTo(400);
+              NativeSql.refused(
+                  ErrorCode.INVALID_TRANSACTION, () -> http.sql("COMMIT", "session_id=s"));
+            });
+      }
     }
   }
 

@@ -213,19 +213,22 @@ public final class HttpInterface implements AutoCloseable {
     RequestParameters asked = new RequestParameters(request, admission);
     request.addIdleTimeoutListener(timeout -> false); // a statement that works is not idle
     EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
-    connection.setIdleTimeout(asked.patience().toMillis());
-    Request.addCompletionListener(
-        request, failure -> connection.setIdleTimeout(settings.idle().toMillis()));
-    AnswerEncoding encoding = AnswerEncoding.of(asked, engine.allocator());
+    AnswerEncoding encoding = AnswerEncoding.NONE;
     ByteBuffer last;
     boolean admitted = false;
-    try (QuerySlots.Slot place = admission.slot()) {
-      InputStream body = asked.body();
-      try (Sessions.Lease lease = sessions.take(asked)) {
-        admitted = true;
-        last =
-            new QueryCall(engine, server, asked, response, encoding, lease.session(), place)
-                .run(body, settings.mostRequestBytes());
+    try {
+      connection.setIdleTimeout(asked.patience().toMillis());
+      Request.addCompletionListener(
+          request, failure -> connection.setIdleTimeout(settings.idle().toMillis()));
+      encoding = AnswerEncoding.of(asked, engine.allocator());
+      try (QuerySlots.Slot place = admission.slot()) {
+        InputStream body = asked.body();
+        try (Sessions.Lease lease = sessions.take(asked)) {
+          QueryCall call =
+              new QueryCall(engine, server, asked, response, encoding, lease.session(), place);
+          admitted = true;
+          last = call.run(body, settings.mostRequestBytes());
+        }
       }
     } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError e) {
       EngineException failure = Admission.typed(e);

@@ -50,6 +50,7 @@ final class RequestParameters {
   private final List<Ref> roles = new ArrayList<>();
   private final Account user;
   private final InetAddress from;
+  private boolean formRead;
 
   /**
    * Reads a request.
@@ -115,16 +116,19 @@ final class RequestParameters {
   }
 
   /**
-   * The body, once. A form is read here: its fields are parameters, its files are tables, and
-   * nothing is left.
+   * What is unread of the body. A form is read here: its fields are parameters, its files are
+   * tables, and nothing is left.
    */
   InputStream body() throws IOException {
     if (!Form.sent(request)) {
       return Content.Source.asInputStream(request);
     }
-    Form form = Form.read(request);
-    form.fields().forEach(parameters::putIfAbsent);
-    form.files().forEach((name, bytes) -> tables.put(name, externalTable(name, bytes)));
+    if (!formRead) {
+      formRead = true;
+      Form form = Form.read(request);
+      form.fields().forEach(parameters::putIfAbsent);
+      form.files().forEach((name, bytes) -> tables.put(name, externalTable(name, bytes)));
+    }
     return InputStream.nullInputStream();
   }
 
