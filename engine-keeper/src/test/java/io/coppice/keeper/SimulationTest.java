@@ -87,6 +87,12 @@ class SimulationTest {
     assertThat(faulty(50168).counts).containsKey("snapshot installs");
   }
 
+  /** In this seed the member with the longest log has the oldest term. No leader was elected. */
+  @Test
+  void aRefusedPreVoteTellsTheTerm() {
+    assertThat(faulty(330011).counts).containsKey("replaced members");
+  }
+
   @Test
   void aSeedDecidesEverything() {
     assertThat(faulty(7).trace).isEqualTo(faulty(7).trace).isNotEqualTo(faulty(8).trace);

@@ -9,6 +9,7 @@ import io.microraft.RaftConfig;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.RaftNodeStatus;
+import io.microraft.impl.RaftNodeImpl;
 import io.microraft.model.impl.DefaultRaftModelFactory;
 import io.microraft.model.log.LogEntry;
 import io.microraft.model.log.RaftGroupMembersView;
@@ -16,6 +17,7 @@ import io.microraft.model.log.SnapshotChunk;
 import io.microraft.model.message.AppendEntriesFailureResponse;
 import io.microraft.model.message.AppendEntriesRequest;
 import io.microraft.model.message.AppendEntriesSuccessResponse;
+import io.microraft.model.message.PreVoteResponse;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.model.persistence.RaftEndpointPersistentState;
 import io.microraft.model.persistence.RaftTermPersistentState;
@@ -166,8 +168,22 @@ final class Consensus implements RaftStore, StateMachine, Transport {
     } else {
       raft.handle(message);
     }
+    if (message instanceof PreVoteResponse response && !response.isGranted()) {
+      loop.execute(() -> learnTerm(response.getTerm()));
+    }
     loop.drain();
     shortLogs.clear();
+  }
+
+  /**
+   * MicroRaft ignores the term of a refused pre-vote. If only members with an old term have the
+   * longest log, none is ever elected.
+   */
+  private void learnTerm(int ofRefusal) {
+    // A refusal for another reason can have the term that was asked for.
+    if (leader() == 0 && ofRefusal > term() + 1) {
+      ((RaftNodeImpl) raft).toFollower(ofRefusal);
+    }
   }
 
   private boolean isGated(AppendEntriesSuccessResponse response) {
