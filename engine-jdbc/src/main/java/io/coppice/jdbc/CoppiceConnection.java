@@ -62,6 +62,10 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   private volatile boolean transactions;
   private volatile SQLWarning warning;
   private boolean warned;
+
+  /** The commit that turned auto-commit on has failed, so a rollback may follow it. */
+  private volatile boolean commitFailed;
+
   private volatile boolean autoCommit = true;
   private volatile int isolation = TRANSACTION_NONE;
   private volatile int networkTimeoutMillis;
@@ -257,12 +261,15 @@ final class CoppiceConnection extends Unwrappable implements Connection {
     exclusively(
         () -> {
           if (on != autoCommit) {
+            // Also if the commit fails: a pool lends the connection again, and never commits.
+            autoCommit = on;
+            session.autoCommit(on || !transactions);
+            session.takeChanged();
+            commitFailed = on;
             if (on) {
               session.transaction().ifPresent(Transaction::commit);
             }
-            session.takeChanged();
-            autoCommit = on;
-            session.autoCommit(on || !transactions);
+            commitFailed = false;
           }
           if (!on && !transactions && !warned) {
             warn();
@@ -288,12 +295,12 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   @Override
   public void commit() throws SQLException {
-    endTransaction(Transaction::commit);
+    endTransaction(Transaction::commit, false);
   }
 
   @Override
   public void rollback() throws SQLException {
-    if (endTransaction(Transaction::rollback)) {
+    if (endTransaction(Transaction::rollback, commitFailed)) {
       // Not the state 0A000, for which pools discard the connection.
       throw new SQLNonTransientException(
           "nothing was rolled back, and the changes since the last commit stay: "
@@ -304,11 +311,12 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   }
 
   /** Returns whether anything may have changed that was not in a transaction. */
-  private boolean endTransaction(Consumer<Transaction> end) throws SQLException {
+  private boolean endTransaction(Consumer<Transaction> end, boolean mayBeOver) throws SQLException {
     return exclusively(
         () -> {
           Optional<Transaction> open = session.transaction();
-          if (autoCommit && open.isEmpty()) {
+          commitFailed = false;
+          if (autoCommit && open.isEmpty() && (!mayBeOver || session.takeChanged())) {
             throw refused("a commit or rollback while auto-commit is on");
           }
           open.ifPresent(end);

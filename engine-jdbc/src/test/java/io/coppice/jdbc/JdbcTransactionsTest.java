@@ -301,4 +301,27 @@ class JdbcTransactionsTest {
     }
     assertThat(amounts()).containsExactlyInAnyOrder(1, 2);
   }
+
+  /** Regression: auto-commit stayed off, so a pool's next borrower never committed its rows. */
+  @Test
+  void autoCommitComesOnAlthoughItsCommitFails() throws SQLException {
+    jdbc.execute("CREATE TABLE Sale ORDER BY () AS SELECT 1 AS amount");
+    try (Connection connection = DriverManager.getConnection(pool.getJdbcUrl());
+        Statement statement = connection.createStatement()) {
+      for (boolean rollsBack : List.of(true, false)) {
+        connection.setAutoCommit(false);
+        statement.execute("TRUNCATE TABLE Sale");
+        assertThatThrownBy(() -> statement.execute("INSERT INTO missing VALUES (1)"))
+            .isInstanceOf(SQLException.class);
+        assertThatThrownBy(() -> connection.setAutoCommit(true))
+            .hasMessageContaining("can only be rolled back");
+        if (rollsBack) {
+          connection.rollback();
+        }
+        statement.execute("INSERT INTO Sale VALUES (2)");
+        assertThatThrownBy(connection::rollback).hasMessageContaining("auto-commit is on");
+      }
+    }
+    assertThat(amounts()).containsExactlyInAnyOrder(1, 2, 2);
+  }
 }
