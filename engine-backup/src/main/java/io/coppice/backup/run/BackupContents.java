@@ -13,6 +13,7 @@ import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
 import io.coppice.parts.format.ChecksumsFile;
+import io.coppice.parts.format.CountFile;
 import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
@@ -20,7 +21,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -235,6 +238,22 @@ final class BackupContents implements Selection.Listing {
       }
     }
     return parts;
+  }
+
+  /** The rows of a partition; empty for the old syntax, whose parts do not store their number. */
+  OptionalLong rowCount(TableName table, String partition) throws IOException {
+    long rows = 0;
+    for (Map.Entry<PartName, String> part : parts(table).entrySet()) {
+      if (part.getKey().partition().equals(partition)) {
+        String path = part.getValue() + "/" + CountFile.NAME;
+        Optional<FileInfo> file = chain.find(path);
+        if (file.isEmpty()) {
+          return OptionalLong.empty();
+        }
+        rows += CountFile.read(bytes(file.get()), path).rowCount();
+      }
+    }
+    return OptionalLong.of(rows);
   }
 
   /** The text of a table's producers; empty if it has none. */

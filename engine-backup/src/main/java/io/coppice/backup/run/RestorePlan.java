@@ -23,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -361,6 +362,10 @@ final class RestorePlan {
         all.size() > restored.size()
             ? Optional.of(all.stream().map(PartName::partition).collect(Collectors.toSet()))
             : Optional.empty(),
+        partition ->
+            restored.stream().anyMatch(part -> part.name().partition().equals(partition))
+                ? OptionalLong.empty()
+                : backup.rowCount(item.name(), partition),
         settings.shardInBackup() > 0 || settings.oneShard()
             ? backup.producersOfOtherShards(item.name())
             : Set.of());

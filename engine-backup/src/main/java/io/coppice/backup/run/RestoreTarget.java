@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -314,7 +315,14 @@ public interface RestoreTarget {
       String text,
       Selection.Renaming renaming,
       Optional<Set<String>> partitions,
+      LeftOut leftOut,
       Set<String> ofOtherShards) {}
+
+  /** The partitions of a table in the backup that a statement does not restore. */
+  interface LeftOut {
+    /** Reads how many rows one has; empty if it is restored, or if its parts do not tell. */
+    OptionalLong rowCount(String partition) throws IOException;
+  }
 
   /**
    * Sets the producers' marks back if the table is empty, before it is filled. It may be repeated.

@@ -778,6 +778,22 @@ class ProducerPositionsTest {
     assertThat(a.engine.table("part").unknownProducers()).isEmpty();
   }
 
+  /** Regression: any row made a partition count as restored, so rows sent again were left out. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 5})
+  void anInsertDoesNotStandForAPartitionOfTheBackup(int inserted) throws IOException {
+    a.run("CREATE TABLE t (n Int64)" + engine().replace("n % 2", "n % 3"));
+    a.run(send("t", 0, 9), "BACKUP TABLE t TO" + file("b"), "TRUNCATE TABLE t");
+    String restore = "RESTORE TABLE t PARTITION %d FROM%s SETTINGS allow_non_empty_tables = 1";
+    a.run(restore.formatted(1, file("b")));
+    a.run("INSERT INTO t SELECT 300 + number * 3 FROM numbers(%d)".formatted(inserted));
+    a.run(restore.formatted(2, file("b")));
+    assertThat(position("t")).isEqualTo("unknown 9");
+
+    a.run(restore.formatted(0, file("b")));
+    assertThat(position("t")).isEqualTo("known 9");
+  }
+
   /** A backup that meets a pull of the log once stored an unknown position. */
   @RepeatedTest(8)
   void aBackupThatDoesNotWaitForRowsHasTheirMarks() throws IOException {

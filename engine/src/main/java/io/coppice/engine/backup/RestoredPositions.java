@@ -1,9 +1,13 @@
 package io.coppice.engine.backup;
 
+import io.coppice.backup.run.RestoreTarget;
+import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.replicated.ReplicaWaits;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.MergingKind;
 import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.producer.PositionHistory;
 import io.coppice.replicated.producer.PositionKey;
@@ -34,6 +38,7 @@ record RestoredPositions(
     AbstractMergeTreeStorage table,
     SortedMap<String, Position> saved,
     Optional<Set<String>> partitions,
+    RestoreTarget.LeftOut leftOut,
     List<SortedMap<String, Position>> ofOtherShards) {
   private static final int MAX_NAMED = 100;
 
@@ -193,12 +198,7 @@ record RestoredPositions(
     if (saved.isEmpty()) {
       return;
     }
-    boolean complete =
-        table.state().partSet().active().stream()
-            .filter(part -> part.loaded().orElseThrow().rowCount() > 0)
-            .map(part -> part.name().partition())
-            .collect(Collectors.toSet())
-            .containsAll(partitions.orElse(Set.of()));
+    boolean complete = partitions.map(this::hasAll).orElse(true);
     table
         .positions()
         .edit(
@@ -213,6 +213,41 @@ record RestoredPositions(
                               .withEpochOf(own)
                               .withEpochOf(position));
                     }));
+  }
+
+  /**
+   * Whether the table seems to have all partitions of the backup. No record outlasts a finished
+   * RESTORE, so only their number tells its rows from those of inserts.
+   */
+  private boolean hasAll(Set<String> ids) {
+    Map<String, Long> rows =
+        table.state().partSet().active().stream()
+            .collect(
+                Collectors.groupingBy(
+                    part -> part.name().partition(),
+                    Collectors.summingLong(part -> part.loaded().orElseThrow().rowCount())));
+    return ids.stream().allMatch(id -> rows.getOrDefault(id, 0L) > 0)
+        && ids.stream().allMatch(id -> fitsBackup(id, rows.get(id)));
+  }
+
+  private boolean fitsBackup(String partition, long rows) {
+    boolean shrinks =
+        table.definition().kind() != MergingKind.PLAIN || !table.definition().ttl().isEmpty();
+    try {
+      long inBackup = leftOut.rowCount(partition).orElse(rows);
+      return shrinks ? rows <= inBackup : rows == inBackup;
+    } catch (IOException | EngineException e) {
+      // Damage to one partition of a backup must not stop the RESTORE of another.
+      Cancellation.current().check();
+      System.getLogger(RestoredPositions.class.getName())
+          .log(
+              System.Logger.Level.WARNING,
+              "{0}: can''t count the rows of partition {1} in the backup: {2}",
+              table.name().text(),
+              partition,
+              e.getMessage());
+      return false;
+    }
   }
 
   /** The table has its own rows and the restored ones, so the higher position counts. */

@@ -800,6 +800,7 @@ record TableRestores(
                     table.storage(),
                     RestoredPositions.parse(producers.text(), producers.renaming()::of),
                     producers.partitions(),
+                    producers.leftOut(),
                     producers.ofOtherShards().stream()
                         .map(text -> RestoredPositions.parse(text, producers.renaming()::of))
                         .toList()));
