@@ -241,6 +241,14 @@ final class MetadataText {
     return value(Line.MODE).equals(mode(MergingKind.COLLAPSING));
   }
 
+  /** Whether VersionedCollapsingMergeTree may sort by a version that the key does not name. */
+  boolean sortsByVersion() {
+    return value(Line.MODE).equals(mode(MergingKind.VERSIONED_COLLAPSING))
+        && key(Line.SORTING_KEY).elements().stream()
+            .map(MetadataText::name)
+            .noneMatch(value(Line.VERSION_COLUMN)::equals);
+  }
+
   private String meaning(Line line) {
     return switch (line) {
       case SAMPLING_EXPRESSION, PRIMARY_KEY, PARTITION_KEY ->

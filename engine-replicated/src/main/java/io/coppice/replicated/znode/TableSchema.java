@@ -88,6 +88,12 @@ public record TableSchema(String metadata, String columns) {
     if (local.collapses()) { // FINAL takes the rows of a merged part for collapsed
       compared.addAll(List.of(Line.SIGN_COLUMN, Line.MODE));
     }
+    if (local.sortsByVersion()) {
+      compared.add(Line.MODE);
+      if (local.has(Line.VERSION_COLUMN) && stored.has(Line.VERSION_COLUMN)) {
+        compared.add(Line.VERSION_COLUMN);
+      }
+    }
     return compared.stream()
         .filter(line -> !local.same(line, stored))
         .findFirst()
@@ -99,15 +105,15 @@ public record TableSchema(String metadata, String columns) {
   private boolean isSortedBy(CreateTable.SortingKey key) {
     CreateTable.SortingKey own = new MetadataText(metadata).key(Line.SORTING_KEY);
     int common = Math.min(own.elements().size(), key.elements().size());
-    Set<String> names =
-        ColumnsText.read(columns).stream().map(Column::name).collect(Collectors.toSet());
     return start(own, common).equals(start(key, common))
         && key.elements().stream()
             .skip(common)
             .allMatch(
                 more ->
                     more.bare() instanceof Expression.Identifier column
-                        && !names.contains(column.name()));
+                        && ColumnsText.read(columns).stream()
+                            .map(Column::name)
+                            .noneMatch(column.name()::equals));
   }
 
   private static String start(CreateTable.SortingKey key, int size) {

@@ -7,6 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Parts that leave a replicated table and come back lose nothing and bring nothing back. */
 class DetachedPartsTest extends TwoReplicas {
@@ -103,16 +104,57 @@ class DetachedPartsTest extends TwoReplicas {
     assertThat(a.sql("SELECT x FROM t FINAL")).containsExactly("2");
   }
 
+  /** The rows were not in the order of their versions, so they never cancelled each other. */
   @Test
-  void aFetchedIndexDoesNotServeALaterOneOfItsName() {
+  void aVersionedTableFetchesOnlyPartsThatAreSortedByItsVersion() {
+    String table =
+        "CREATE TABLE %1$s (x Int32, s Int8, v UInt8, w UInt8) ENGINE = Replicated%2$sMergeTree('/%1$s', 'a'%3$s) ORDER BY x";
+    a.sql(table.formatted("plain", "", ""));
+    a.sql(table.formatted("other", "VersionedCollapsing", ", s, w"));
+    a.sql(table.formatted("same", "VersionedCollapsing", ", s, v"));
+    a.sql(table.formatted("t", "VersionedCollapsing", ", s, v"));
+    a.sql("INSERT INTO same VALUES (1, 1, 1, 1)");
+
+    for (String source : List.of("plain", "other")) {
+      assertThat(
+              refused(
+                  ErrorCode.BAD_ARGUMENTS,
+                  () -> a.sql("ALTER TABLE t FETCH PARTITION ALL FROM '/%s'".formatted(source))))
+          .contains("a different");
+    }
+    a.sql("ALTER TABLE t FETCH PARTITION ALL FROM '/same'");
+    assertThat(detached(a)).hasSize(1);
+  }
+
+  @Test
+  void anotherSpellingOfAnIndexDoesNotStopAFetch() {
     create();
-    world.everywhere(table("u"));
-    a.sql("ALTER TABLE u ADD INDEX i x TYPE minmax SETTINGS alter_sync = 2");
+    a.sql(table("u"));
+    a.sql("ALTER TABLE u ADD INDEX i plus(v, 1) TYPE minmax");
+    a.sql("ALTER TABLE t ADD INDEX i v + 1 TYPE minmax");
+    a.sql("INSERT INTO u VALUES (0, 1, 2)");
+
+    a.sql("ALTER TABLE t FETCH PARTITION 0 FROM '/u'");
+
+    assertThat(detached(a)).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "escape_index_filenames = 1",
+        "escape_index_filenames = 0",
+        "packed_skip_index_max_bytes = 100000"
+      })
+  void aFetchedIndexDoesNotServeALaterOneOfItsName(String setting) {
+    create();
+    world.everywhere(table("u", setting));
+    a.sql("ALTER TABLE u ADD INDEX `i-1.a` x TYPE minmax SETTINGS alter_sync = 2");
     a.sql("INSERT INTO u VALUES (0, 1, 2)");
     a.sql("ALTER TABLE t FETCH PARTITION 0 FROM '/u'");
     a.sql("ALTER TABLE t ATTACH PARTITION 0");
 
-    a.sql("ALTER TABLE t ADD INDEX i v TYPE minmax SETTINGS alter_sync = 2");
+    a.sql("ALTER TABLE t ADD INDEX `i-1.a` v TYPE minmax SETTINGS alter_sync = 2");
 
     assertThat(a.sql("SELECT x FROM t WHERE v = 2")).containsExactly("1");
   }

@@ -25,6 +25,7 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSetSettings;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.NewPart;
@@ -163,13 +164,14 @@ public final class ReplicatedPartitions {
 
   /** A part does not say by which keys and indexes it was written, so ATTACH could not tell. */
   private void requireReadable(TableSchema source, String path) {
-    TableSchema own = replica.schema();
-    Optional<String> different =
-        own.layoutDifference(source)
-            .or(
-                () ->
-                    PartAdaptation.clash(
-                        table, source.appliedTo(table.create()), own.appliedTo(table.create())));
+    Optional<String> different;
+    try {
+      different = replica.schema().layoutDifference(source).or(() -> clash(source));
+    } catch (EngineException e) {
+      throw e.within(
+          "can't compare the table with %s; %s = 1 fetches without that"
+              .formatted(path, ChangeKeys.COPPICE_ALLOW_ROW_LOSS));
+    }
     if (different.isPresent()) {
       throw replica.error(
           ErrorCode.BAD_ARGUMENTS,
@@ -178,6 +180,17 @@ public final class ReplicatedPartitions {
           different.get(),
           ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
     }
+  }
+
+  /** Reads the whole definition of the source only if it matters: it may be unsupported here. */
+  private Optional<String> clash(TableSchema source) {
+    TableSchema own = replica.schema();
+    TableDefinition definition = table.definition();
+    return (definition.indexes().isEmpty() && definition.projections().isEmpty())
+            || own.same(source)
+        ? Optional.empty()
+        : PartAdaptation.clash(
+            table, source.appliedTo(table.create()), own.appliedTo(table.create()));
   }
 
   /** Commits directories of detached/ as an insert would; each goes when it is known to be in. */

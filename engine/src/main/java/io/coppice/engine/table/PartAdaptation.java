@@ -18,6 +18,7 @@ import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.format.ColumnsFile;
+import io.coppice.parts.format.PackedFile;
 import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.projection.Projection;
@@ -393,7 +394,7 @@ public final class PartAdaptation {
     }
   }
 
-  private List<Command> commands(LoadedPart part, List<Command> missed) {
+  private List<Command> commands(LoadedPart part, List<Command> missed) throws IOException {
     List<Command> commands = new ArrayList<>();
     PartChange none = PartChange.none(part.columns());
     PartChange change = none;
@@ -438,19 +439,26 @@ public final class PartAdaptation {
    * The skip indexes of a part that the table lacks. ADD INDEX may give such a name another
    * meaning.
    */
-  private List<String> unknownIndexes(LoadedPart part) {
+  private List<String> unknownIndexes(LoadedPart part) throws IOException {
+    List<String> files = new ArrayList<>(part.files().keySet());
+    if (files.contains(PackedFile.SKIP_INDEXES)) {
+      byte[] packed = part.readAll(PackedFile.SKIP_INDEXES, PackedFile.LIMIT_BYTES);
+      PackedFile.read(packed, PackedFile.SKIP_INDEXES)
+          .entries()
+          .forEach(entry -> files.add(entry.name()));
+    }
+    Set<String> own =
+        definition.indexes().stream()
+            .flatMap(index -> FileNames.stemsOfIndex(index.name()).stream())
+            .collect(Collectors.toSet());
     String prefix = FileNames.stemOfIndex("", true);
-    return part.files().keySet().stream()
-        .filter(file -> file.startsWith(prefix))
-        .flatMap(
-            file ->
-                FileNames.tryUnescape(file.substring(prefix.length()).split("\\.", 2)[0]).stream())
+    // Names stay as the files spell them, since a drop also takes a name for unescaped.
+    return files.stream()
+        .filter(file -> file.startsWith(prefix) && file.contains("."))
+        .map(file -> file.substring(0, file.lastIndexOf('.')))
+        .filter(stem -> !own.contains(stem))
+        .map(stem -> stem.substring(prefix.length()))
         .distinct()
-        // A name that is stored unescaped may go on after a dot.
-        .filter(
-            name ->
-                definition.indexes().stream()
-                    .noneMatch(own -> (own.name() + ".").startsWith(name + ".")))
         .sorted()
         .toList();
   }
