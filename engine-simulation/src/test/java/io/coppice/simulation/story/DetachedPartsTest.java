@@ -159,6 +159,22 @@ class DetachedPartsTest extends TwoReplicas {
     assertThat(a.sql("SELECT x FROM t WHERE v = 2")).containsExactly("1");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"INDEX i %s TYPE minmax", "PROJECTION i (SELECT * ORDER BY %s)"})
+  void anElementThatIsAddedBeforeAttachDoesNotUseFetchedFiles(String element) {
+    create();
+    a.sql(table("u"));
+    a.sql("ALTER TABLE u ADD " + element.formatted("x"));
+    a.sql("INSERT INTO u VALUES (0, 1, 2)");
+    a.sql("ALTER TABLE t FETCH PARTITION 0 FROM '/u'");
+
+    b.sql("ALTER TABLE t ADD " + element.formatted("v") + " SETTINGS alter_sync = 2");
+    a.sql("ALTER TABLE t ATTACH PARTITION 0");
+
+    assertThat(a.sql("SELECT x FROM t WHERE v = 2")).containsExactly("1");
+    assertThat(a.sql("SELECT name FROM system.projection_parts WHERE table = 't'")).isEmpty();
+  }
+
   @Test
   void aMutationKeepsTheZoneOfItsSessionOnAllReplicas() {
     create();

@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 
 /**
  * The ALTERs that the parts in {@code detached/} have missed: {@code detached_history.txt} in the
@@ -98,6 +99,11 @@ public final class DetachedHistory {
     if (!ttlRules(table.create()).equals(ttlRules(after))) {
       kept.add(new Alter.MaterializeTtl(Optional.empty()));
     }
+    // A fetched part may have another index or projection under a name that is new to the table.
+    added(table.create().indexes(), after.indexes(), CreateTable.Index::name)
+        .forEach(name -> kept.add(new Alter.DropElement(Alter.Element.INDEX, name, true)));
+    added(table.create().projections(), after.projections(), CreateTable.Projection::name)
+        .forEach(name -> kept.add(new Alter.DropElement(Alter.Element.PROJECTION, name, true)));
     List<String> detached = kept.isEmpty() ? List.of() : table.partSet().detached();
     if (detached.isEmpty()) {
       return Map.of();
@@ -118,6 +124,11 @@ public final class DetachedHistory {
               text.append(key).append('\t').append(command.text().replace('\n', ' ')).append('\n'));
     }
     return Map.of(FILE, text.toString());
+  }
+
+  private static <T> List<String> added(List<T> before, List<T> after, Function<T, String> name) {
+    List<String> known = before.stream().map(name).toList();
+    return after.stream().map(name).filter(one -> !known.contains(one)).toList();
   }
 
   /** CLEAR is about the rows that are in the table at that time. */
