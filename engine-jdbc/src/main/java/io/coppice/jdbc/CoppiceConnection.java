@@ -63,8 +63,8 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   private volatile SQLWarning warning;
   private boolean warned;
 
-  /** The commit that turned auto-commit on has failed, so a rollback may follow it. */
-  private volatile boolean commitFailed;
+  /** Turning auto-commit on has failed. A pool then no longer knows which mode is in force. */
+  private volatile boolean modeInDoubt;
 
   private volatile boolean autoCommit = true;
   private volatile int isolation = TRANSACTION_NONE;
@@ -147,6 +147,13 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   /** As {@link #exclusively}, for a statement. Without auto-commit it may begin a transaction. */
   <T> T running(Errors.Call<T> statement) throws SQLException {
+    if (modeInDoubt) {
+      // Pools discard a connection for this state.
+      throw new SQLNonTransientConnectionException(
+          "auto-commit could not be turned on; call rollback or setAutoCommit first",
+          "08003",
+          ErrorCode.ABORTED.number());
+    }
     try {
       return exclusively(statement);
     } catch (SQLFeatureNotSupportedException e) {
@@ -261,16 +268,15 @@ final class CoppiceConnection extends Unwrappable implements Connection {
     exclusively(
         () -> {
           if (on != autoCommit) {
-            // Also if the commit fails: a pool lends the connection again, and never commits.
-            autoCommit = on;
-            session.autoCommit(on || !transactions);
-            session.takeChanged();
-            commitFailed = on;
             if (on) {
+              modeInDoubt = true;
               session.transaction().ifPresent(Transaction::commit);
             }
-            commitFailed = false;
+            session.takeChanged();
+            autoCommit = on;
+            session.autoCommit(on || !transactions);
           }
+          modeInDoubt = false;
           if (!on && !transactions && !warned) {
             warn();
           }
@@ -295,12 +301,12 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   @Override
   public void commit() throws SQLException {
-    endTransaction(Transaction::commit, false);
+    endTransaction(Transaction::commit);
   }
 
   @Override
   public void rollback() throws SQLException {
-    if (endTransaction(Transaction::rollback, commitFailed)) {
+    if (endTransaction(Transaction::rollback)) {
       // Not the state 0A000, for which pools discard the connection.
       throw new SQLNonTransientException(
           "nothing was rolled back, and the changes since the last commit stay: "
@@ -311,14 +317,14 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   }
 
   /** Returns whether anything may have changed that was not in a transaction. */
-  private boolean endTransaction(Consumer<Transaction> end, boolean mayBeOver) throws SQLException {
+  private boolean endTransaction(Consumer<Transaction> end) throws SQLException {
     return exclusively(
         () -> {
           Optional<Transaction> open = session.transaction();
-          commitFailed = false;
-          if (autoCommit && open.isEmpty() && (!mayBeOver || session.takeChanged())) {
+          if (autoCommit && open.isEmpty()) {
             throw refused("a commit or rollback while auto-commit is on");
           }
+          modeInDoubt = false;
           open.ifPresent(end);
           return session.takeChanged() && !transactions;
         });
@@ -538,7 +544,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
     }
     try {
       engine.requireOpen();
-      return !closed.get() && engine.breakage().isEmpty();
+      return !closed.get() && !modeInDoubt && engine.breakage().isEmpty();
     } catch (IllegalStateException engineClosed) {
       return false;
     }

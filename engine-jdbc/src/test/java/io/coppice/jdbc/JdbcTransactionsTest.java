@@ -1,6 +1,7 @@
 package io.coppice.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -302,24 +303,26 @@ class JdbcTransactionsTest {
     assertThat(amounts()).containsExactlyInAnyOrder(1, 2);
   }
 
-  /** Regression: auto-commit stayed off, so a pool's next borrower never committed its rows. */
+  /** Regression: a pool's next borrower took auto-commit for on, and its rows were lost. */
   @Test
-  void autoCommitComesOnAlthoughItsCommitFails() throws SQLException {
+  void noStatementRunsAfterAutoCommitCouldNotBeTurnedOn() throws SQLException {
     jdbc.execute("CREATE TABLE Sale ORDER BY () AS SELECT 1 AS amount");
     try (Connection connection = DriverManager.getConnection(pool.getJdbcUrl());
         Statement statement = connection.createStatement()) {
-      for (boolean rollsBack : List.of(true, false)) {
+      for (ThrowingCallable settle :
+          List.<ThrowingCallable>of(connection::rollback, () -> connection.setAutoCommit(true))) {
         connection.setAutoCommit(false);
         statement.execute("TRUNCATE TABLE Sale");
         assertThatThrownBy(() -> statement.execute("INSERT INTO missing VALUES (1)"))
             .isInstanceOf(SQLException.class);
         assertThatThrownBy(() -> connection.setAutoCommit(true))
             .hasMessageContaining("can only be rolled back");
-        if (rollsBack) {
-          connection.rollback();
-        }
+        assertThat(connection.isValid(0)).isFalse();
+        assertThatThrownBy(() -> statement.execute("INSERT INTO Sale VALUES (3)"))
+            .hasFieldOrPropertyWithValue("SQLState", "08003");
+        assertThatCode(settle).doesNotThrowAnyException();
         statement.execute("INSERT INTO Sale VALUES (2)");
-        assertThatThrownBy(connection::rollback).hasMessageContaining("auto-commit is on");
+        connection.setAutoCommit(true);
       }
     }
     assertThat(amounts()).containsExactlyInAnyOrder(1, 2, 2);
