@@ -237,7 +237,12 @@ public record DatabaseNodes(String root) {
                 : List.of(
                     Op.check(
                         of(MAX_POINTER),
-                        attempt < MAX_ATTEMPTS ? nodes.get(2).get().version() : Op.ANY)));
+                        attempt < MAX_ATTEMPTS ? nodes.get(2).get().version() : Op.ANY),
+                    // A delayed request of an earlier attempt must not add a dropped replica again.
+                    Op.set(
+                        replicas(),
+                        nodes.get(1).get().text(),
+                        attempt < MAX_ATTEMPTS ? nodes.get(1).get().version() : Op.ANY)));
         ops.add(Op.create(own, id));
         ops.add(Op.create(own + "/" + POINTER, "0"));
         ops.add(Op.create(own + "/digest", "0"));

@@ -314,12 +314,18 @@ class DatabaseSimulationTest {
     atPoints(
         mishap,
         mishap == Mishap.POWER_CUT ? 2 * STRIDE + 1 : STRIDE,
-        point -> comesAndGoes(mishap, point));
+        point -> comesAndGoes(mishap, point, SEED));
   }
 
-  private static boolean comesAndGoes(Mishap mishap, int point) {
-    String trial = "%s at %d, seed %d".formatted(mishap, point, SEED);
-    try (DatabaseWorld db = prepared(Case.DROP, Variant.SOUND, mishap.seedAt(SEED, point))) {
+  /** Regression: the first request to join arrived after the DROP, and added the replica again. */
+  @Test
+  void aDelayedJoinAddsNoDroppedReplica() {
+    assertThat(comesAndGoes(Mishap.APPLY_LATE, 0, 330000)).isTrue();
+  }
+
+  private static boolean comesAndGoes(Mishap mishap, int point, long seed) {
+    String trial = "%s at %d, seed %d".formatted(mishap, point, seed);
+    try (DatabaseWorld db = prepared(Case.DROP, Variant.SOUND, mishap.seedAt(seed, point))) {
       SimReplica d = db.add("d", 2);
       BooleanSupplier reached = mishap.arm(db, d, point);
       for (String statement :
