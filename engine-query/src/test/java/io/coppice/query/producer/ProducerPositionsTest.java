@@ -782,7 +782,9 @@ class ProducerPositionsTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 5})
   void anInsertDoesNotStandForAPartitionOfTheBackup(int inserted) throws IOException {
-    a.run("CREATE TABLE t (n Int64)" + engine().replace("n % 2", "n % 3"));
+    a.run(
+        "CREATE TABLE t (n Int64)"
+            + engine().replace("n % 2", "n % 3").replace("MergeTree", "ReplacingMergeTree"));
     a.run(send("t", 0, 9), "BACKUP TABLE t TO" + file("b"), "TRUNCATE TABLE t");
     String restore = "RESTORE TABLE t PARTITION %d FROM%s SETTINGS allow_non_empty_tables = 1";
     a.run(restore.formatted(1, file("b")));

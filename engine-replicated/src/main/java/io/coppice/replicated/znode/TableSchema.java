@@ -89,6 +89,7 @@ public record TableSchema(String metadata, String columns) {
       compared.addAll(List.of(Line.SIGN_COLUMN, Line.MODE));
     }
     if (local.sortsByVersion()) {
+      compared.add(Line.SORTING_KEY); // a longer key comes before the version
       compared.add(Line.MODE);
       if (local.has(Line.VERSION_COLUMN) && stored.has(Line.VERSION_COLUMN)) {
         compared.add(Line.VERSION_COLUMN);

@@ -113,9 +113,13 @@ class DetachedPartsTest extends TwoReplicas {
     a.sql(table.formatted("other", "VersionedCollapsing", ", s, w"));
     a.sql(table.formatted("same", "VersionedCollapsing", ", s, v"));
     a.sql(table.formatted("t", "VersionedCollapsing", ", s, v"));
+    a.sql(
+        table
+            .formatted("longer", "VersionedCollapsing", ", s, v")
+            .replace("ORDER BY x", "PRIMARY KEY x ORDER BY (x, w)"));
     a.sql("INSERT INTO same VALUES (1, 1, 1, 1)");
 
-    for (String source : List.of("plain", "other")) {
+    for (String source : List.of("plain", "other", "longer")) {
       assertThat(
               refused(
                   ErrorCode.BAD_ARGUMENTS,

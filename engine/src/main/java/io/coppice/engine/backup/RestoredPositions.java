@@ -7,7 +7,6 @@ import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.replicated.ReplicaWaits;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.language.statement.TableName;
-import io.coppice.parts.table.MergingKind;
 import io.coppice.replicated.producer.Position;
 import io.coppice.replicated.producer.PositionHistory;
 import io.coppice.replicated.producer.PositionKey;
@@ -231,11 +230,8 @@ record RestoredPositions(
   }
 
   private boolean fitsBackup(String partition, long rows) {
-    boolean shrinks =
-        table.definition().kind() != MergingKind.PLAIN || !table.definition().ttl().isEmpty();
     try {
-      long inBackup = leftOut.rowCount(partition).orElse(rows);
-      return shrinks ? rows <= inBackup : rows == inBackup;
+      return rows == leftOut.rowCount(partition).orElse(rows);
     } catch (IOException | EngineException e) {
       // Damage to one partition of a backup must not stop the RESTORE of another.
       Cancellation.current().check();
