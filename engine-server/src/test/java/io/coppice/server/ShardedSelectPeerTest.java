@@ -228,6 +228,8 @@ class ShardedSelectPeerTest {
       peer.run(RandomQueries.INSERT.replace("INTO t", "INTO whole"));
       peer.run("CREATE TABLE sharded AS whole ENGINE = Distributed(two, share, t, id)");
       peer.run("SET distributed_product_mode = 'global'");
+      // With it, 26.7 refuses quantile(1)(x) beside another quantile of x.
+      peer.run("SET optimize_syntax_fuse_functions = 0");
       Function<String, ShardedRows.Asking> over =
           table ->
               sql ->

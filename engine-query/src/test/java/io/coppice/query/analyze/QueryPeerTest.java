@@ -42,6 +42,8 @@ class QueryPeerTest {
     try (ChdbPeer peer = ChdbPeer.start();
         Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Session session = new Session(engine);
+      // With it, 26.7 refuses quantile(1)(x) beside another quantile of x.
+      peer.run("SET optimize_syntax_fuse_functions = 0");
       peer.run(RandomQueries.CREATE);
       peer.run(RandomQueries.INSERT);
       session.execute(RandomQueries.CREATE).close();
