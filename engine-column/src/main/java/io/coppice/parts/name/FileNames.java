@@ -204,8 +204,11 @@ public final class FileNames {
   public static boolean isOfIndex(String file, Set<String> files) {
     String stem = file.substring(0, Math.max(0, file.indexOf('.')));
     return file.startsWith(INDEX_PREFIX)
-        || (stem.length() == 32
-            && stem.matches("[0-9a-f]+")
-            && (files.contains(stem + ".idx") || files.contains(stem + ".idx2")));
+        || (isHashed(stem) && (files.contains(stem + ".idx") || files.contains(stem + ".idx2")));
+  }
+
+  /** Whether a stem has the form of the hash that replaces a long one. */
+  public static boolean isHashed(String stem) {
+    return stem.length() == 32 && stem.matches("[0-9a-f]+");
   }
 }

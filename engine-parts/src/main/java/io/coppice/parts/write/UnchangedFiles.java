@@ -92,9 +92,11 @@ final class UnchangedFiles {
         .toList();
   }
 
+  /** An index that the table lacks may be known only by the hash in the names of its files. */
   private static Set<String> stemsOfIndexes(Collection<String> indexes) {
     Set<String> stems = new TreeSet<>();
     indexes.forEach(index -> stems.addAll(FileNames.stemsOfIndex(index)));
+    indexes.stream().filter(FileNames::isHashed).forEach(stems::add);
     return stems;
   }
 

@@ -80,6 +80,16 @@ class MovedPatchesTest {
     return "store/" + uuid.substring(0, 3) + "/" + uuid;
   }
 
+  @Test
+  void anIndexThatIsAddedBeforeAttachDoesNotUseTheFilesOfAnotherTable() throws IOException {
+    run("ALTER TABLE t ADD INDEX j v + 1 TYPE minmax", "INSERT INTO t VALUES (1, 1)");
+    copyToDetached(texts("SELECT _part FROM t").get(0));
+
+    run("ALTER TABLE e ADD INDEX j v + 9 TYPE minmax", "ALTER TABLE e ATTACH PARTITION tuple()");
+
+    assertThat(texts("SELECT toString(k) FROM e WHERE v + 9 = 10")).containsExactly("1");
+  }
+
   /** The part kept its block numbers, so a patch also found the target's rows with equal ones. */
   @ParameterizedTest
   @ValueSource(strings = {"copy", "move", "attach", "restore"})

@@ -14,6 +14,7 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.random.RandomGenerator;
 
 /**
@@ -37,6 +38,7 @@ public final class SimPartTransport implements PartTransport {
 
   private final PartTransport inner = new InProcessTransport();
   private final TimeSource time;
+  private final AtomicReference<Runnable> beforeNext = new AtomicReference<>(() -> {});
   // These three are guarded by this.
   private final RandomGenerator random;
   private final Map<Fault, Double> chances = new EnumMap<>(Fault.class);
@@ -53,6 +55,11 @@ public final class SimPartTransport implements PartTransport {
     Check.argument(0 <= share && share <= 1, "a chance of %s", share);
     chances.put(fault, share);
     return this;
+  }
+
+  /** Runs an action once, when the next transfer is about to begin. */
+  public void beforeNext(Runnable action) {
+    beforeNext.set(action);
   }
 
   /** No more faults in transfers that begin from now on. */
@@ -86,6 +93,7 @@ public final class SimPartTransport implements PartTransport {
   public PartStream fetch(
       ReplicaAddress address, String replicaPath, PartName part, Duration receiveTimeout)
       throws IOException {
+    beforeNext.getAndSet(() -> {}).run();
     String what = "fetching " + part + " from " + replicaPath;
     if (drawn(Fault.DROP)) {
       happened(Fault.DROP);

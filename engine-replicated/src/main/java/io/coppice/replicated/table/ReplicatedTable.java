@@ -641,10 +641,12 @@ public final class ReplicatedTable {
   /**
    * FETCH PARTITION: brings parts of another replicated table to {@code detached/}.
    *
+   * @param check runs when the parts are there; if it throws, they are removed again
    * @throws EngineException NO_ACTIVE_REPLICAS; PARTITION_DOESNT_EXIST; PARTITION_ALREADY_EXISTS
    *     when such parts are in {@code detached/} already
    */
-  public void fetchToDetached(Coordinator session, TablePaths from, Predicate<PartName> meant)
+  public void fetchToDetached(
+      Coordinator session, TablePaths from, Predicate<PartName> meant, Runnable check)
       throws IOException {
     if (replica.shared().isPresent()) {
       throw replica.error(
@@ -702,6 +704,7 @@ public final class ReplicatedTable {
         disk.rename(part.directory(), "detached/" + part.part());
         placed++;
       }
+      check.run();
       disk.syncDirectory("detached");
       disk.syncDirectory("");
     } catch (Throwable e) {

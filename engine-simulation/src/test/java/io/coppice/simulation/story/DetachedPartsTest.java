@@ -148,6 +148,8 @@ class DetachedPartsTest extends TwoReplicas {
       strings = {
         "escape_index_filenames = 1",
         "escape_index_filenames = 0",
+        "max_file_name_length = 10",
+        "max_file_name_length = 10, packed_skip_index_max_bytes = 100000",
         "packed_skip_index_max_bytes = 100000"
       })
   void aFetchedIndexDoesNotServeALaterOneOfItsName(String setting) {
@@ -177,6 +179,23 @@ class DetachedPartsTest extends TwoReplicas {
 
     assertThat(a.sql("SELECT x FROM t WHERE v = 2")).containsExactly("1");
     assertThat(a.sql("SELECT name FROM system.projection_parts WHERE table = 't'")).isEmpty();
+  }
+
+  @Test
+  void anIndexThatIsAddedDuringAFetchIsComparedToo() {
+    create();
+    a.sql(table("u"));
+    a.sql("ALTER TABLE u ADD INDEX i x TYPE minmax");
+    a.sql("INSERT INTO u VALUES (0, 1, 2)");
+    world
+        .transport()
+        .beforeNext(() -> b.sql("ALTER TABLE t ADD INDEX i v TYPE minmax SETTINGS alter_sync = 2"));
+
+    String message =
+        refused(ErrorCode.BAD_ARGUMENTS, () -> a.sql("ALTER TABLE t FETCH PARTITION 0 FROM '/u'"));
+
+    assertThat(message).contains("index i");
+    assertThat(detached(a)).isEmpty();
   }
 
   @Test

@@ -403,12 +403,12 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     localInserts.addedChecks().followRenames(commands);
 
     List<List<Alter.Command>> mutations = new ArrayList<>();
-    Map<String, String> missed = Map.of();
     if (!alteration.mutation().isEmpty()) {
       requireColumnsLeft(alteration);
-      missed = DetachedHistory.after(table, alteration.create(), alteration.mutation());
       mutations.add(alteration.mutation());
     }
+    Map<String, String> missed =
+        DetachedHistory.after(table, alteration.create(), alteration.mutation());
     if (!rows.isEmpty()) {
       RowRules.check(table.definition(alteration.create()), rows); // an ALTER may have come between
       mutations.add(rows);
@@ -417,11 +417,10 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       mutating.requireServed();
     }
     mutating.forgetAffected(commands);
-    Map<String, String> others = missed;
     return guarded(
         rows,
         settings,
-        () -> store(alteration.create(), mutations.stream().map(this::numbered).toList(), others));
+        () -> store(alteration.create(), mutations.stream().map(this::numbered).toList(), missed));
   }
 
   @Override

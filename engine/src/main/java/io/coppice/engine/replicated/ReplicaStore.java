@@ -209,6 +209,11 @@ final class ReplicaStore implements LocalTable {
     }
   }
 
+  /** Runs an action while no ALTER is being applied to this replica. */
+  synchronized void betweenAlters(Runnable action) {
+    action.run();
+  }
+
   /** Changes what is this replica's own: settings and the comment. */
   synchronized void adopt(UnaryOperator<CreateTable> change) {
     adopt(change, history());

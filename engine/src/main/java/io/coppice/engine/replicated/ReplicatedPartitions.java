@@ -151,15 +151,23 @@ public final class ReplicatedPartitions {
   /** FETCH PARTITION and FETCH PART. */
   void fetch(Alter.FetchPartition fetch, boolean forced) throws IOException {
     Replication.Place from = replication.place(fetch.from());
-    if (!forced) {
-      Membership.find(from.ensemble().session(), from.paths())
-          .ifPresent(source -> requireReadable(source.schema(), fetch.from()));
-    }
+    Runnable check =
+        () -> {
+          if (!forced) {
+            Membership.find(from.ensemble().session(), from.paths())
+                .ifPresent(
+                    source ->
+                        store.betweenAlters(() -> requireReadable(source.schema(), fetch.from())));
+          }
+        };
+    check.run();
     store.expectForeignParts();
+    // An ALTER during the download does not know of the parts, so the check is repeated.
     protocol.fetchToDetached(
         from.ensemble().session(),
         from.paths(),
-        PartitionIds.meant(table.definition(), fetch.partition(), table.allocator()));
+        PartitionIds.meant(table.definition(), fetch.partition(), table.allocator()),
+        check);
   }
 
   /** A part does not say by which keys and indexes it was written, so ATTACH could not tell. */

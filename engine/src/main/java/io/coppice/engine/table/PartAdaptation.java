@@ -34,6 +34,7 @@ import io.coppice.parts.write.PartChange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -440,7 +441,7 @@ public final class PartAdaptation {
    * meaning.
    */
   private List<String> unknownIndexes(LoadedPart part) throws IOException {
-    List<String> files = new ArrayList<>(part.files().keySet());
+    Set<String> files = new HashSet<>(part.files().keySet());
     if (files.contains(PackedFile.SKIP_INDEXES)) {
       byte[] packed = part.readAll(PackedFile.SKIP_INDEXES, PackedFile.LIMIT_BYTES);
       PackedFile.read(packed, PackedFile.SKIP_INDEXES)
@@ -452,12 +453,12 @@ public final class PartAdaptation {
             .flatMap(index -> FileNames.stemsOfIndex(index.name()).stream())
             .collect(Collectors.toSet());
     String prefix = FileNames.stemOfIndex("", true);
-    // Names stay as the files spell them, since a drop also takes a name for unescaped.
+    // Names stay as the files spell them, since a drop also takes an unescaped name or a hash.
     return files.stream()
-        .filter(file -> file.startsWith(prefix) && file.contains("."))
+        .filter(file -> FileNames.isOfIndex(file, files) && file.contains("."))
         .map(file -> file.substring(0, file.lastIndexOf('.')))
         .filter(stem -> !own.contains(stem))
-        .map(stem -> stem.substring(prefix.length()))
+        .map(stem -> stem.startsWith(prefix) ? stem.substring(prefix.length()) : stem)
         .distinct()
         .sorted()
         .toList();
