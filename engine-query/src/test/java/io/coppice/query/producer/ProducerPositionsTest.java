@@ -780,7 +780,7 @@ class ProducerPositionsTest {
 
   /** Regression: any row made a partition count as restored, so rows sent again were left out. */
   @ParameterizedTest
-  @ValueSource(ints = {1, 5})
+  @ValueSource(ints = {1, 3, 5})
   void anInsertDoesNotStandForAPartitionOfTheBackup(int inserted) throws IOException {
     a.run(
         "CREATE TABLE t (n Int64)"
@@ -794,6 +794,22 @@ class ProducerPositionsTest {
 
     a.run(restore.formatted(0, file("b")));
     assertThat(position("t")).isEqualTo("known 9");
+  }
+
+  @Test
+  void aPositionIsKnownAfterTheLastOfManyPartitions() throws IOException {
+    a.run("CREATE TABLE t (n Int64)" + engine().replace("n % 2", "n % 70"));
+    a.run(send("t", 0, 70), "BACKUP TABLE t TO" + file("b"), "TRUNCATE TABLE t");
+    String restore = "RESTORE TABLE t PARTITIONS %s FROM%s SETTINGS allow_non_empty_tables = 1";
+    String most =
+        IntStream.range(0, 69).mapToObj(Integer::toString).collect(Collectors.joining(", "));
+    a.run(restore.formatted(most, file("b")));
+    assertThat(position("t")).isEqualTo("unknown 70");
+
+    a.run(restore.formatted(69, file("b")));
+
+    assertThat(position("t")).isEqualTo("known 70");
+    hasOnce("t", 70);
   }
 
   /** A backup that meets a pull of the log once stored an unknown position. */

@@ -16,12 +16,16 @@ import java.util.stream.Collectors;
  * &#64;1&#64;copy&#64;KEY    0 ROWS NEXT     the position was copied to or from the table when it stood at NEXT,
  *                                and the table had ROWS rows
  * &#64;1&#64;copy&#64;KEY    1 ROWS NEXT     the same, if it came from another shard
+ * &#64;1&#64;restored&#64;ID&#64;N 0 BITS 0     the partitions that have been restored from a backup. The lowest bit
+ *                                stands for number 63 N of its sorted partition ids
  * </pre>
  */
 public final class PositionHistory {
   private static final String FORMER_ID = "@1@was@";
   private static final String COPY = "@1@copy@";
+  private static final String RESTORED = "@1@restored@";
   private static final long FROM_SHARD = 1;
+  private static final int PARTITIONS_PER_ENTRY = 63;
 
   private PositionHistory() {}
 
@@ -99,6 +103,27 @@ public final class PositionHistory {
         own.put(copyOf(key), copy);
       }
     }
+  }
+
+  /** Matches the entries that record the restored partitions of the backup with this id. */
+  public static Predicate<String> restoresOf(String backup) {
+    return key -> key.startsWith(RESTORED + backup + "@");
+  }
+
+  /** Records that a partition has been restored, by its number among those of its backup. */
+  public static void recordRestored(Map<String, Position> positions, String backup, int partition) {
+    positions.merge(
+        RESTORED + backup + "@" + partition / PARTITIONS_PER_ENTRY,
+        new Position(0, 1L << (partition % PARTITIONS_PER_ENTRY), 0),
+        (own, one) -> new Position(0, own.first() | one.first(), 0));
+  }
+
+  /** How many partitions of a backup have been restored. */
+  public static int restoredCount(Map<String, Position> positions, String backup) {
+    return positions.keySet().stream()
+        .filter(restoresOf(backup))
+        .mapToInt(key -> Long.bitCount(positions.get(key).first()))
+        .sum();
   }
 
   static boolean wasCopied(Map<String, Position> positions, String key) {

@@ -22,21 +22,25 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * The positions of a backup on their way into a table. Each step may be repeated.
  *
  * @param partitions those that the backup has of the table, if only some of them are restored
+ * @param named tells the ids of the partitions that are restored
  * @param ofOtherShards of the backup, if they may be restored into the same table
  */
 record RestoredPositions(
     AbstractMergeTreeStorage table,
     SortedMap<String, Position> saved,
     Optional<Set<String>> partitions,
+    Predicate<String> named,
     RestoreTarget.LeftOut leftOut,
     List<SortedMap<String, Position>> ofOtherShards) {
   private static final int MAX_NAMED = 100;
@@ -197,26 +201,36 @@ record RestoredPositions(
     if (saved.isEmpty()) {
       return;
     }
-    boolean complete = partitions.map(this::hasAll).orElse(true);
+    boolean hasRows = partitions.map(this::hasAll).orElse(true);
+    List<String> ids = partitions.orElse(Set.of()).stream().sorted().toList();
+    // Backups with equal positions and partitions have the same rows of the producers.
+    String backup = PositionKey.Source.digest(PositionList.text(saved) + ids);
+    Predicate<String> record = PositionHistory.restoresOf(backup);
     table
         .positions()
         .edit(
-            saved.keySet()::contains,
-            positions ->
-                saved.forEach(
-                    (key, position) -> {
-                      Position own = positions.getOrDefault(key, Position.NONE);
-                      positions.put(
-                          key,
-                          after(key, own, position, complete)
-                              .withEpochOf(own)
-                              .withEpochOf(position));
-                    }));
+            record.or(saved::containsKey),
+            positions -> {
+              IntStream.range(0, ids.size())
+                  .filter(number -> named.test(ids.get(number)))
+                  .forEach(number -> PositionHistory.recordRestored(positions, backup, number));
+              boolean complete =
+                  hasRows && PositionHistory.restoredCount(positions, backup) == ids.size();
+              saved.forEach(
+                  (key, position) -> {
+                    Position own = positions.getOrDefault(key, Position.NONE);
+                    positions.put(
+                        key,
+                        after(key, own, position, complete).withEpochOf(own).withEpochOf(position));
+                  });
+              if (positions.values().stream().allMatch(Position::isKnown)) {
+                positions.keySet().removeIf(record);
+              }
+            });
   }
 
   /**
-   * Whether the table seems to have all partitions of the backup. No record outlasts a finished
-   * RESTORE, so only their number tells its rows from those of inserts.
+   * Whether the partitions have the backup's numbers of rows; a restored one may have lost some.
    */
   private boolean hasAll(Set<String> ids) {
     Map<String, Long> rows =

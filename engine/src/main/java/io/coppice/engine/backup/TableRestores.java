@@ -800,6 +800,7 @@ record TableRestores(
                     table.storage(),
                     RestoredPositions.parse(producers.text(), producers.renaming()::of),
                     producers.partitions(),
+                    named(wanted).orElse(any -> true),
                     producers.leftOut(),
                     producers.ofOtherShards().stream()
                         .map(text -> RestoredPositions.parse(text, producers.renaming()::of))
