@@ -41,6 +41,38 @@ class DetachedPartsTest extends TwoReplicas {
     assertThat(b.sql("SELECT m FROM t")).containsExactly("-7");
   }
 
+  /** The last two cases change no value, so m keeps what its earlier expression gave. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          -7 | -7 | RENAME COLUMN w TO z, MODIFY COLUMN y Int32 ALIAS -v
+          -7 | -7 | RENAME COLUMN v TO z, MODIFY COLUMN y Int32 ALIAS -z
+           1 |  1 | RENAME COLUMN v TO z, RENAME COLUMN w TO v, MODIFY COLUMN y Int32 ALIAS v
+           7 | 16 | RENAME COLUMN w TO z, MODIFY COLUMN d DateTime('Asia/Tokyo')
+           7 | 70 | RENAME COLUMN v TO z
+           7 | 70 | RENAME COLUMN v TO z, MODIFY COLUMN y Int32 ALIAS z
+          """)
+  void aRenameHidesNoChangeOfValues(int alias, int materialized, String commands) {
+    world.everywhere(
+        """
+        CREATE TABLE t (p UInt8, x Int32, v Int32, w Int32, d DateTime('UTC'), y Int32 ALIAS v,
+          zero Int32 ALIAS v * 0 + 0, m Int32 MATERIALIZED y * 10, INDEX i y TYPE minmax)
+        ENGINE = ReplicatedMergeTree('/t', '{replica}') PARTITION BY p ORDER BY x""");
+    a.sql("INSERT INTO t VALUES (0, 1, 7, 1, 0), (1, 2, 7, 1, 0)");
+    a.sql(
+        "ALTER TABLE t MODIFY COLUMN m Int32 MATERIALIZED y + zero + toHour(d) SETTINGS alter_sync = 2");
+    a.sql("ALTER TABLE t DETACH PARTITION 0 SETTINGS alter_sync = 2");
+    b.sql("ALTER TABLE t " + commands + " SETTINGS alter_sync = 2");
+
+    a.sql("ALTER TABLE t ATTACH PARTITION 0");
+
+    endsWith(1, 2);
+    assertThat(b.sql("SELECT m FROM t WHERE y = " + alias))
+        .containsExactly("" + materialized, "" + materialized);
+  }
+
   @Test
   void aPartitionStaysUntilItsMutationsAreDone() {
     create();

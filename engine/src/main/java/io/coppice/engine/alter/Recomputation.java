@@ -1,5 +1,6 @@
 package io.coppice.engine.alter;
 
+import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.Column.DefaultKind;
@@ -8,8 +9,10 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
+import io.coppice.replicated.znode.Spelling;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +29,39 @@ public final class Recomputation {
   private Recomputation() {}
 
   /**
+   * A definition as it reads after some renames, which change the text of expressions but not their
+   * values.
+   *
+   * @param columns as they were, by the names that they have got
+   */
+  private record Former(Map<String, ColumnDefinition> columns, List<ColumnRenaming> renamings) {
+    static Former of(TableDefinition before, List<Command> commands) {
+      Map<String, ColumnDefinition> columns = new HashMap<>();
+      before.columns().forEach(column -> columns.put(column.name(), column));
+      List<ColumnRenaming> renamings = new ArrayList<>();
+      for (Command command : commands) {
+        if (command instanceof Alter.RenameColumn rename && columns.containsKey(rename.from())) {
+          Set<String> names = Set.copyOf(columns.keySet());
+          renamings.add(new ColumnRenaming(rename.from(), rename.to(), names::contains));
+          columns.put(rename.to(), columns.remove(rename.from()));
+        } else if (command instanceof Alter.DropElement drop
+            && drop.element() == Alter.Element.COLUMN) {
+          columns.remove(drop.name());
+        }
+      }
+      return new Former(columns, renamings);
+    }
+
+    Expression renamed(Expression written) {
+      Expression expression = written;
+      for (ColumnRenaming renaming : renamings) {
+        expression = renaming.in(expression);
+      }
+      return expression;
+    }
+  }
+
+  /**
    * The commands to add to the mutation of an ALTER.
    *
    * @throws EngineException ALTER_OF_COLUMN_IS_FORBIDDEN if a column cannot be computed again
@@ -34,15 +70,16 @@ public final class Recomputation {
     TableDependencies dependencies = TableDependencies.of(after);
     Map<String, Command> retyped = new LinkedHashMap<>();
     Set<String> revalued = new TreeSet<>();
+    Former former = Former.of(before, commands);
     for (Command command : commands) {
       String name = modified(command);
       Optional<ColumnDefinition> old = before.column(name);
       Optional<ColumnDefinition> now = after.column(name);
-      if (old.isEmpty() || now.isEmpty() || old.equals(now)) {
+      if (old.isEmpty() || now.isEmpty()) {
         continue;
       }
       if (alias(old.get()) || alias(now.get())) {
-        if (revalued(old.get(), now.get())) {
+        if (revalued(old.get(), now.get(), former)) {
           revalued.add(name);
         }
       } else if (command instanceof Alter.ModifyColumn modify
@@ -50,7 +87,7 @@ public final class Recomputation {
         if (TableDependencies.reinterpreted(old.get().type(), now.get().type())) {
           retyped.put(name, command);
         }
-        if (revalued(old.get(), now.get())) {
+        if (revalued(old.get(), now.get(), former)) {
           revalued.add(name);
         }
       }
@@ -58,7 +95,7 @@ public final class Recomputation {
     AlterRules.refuseRecomputing("modify", dependencies, revalued);
 
     List<Command> added = new ArrayList<>();
-    Set<String> indexes = redefinedIndexes(before, after, revalued);
+    Set<String> indexes = redefinedIndexes(before, after, revalued, former);
     retyped.forEach(
         (name, command) -> {
           if (!dependencies.indexesComputedFrom(name).isEmpty()) {
@@ -83,13 +120,11 @@ public final class Recomputation {
    */
   public static List<Command> completed(
       TableDefinition before, TableDefinition after, List<Command> history) {
-    // A renamed column changes the text of an ALIAS, but not its values.
-    if (history.stream().anyMatch(Alter.RenameColumn.class::isInstance)) {
-      return history;
-    }
+    Former former = Former.of(before, history);
     Set<String> revalued = new TreeSet<>();
     for (ColumnDefinition now : after.columns()) {
-      if (before.column(now.name()).filter(old -> revalued(old, now)).isPresent()) {
+      ColumnDefinition old = former.columns().get(now.name());
+      if (old != null && revalued(old, now, former)) {
         revalued.add(now.name());
       }
     }
@@ -108,10 +143,14 @@ public final class Recomputation {
   }
 
   /** Whether functions of a column give other values for the same stored bytes. */
-  private static boolean revalued(ColumnDefinition old, ColumnDefinition now) {
+  private static boolean revalued(ColumnDefinition old, ColumnDefinition now, Former former) {
     if (alias(old) || alias(now)) {
+      // A replica reads a changed column back from ZooKeeper, in another spelling.
       return !old.type().equals(now.type())
-          || !old.expression().equals(now.expression())
+          || !old.expression()
+              .map(former::renamed)
+              .map(Spelling.COMPARED::text)
+              .equals(now.expression().map(Spelling.COMPARED::text))
           || alias(old) != alias(now);
     }
     List<String> from = zones(old.type());
@@ -155,7 +194,7 @@ public final class Recomputation {
 
   /** The indexes that name a column which is or was an ALIAS, and now stands for other values. */
   private static Set<String> redefinedIndexes(
-      TableDefinition before, TableDefinition after, Set<String> revalued) {
+      TableDefinition before, TableDefinition after, Set<String> revalued, Former former) {
     Set<String> names = new TreeSet<>();
     if (revalued.isEmpty()) {
       return names;
@@ -163,7 +202,7 @@ public final class Recomputation {
     for (CreateTable.Index index : after.indexes()) {
       for (CreateTable.Index old : before.indexes()) {
         if (old.name().equals(index.name())
-            && !old.expression().text().equals(index.expression().text())) {
+            && !former.renamed(old.expression()).text().equals(index.expression().text())) {
           names.add(index.name());
         }
       }
