@@ -145,6 +145,37 @@ class SharedStoriesTest {
   }
 
   @Test
+  void aDetachedPartIsComputedAgainAfterAnAliasHasChanged() {
+    String sync = " SETTINGS alter_sync = 2, mutations_sync = 2";
+    a.sql("ALTER TABLE t ADD COLUMN y Int64 ALIAS id, ADD COLUMN m Int64 MATERIALIZED y" + sync);
+    a.sql("ALTER TABLE t MATERIALIZE COLUMN m" + sync);
+    a.sql("ALTER TABLE t DETACH PARTITION ALL" + sync);
+    a.sql("ALTER TABLE t MODIFY COLUMN y Int64 ALIAS -id" + sync);
+    a.sql("ALTER TABLE t RENAME COLUMN m TO n" + sync);
+    SimReplica late = shared.add("late");
+    late.sql(CREATE.replace("NONE))", "NONE), y Int64 ALIAS -id, n Int64 MATERIALIZED y)"));
+
+    late.sql("ALTER TABLE t ATTACH PARTITION 0");
+    b.sql("ALTER TABLE t ATTACH PARTITION 1");
+
+    requireEverywhere("SELECT n FROM t ORDER BY id", "-1", "-2");
+  }
+
+  @Test
+  void aDetachedPartThatHasMissedNoAliasKeepsItsValues() {
+    String sync = " SETTINGS alter_sync = 2, mutations_sync = 2";
+    a.sql("ALTER TABLE t ADD COLUMN y Int64 ALIAS id, ADD COLUMN m Int64 MATERIALIZED y" + sync);
+    a.sql("ALTER TABLE t MODIFY COLUMN y Int64 ALIAS -id" + sync);
+    a.sql(insert("t", 3, 2));
+    a.sql("ALTER TABLE t MODIFY COLUMN m Int64 MATERIALIZED y * 10" + sync);
+    a.sql("ALTER TABLE t DETACH PARTITION ALL" + sync);
+
+    b.sql("ALTER TABLE t ATTACH PARTITION ALL");
+
+    requireEverywhere("SELECT m FROM t ORDER BY id", "-1", "-2", "-3");
+  }
+
+  @Test
   void detachedPartsBelongToTheTable() {
     a.sql("ALTER TABLE t DETACH PARTITION ALL SETTINGS alter_sync = 2");
     requireEverywhere(DETACHED, "0_0_0_0", "1_0_0_0");

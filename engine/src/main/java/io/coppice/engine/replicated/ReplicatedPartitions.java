@@ -369,7 +369,7 @@ public final class ReplicatedPartitions {
     boolean adapted =
         entry.isEmpty()
             ? adaptation.detached(detached, old, directory)
-            : adaptation.detached(detached, old, directory, missedByShared(detached));
+            : adaptation.detached(detached, old, directory, missedByShared(detached, adaptation));
     if (!adapted) {
       SecondNames.ofDirectory(table.directory(), "detached/" + detached, directory);
     }
@@ -377,10 +377,19 @@ public final class ReplicatedPartitions {
   }
 
   /** The part may have come here after the ALTERs that it has missed, so its version tells them. */
-  private List<Alter.Command> missedByShared(String detached) throws IOException {
+  private List<Alter.Command> missedByShared(String detached, PartAdaptation adaptation)
+      throws IOException {
     int version = MetadataVersionFile.of(table.directory().within("detached/" + detached));
     SchemaHistory history = store.history();
     List<Alter.Command> missed = new ArrayList<>(history.since(version));
+    // The schema's history lacks MATERIALIZE COLUMN, so the mutations of the ALTERs are asked.
+    List<Alter.Command> ofAlters =
+        protocol.mutations().stream()
+            .map(MutationStatus::entry)
+            .filter(one -> version < one.alterVersion() && one.alterVersion() <= history.version())
+            .flatMap(one -> one.parsedCommands().orElse(List.of()).stream())
+            .toList();
+    missed.addAll(adaptation.recomputations(detached, ofAlters));
     if (version < history.version() && !table.definition().ttl().isEmpty()) {
       missed.add(new Alter.MaterializeTtl(Optional.empty()));
     }

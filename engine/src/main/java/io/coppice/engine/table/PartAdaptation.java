@@ -395,18 +395,42 @@ public final class PartAdaptation {
     }
   }
 
+  /**
+   * The commands that compute columns of a detached part again, under their present names.
+   *
+   * @param elsewhere the commands of later ALTERs, of which this replica may have no record
+   */
+  public List<Command> recomputations(String detached, List<Command> elsewhere) throws IOException {
+    Set<String> names = recomputed(history.missedBy(detached));
+    names.addAll(recomputed(elsewhere));
+    return names.stream()
+        .<Command>map(
+            name ->
+                new Alter.MaterializeElement(Alter.Element.COLUMN, name, true, Optional.empty()))
+        .toList();
+  }
+
+  /** The columns that some commands compute, by the names that they have after the last one. */
+  private static Set<String> recomputed(List<Command> commands) {
+    Set<String> names = new LinkedHashSet<>();
+    for (Command command : commands) {
+      if (command instanceof Alter.MaterializeElement materialize
+          && materialize.element() == Alter.Element.COLUMN) {
+        names.add(materialize.name());
+      } else if (command instanceof Alter.RenameColumn rename && names.remove(rename.from())) {
+        names.add(rename.to());
+      }
+    }
+    return names;
+  }
+
   private List<Command> commands(LoadedPart part, List<Command> missed) throws IOException {
     List<Command> commands = new ArrayList<>();
     PartChange none = PartChange.none(part.columns());
     PartChange change = none;
-    Set<String> recomputed = new LinkedHashSet<>();
     for (Command command : missed) {
-      if (command instanceof Alter.MaterializeElement materialize) {
-        recomputed.add(materialize.name());
-      } else if (!(command instanceof Alter.MaterializeTtl) || !definition.ttl().isEmpty()) {
-        if (command instanceof Alter.RenameColumn rename && recomputed.remove(rename.from())) {
-          recomputed.add(rename.to());
-        }
+      if (!(command instanceof Alter.MaterializeElement)
+          && (!(command instanceof Alter.MaterializeTtl) || !definition.ttl().isEmpty())) {
         change = change.then(command);
         commands.add(command);
       }
@@ -424,7 +448,7 @@ public final class PartAdaptation {
     for (String index : unknownIndexes(part)) {
       commands.add(new Alter.DropElement(Alter.Element.INDEX, index, true));
     }
-    for (String name : recomputed) {
+    for (String name : recomputed(missed)) {
       if (definition
           .column(name)
           .filter(c -> c.defaultKind() == DefaultKind.MATERIALIZED)
