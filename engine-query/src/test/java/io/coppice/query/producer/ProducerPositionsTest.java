@@ -810,6 +810,8 @@ class ProducerPositionsTest {
 
     assertThat(position("t")).isEqualTo("known 70");
     hasOnce("t", 70);
+    assertThat(a.engine.table(TableName.of("default", "t")).storage().positions().all().keySet())
+        .noneMatch(key -> key.contains("@restored@"));
   }
 
   /** A backup that meets a pull of the log once stored an unknown position. */

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  *                                and the table had ROWS rows
  * &#64;1&#64;copy&#64;KEY    1 ROWS NEXT     the same, if it came from another shard
  * &#64;1&#64;restored&#64;ID&#64;N 0 BITS 0     the partitions that have been restored from a backup. The lowest bit
- *                                stands for number 63 N of its sorted partition ids
+ *                                stands for number 62 N of its sorted partition ids
  * </pre>
  */
 public final class PositionHistory {
@@ -25,7 +25,9 @@ public final class PositionHistory {
   private static final String COPY = "@1@copy@";
   private static final String RESTORED = "@1@restored@";
   private static final long FROM_SHARD = 1;
-  private static final int PARTITIONS_PER_ENTRY = 63;
+
+  /** With 63 bits, a full entry would have the number that marks an unknown position. */
+  private static final int PARTITIONS_PER_ENTRY = 62;
 
   private PositionHistory() {}
 
