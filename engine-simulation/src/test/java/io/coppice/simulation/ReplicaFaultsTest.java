@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,6 +29,7 @@ class ReplicaFaultsTest {
   private static final String CREATE =
       "CREATE TABLE %s (k Int32, p Int8, v Int32) ENGINE = ReplicatedMergeTree('/%1$s',"
           + " '{replica}') PARTITION BY p ORDER BY k";
+  private static final Pattern UNDELETED = Pattern.compile("detached/(\\S+) is attached, but");
 
   /** Two replicas, of which the first has a disk that fails on demand. */
   private static final class Shard implements AutoCloseable {
@@ -165,9 +167,22 @@ class ReplicaFaultsTest {
         if (random.nextBoolean()) {
           shard.a.start();
         }
+        // ATTACH commits part by part, and names the one whose original is left.
+        Optional<String> left =
+            failure
+                .flatMap(e -> UNDELETED.matcher(e.getMessage()).results().findFirst())
+                .map(found -> found.group(1));
+        left.filter(part -> shard.a.sql("SELECT name FROM system.detached_parts").contains(part))
+            .ifPresent(
+                part ->
+                    shard.a.sql(
+                        "ALTER TABLE t DROP DETACHED PART '%s' SETTINGS allow_drop_detached = 1"
+                            .formatted(part)));
         // A mutation that is in the log cannot be taken back, and its error says that it continues.
         boolean continues =
-            lasting && failure.filter(e -> e.code() == ErrorCode.UNFINISHED).isPresent();
+            lasting
+                && left.isEmpty()
+                && failure.filter(e -> e.code() == ErrorCode.UNFINISHED).isPresent();
         if (failure.isPresent() && !continues) {
           if (!statement.matches("INSERT .*|.* ATTACH PARTITION 1")) {
             assertThat(shard.state()).as(what).isEqualTo(before);

@@ -404,7 +404,7 @@ public final class ReplicatedPartitions {
             "delete detached/" + detached, () -> table.partSet().dropDetached(detached))) {
       throw replica.error(
           ErrorCode.UNFINISHED,
-          "detached/%s is attached, but the disk does not let it be deleted; drop it before you attach again",
+          "detached/%s is attached, but the disk does not let it be deleted; drop it, then repeat the statement for the parts that are still detached",
           detached);
     }
   }
