@@ -147,17 +147,24 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   /** As {@link #exclusively}, for a statement. Without auto-commit it may begin a transaction. */
   <T> T running(Errors.Call<T> statement) throws SQLException {
+    try {
+      return exclusively(
+          () -> {
+            requireKnownMode();
+            return statement.run();
+          });
+    } catch (SQLFeatureNotSupportedException e) {
+      throw session.transaction().isPresent() ? Errors.keepingConnection(e) : e;
+    }
+  }
+
+  private void requireKnownMode() throws SQLException {
     if (modeInDoubt) {
       // Pools discard a connection for this state.
       throw new SQLNonTransientConnectionException(
           "auto-commit could not be turned on; call rollback or setAutoCommit first",
           "08003",
           ErrorCode.ABORTED.number());
-    }
-    try {
-      return exclusively(statement);
-    } catch (SQLFeatureNotSupportedException e) {
-      throw session.transaction().isPresent() ? Errors.keepingConnection(e) : e;
     }
   }
 
@@ -269,8 +276,12 @@ final class CoppiceConnection extends Unwrappable implements Connection {
         () -> {
           if (on != autoCommit) {
             if (on) {
-              modeInDoubt = true;
-              session.transaction().ifPresent(Transaction::commit);
+              try {
+                session.transaction().ifPresent(Transaction::commit);
+              } catch (RuntimeException | Error e) {
+                modeInDoubt = true;
+                throw e;
+              }
             }
             session.takeChanged();
             autoCommit = on;
@@ -301,7 +312,11 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   @Override
   public void commit() throws SQLException {
-    endTransaction(Transaction::commit);
+    exclusively(
+        () -> {
+          requireKnownMode(); // the writes are gone, so it must not report success
+          return endTransaction(Transaction::commit);
+        });
   }
 
   @Override

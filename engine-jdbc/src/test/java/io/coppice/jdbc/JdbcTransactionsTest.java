@@ -320,6 +320,7 @@ class JdbcTransactionsTest {
         assertThat(connection.isValid(0)).isFalse();
         assertThatThrownBy(() -> statement.execute("INSERT INTO Sale VALUES (3)"))
             .hasFieldOrPropertyWithValue("SQLState", "08003");
+        assertThatThrownBy(connection::commit).hasFieldOrPropertyWithValue("SQLState", "08003");
         assertThatCode(settle).doesNotThrowAnyException();
         statement.execute("INSERT INTO Sale VALUES (2)");
         connection.setAutoCommit(true);
