@@ -122,7 +122,8 @@ final class CoppicePreparedStatement extends ParameterSetters {
     long rowsEach = all.rowCount() / batchSize;
     clearBatch();
     try {
-      long[] counts = Errors.translated(() -> Heap.longs(size));
+      long[] counts =
+          connection.running(() -> connection.session().attempt(() -> Heap.longs(size)));
       QueryResult done = cancellably(() -> connection.running(all::execute));
       boolean duplicates = done.inserted().orElseThrow().duplicateRows() > 0;
       Arrays.fill(counts, !duplicates ? rowsEach : done.writtenRows() == 0 ? 0 : SUCCESS_NO_INFO);

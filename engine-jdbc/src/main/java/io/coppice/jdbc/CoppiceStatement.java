@@ -170,13 +170,12 @@ class CoppiceStatement extends Unwrappable implements Statement {
   /** Runs statements in turn, up to the first that fails. The result is that of the last. */
   private QueryResult runScript(String sql) throws IOException {
     Session session = connection.session();
-    Script script = new Script(sql);
-    Optional<Script.Item> item = script.next(session.dialect());
+    Script script = session.attempt(() -> new Script(sql));
+    Session.Attempt<Optional<Script.Item>> next = () -> script.next(session.dialect());
+    Optional<Script.Item> item = session.attempt(next);
     QueryResult last = item.isPresent() ? session.execute(item.get()) : session.execute(sql);
     try {
-      for (item = script.next(session.dialect());
-          item.isPresent();
-          item = script.next(session.dialect())) {
+      for (item = session.attempt(next); item.isPresent(); item = session.attempt(next)) {
         while (last.givesRows() && last.next()) {
           Cancellation.current().check();
         }

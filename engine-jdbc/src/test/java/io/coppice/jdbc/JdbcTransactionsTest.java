@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.coppice.base.bytes.Heap;
 import io.coppice.query.InsertBatch;
 import io.coppice.query.Session;
 import jakarta.persistence.Entity;
@@ -301,6 +302,40 @@ class JdbcTransactionsTest {
       batch.execute().close();
     }
     assertThat(amounts()).containsExactlyInAnyOrder(1, 2);
+  }
+
+  /** Regression: a write that found no memory before it began left COMMIT to store the rest. */
+  @ParameterizedTest
+  @ValueSource(strings = {"text", "script", "prepared", "batch"})
+  void aWriteThatFindsNoMemoryFailsTheTransaction(String way) throws SQLException {
+    jdbc.execute("CREATE TABLE Sale (amount Int32) ORDER BY ()");
+    jdbc.execute("INSERT INTO Sale VALUES (1)");
+    Thread own = Thread.currentThread();
+    try (Connection connection =
+            DriverManager.getConnection(
+                pool.getJdbcUrl() + (way.equals("script") ? "&standard_sql=1" : ""));
+        Statement statement = connection.createStatement();
+        PreparedStatement insert = connection.prepareStatement("INSERT INTO Sale VALUES (?)")) {
+      connection.setAutoCommit(false);
+      statement.execute("TRUNCATE TABLE Sale");
+      insert.setInt(1, 2);
+      insert.addBatch();
+      ThrowingCallable write =
+          switch (way) {
+            case "text" -> () -> statement.execute("INSERT INTO Sale SELECT 241");
+            case "script" -> () -> statement.execute("SELECT 1; INSERT INTO Sale SELECT 241");
+            case "prepared" -> insert::execute;
+            default -> insert::executeBatch;
+          };
+      Heap.refuseWhen(() -> Thread.currentThread().equals(own));
+      try {
+        assertThatThrownBy(write).hasMessageContaining("MEMORY_LIMIT_EXCEEDED");
+      } finally {
+        Heap.refuseWhen(null);
+      }
+      assertThatThrownBy(connection::commit).hasMessageContaining("can only be rolled back");
+    }
+    assertThat(amounts()).containsExactly(1);
   }
 
   /** Regression: a pool's next borrower took auto-commit for on, and its rows were lost. */

@@ -60,6 +60,10 @@ public final class Prepared {
 
   /** Runs the statement with a value for each parameter. The caller closes the result. */
   public QueryResult execute(Object... values) throws IOException {
+    return session.attempt(() -> run(values));
+  }
+
+  private QueryResult run(Object[] values) throws IOException {
     requireCount(values);
     if (!insertsValues()) {
       Script.Item bound = template.bind(index -> expression(values, index));

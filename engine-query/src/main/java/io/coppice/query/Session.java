@@ -113,6 +113,7 @@ public final class Session {
   private SessionTransaction transaction = new SessionTransaction();
   private boolean refusesChanges;
   private boolean countsChanges;
+  private long begunCount;
   private boolean forwarded;
 
   private Optional<String> onBehalfOf = Optional.empty();
@@ -304,7 +305,7 @@ public final class Session {
    * @throws IllegalStateException when the engine is closed
    */
   public QueryResult execute(String sql) throws IOException {
-    return executeParsed(ParsedQueries.one(sql, dialect()));
+    return attempt(() -> executeParsed(ParsedQueries.one(sql, dialect())));
   }
 
   /**
@@ -312,7 +313,7 @@ public final class Session {
    * read to its end bit by bit and left open. Data behind the statement comes first.
    */
   public QueryResult execute(String sql, InputStream data) throws IOException {
-    return executeParsed(ParsedQueries.one(sql, dialect()), data);
+    return attempt(() -> executeParsed(ParsedQueries.one(sql, dialect()), data));
   }
 
   /** Parses a statement with parameters, {@code ?} or {@code {name:Type}}, to run it later. */
@@ -339,7 +340,7 @@ public final class Session {
   public long update(String sql, Object... parameters) throws IOException {
     boolean before = countsChanges;
     countsChanges = true;
-    try (QueryResult result = prepare(sql).execute(parameters)) {
+    try (QueryResult result = attempt(() -> prepare(sql)).execute(parameters)) {
       while (result.next()) {
         // Errors may come with the rows, as those of ON CLUSTER do.
       }
@@ -357,7 +358,7 @@ public final class Session {
 
   /** As {@link #execute(String, InputStream)}, for a statement of a script. */
   public QueryResult execute(Script.Item item, InputStream data) throws IOException {
-    return executeParsed(inDialect(item), data);
+    return attempt(() -> executeParsed(inDialect(item), data));
   }
 
   /** The way in which this session reads a text. */
@@ -504,7 +505,7 @@ public final class Session {
 
   /** Carries out a statement of a script, as {@link #execute(String)} does. */
   public QueryResult execute(Script.Item item) throws IOException {
-    return executeParsed(inDialect(item));
+    return attempt(() -> executeParsed(inDialect(item)));
   }
 
   private QueryResult executeParsed(Script.Item item) throws IOException {
@@ -544,6 +545,7 @@ public final class Session {
 
   private QueryResult execute(Statement statement, InsertData data) throws IOException {
     engine.requireOpen();
+    begunCount++;
     EngineStatistics statistics = engine.statistics();
     statistics.count(Event.QUERY, 1);
     if (runsQuery(statement)) {
@@ -602,6 +604,37 @@ public final class Session {
   @Internal
   public void noteFailure(Statement statement, Throwable cause) {
     transaction.noteFailure(statement, cause, engine.transactions());
+  }
+
+  /** Fails the session's transaction if a statement could not be read, unless its text is bad. */
+  @Internal
+  public void noteUnread(Throwable cause) {
+    transaction.noteUnread(cause, engine.transactions());
+  }
+
+  /** Work that reads or binds a statement, and may then run it. */
+  @Internal
+  public interface Attempt<T> {
+    T run() throws IOException;
+  }
+
+  /**
+   * Does such work, and {@linkplain #noteUnread notes} a lack of memory before the statement
+   * begins.
+   */
+  @Internal
+  public <T> T attempt(Attempt<T> work) throws IOException {
+    long before = begunCount;
+    try {
+      return work.run();
+    } catch (EngineException | OutOfMemoryError e) {
+      boolean noMemory =
+          !(e instanceof EngineException known) || known.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED;
+      if (noMemory && begunCount == before) {
+        noteUnread(e);
+      }
+      throw e;
+    }
   }
 
   /**

@@ -80,9 +80,26 @@ public final class SessionTransaction {
    */
   public void noteFailure(Statement statement, Throwable cause, Transactions all) {
     boolean harmless = cause instanceof EngineException known && HARMLESS.contains(known.code());
-    if (harmless || role(statement) != Role.WRITE) {
-      return;
+    if (!harmless && role(statement) == Role.WRITE) {
+      fail(cause, all);
     }
+  }
+
+  /**
+   * The same for a statement that could not be read or bound, and so may be a write. A mistake in
+   * its text or its parameters leaves the transaction usable.
+   */
+  public void noteUnread(Throwable cause, Transactions all) {
+    boolean mistake =
+        cause instanceof EngineException known
+            && known.code().kind() == ErrorCode.Kind.USAGE
+            && known.code() != ErrorCode.TOO_MANY_BYTES;
+    if (!mistake) {
+      fail(cause, all);
+    }
+  }
+
+  private void fail(Throwable cause, Transactions all) {
     if (!autoCommit && open().isEmpty()) {
       last = Optional.of(all.beginToFail());
     }
