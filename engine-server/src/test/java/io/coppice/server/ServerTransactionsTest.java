@@ -94,6 +94,59 @@ class ServerTransactionsTest {
     }
   }
 
+  /** Regression: the session was sought before the form was read, so COMMIT stored the rest. */
+  @Test
+  void soDoesOneWhoseFormNamesTheSession(@TempDir Path directory) throws IOException {
+    try (CoppiceServer server = NativeSql.start(directory, "max_concurrent_queries: 1")) {
+      Client http = new Client(server.addresses().get(0));
+      http.sql("CREATE TABLE t ORDER BY n AS SELECT 1 AS n");
+      String insert = "INSERT INTO t VALUES (2)";
+      http.sql("BEGIN", "session_id=s");
+      List<QuerySlots.Slot> taken = take(server, 1 + QuerySlots.SPARE);
+      assertThat(sendForm(http, "?", insert)).isEqualTo(503);
+      taken.forEach(QuerySlots.Slot::close);
+      NativeSql.refused(ErrorCode.INVALID_TRANSACTION, () -> http.sql("COMMIT", "session_id=s"));
+
+      http.sql("BEGIN", "session_id=s");
+      assertThat(sendForm(http, "?http_receive_timeout=many", "SELECT 2")).isEqualTo(400);
+      http.sql("TRUNCATE TABLE t", "session_id=s");
+      assertThat(sendForm(http, "?", insert + ",(2)".repeat(300_000))).isEqualTo(400);
+      NativeSql.refused(ErrorCode.INVALID_TRANSACTION, () -> http.sql("COMMIT", "session_id=s"));
+    }
+  }
+
+  private static int sendForm(Client http, String target, String sql) {
+    String field = "--b\r\nContent-Disposition: form-data; name=\"%s\"\r\n\r\n%s\r\n";
+    String form = field.formatted("query", sql) + field.formatted("session_id", "s") + "--b--\r\n";
+    return http.ask(
+            target,
+            form.getBytes(StandardCharsets.UTF_8),
+            "Content-Type",
+            "multipart/form-data; boundary=b")
+        .statusCode();
+  }
+
+  /** Regression: a body that could not be read counted as bad syntax. */
+  @ParameterizedTest
+  @CsvSource({"gzip, 0", "identity, 1000"})
+  void soDoesARequestThatCannotBeRead(String encoding, int moreRows, @TempDir Path directory)
+      throws IOException {
+    try (CoppiceServer server = NativeSql.start(directory, "max_request_size: 1000")) {
+      Client http = new Client(server.addresses().get(0));
+      http.sql("CREATE TABLE t ORDER BY n AS SELECT 1 AS n");
+      http.sql("BEGIN", "session_id=s");
+      byte[] insert =
+          ("INSERT INTO t VALUES (2)" + ",(2)".repeat(moreRows)).getBytes(StandardCharsets.UTF_8);
+      for (String target : List.of("?session_id=s&query=SELECT 2", "?session_id=s")) {
+        http.sql("TRUNCATE TABLE t", "session_id=s"); // a query in the URL leaves it usable
+        assertThat(http.ask(target, insert, "Content-Encoding", encoding).statusCode())
+            .isNotEqualTo(200);
+      }
+      NativeSql.refused(ErrorCode.INVALID_TRANSACTION, () -> http.sql("COMMIT", "session_id=s"));
+      assertThat(http.sql("SELECT n FROM t").strip()).isEqualTo("1");
+    }
+  }
+
   /** This client sends nothing after an error, so the list of usable transactions must tell. */
   @ParameterizedTest
   @CsvSource({

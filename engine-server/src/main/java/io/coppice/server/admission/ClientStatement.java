@@ -140,8 +140,8 @@ public record ClientStatement(Script.Item item, InputStream data) {
   }
 
   /**
-   * Fails a session's transaction if a failed request is a write. The server may have refused it
-   * before the session saw it.
+   * Fails a session's transaction if a failed request is a write, or cannot be read. The server may
+   * have refused it before the session saw it.
    */
   public static void noteFailure(Session session, Reading request, EngineException cause) {
     if (session.transaction().isEmpty()) {
@@ -151,7 +151,9 @@ public record ClientStatement(Script.Item item, InputStream data) {
     try {
       statement = request.read();
     } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError unreadable) {
-      return; // as with bad syntax
+      session.noteUnread(
+          unreadable instanceof StackOverflowError ? Admission.typed(unreadable) : unreadable);
+      return;
     }
     session.noteFailure(statement, cause);
   }

@@ -22,13 +22,8 @@ import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.Attributes;
 
-/**
- * A body of {@code multipart/form-data}.
- *
- * @param fields which count as those of the URL
- * @param files external tables by name
- */
-record Form(Map<String, String> fields, Map<String, byte[]> files) {
+/** A body of {@code multipart/form-data}. Stateless. */
+final class Form {
   private static final int MAX_FIELD_BYTES = 1 << 20;
   private static final int MAX_BYTES = 64 << 20;
   private static final MultiPartConfig IN_MEMORY =
@@ -38,6 +33,8 @@ record Form(Map<String, String> fields, Map<String, byte[]> files) {
           .maxMemoryPartSize(MAX_BYTES)
           .build();
 
+  private Form() {}
+
   /** Whether the body of a request is one. */
   static boolean sent(Request request) {
     String type = request.getHeaders().get(HttpHeader.CONTENT_TYPE);
@@ -45,11 +42,12 @@ record Form(Map<String, String> fields, Map<String, byte[]> files) {
   }
 
   /**
-   * Reads the body.
+   * Reads the body, and returns its files by name.
    *
+   * @param fields gets the fields; if they are too large, those that fit
    * @throws EngineException BAD_ARGUMENTS; MEMORY_LIMIT_EXCEEDED
    */
-  static Form read(Request request) throws IOException {
+  static Map<String, byte[]> read(Request request, Map<String, String> fields) throws IOException {
     // Jetty's parser gets neither the request's content nor its attributes. After a bad form, it
     // would fail the former, and a failure kept in the latter closes the connection unannounced.
     TextBuffer body = new TextBuffer();
@@ -60,7 +58,7 @@ record Form(Map<String, String> fields, Map<String, byte[]> files) {
     }
     Map<String, byte[]> files = new LinkedHashMap<>();
     long fieldBytes = 0;
-    Map<String, String> fields = new LinkedHashMap<>();
+    boolean fieldsFit = true;
     try (MultiPartFormData.Parts parts =
         MultiPartFormData.getParts(
             Content.Source.from(ByteBuffer.wrap(body.array(), 0, body.size())),
@@ -72,8 +70,11 @@ record Form(Map<String, String> fields, Map<String, byte[]> files) {
         Content.Source.asByteBuffer(part.getContentSource()).get(content);
         String name = Objects.toString(part.getName(), "");
         if (part.getFileName() == null) {
+          if (fieldBytes + content.length > MAX_FIELD_BYTES) {
+            fieldsFit = false; // a later one may name the session
+            continue;
+          }
           fieldBytes += content.length;
-          Check.argument(fieldBytes <= MAX_FIELD_BYTES, "its fields are larger");
           fields.put(name, ByteText.of(content));
         } else {
           Check.argument(
@@ -82,6 +83,7 @@ record Form(Map<String, String> fields, Map<String, byte[]> files) {
               name);
         }
       }
+      Check.argument(fieldsFit, "its fields are larger");
     } catch (CompletionException | IllegalStateException | IllegalArgumentException e) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
@@ -89,6 +91,6 @@ record Form(Map<String, String> fields, Map<String, byte[]> files) {
               .formatted(MAX_FIELD_BYTES, MAX_BYTES, e.getMessage()),
           e);
     }
-    return new Form(fields, files);
+    return files;
   }
 }

@@ -233,13 +233,27 @@ public final class HttpInterface implements AutoCloseable {
     } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError e) {
       EngineException failure = Admission.typed(e);
       if (!admitted) {
-        sessions.find(asked).ifPresent(session -> noteRefusal(asked, session, failure));
+        refusedSession(asked).ifPresent(session -> noteRefusal(asked, session, failure));
       }
       fail(request, response, failure, encoding, callback);
       return;
     }
     response.write(
         true, last, callback); // only now: the client's next request may want the session
+  }
+
+  /** A form may name it. That takes memory without a slot, so it is read only for a transaction. */
+  private Optional<Session> refusedSession(RequestParameters asked) {
+    if (asked.parameter("session_id").isEmpty()
+        && asked.hasUnreadForm()
+        && sessions.anyTransaction(asked)) {
+      try {
+        asked.body();
+      } catch (IOException | RuntimeException | StackOverflowError | OutOfMemoryError unreadable) {
+        // The client gets the first error. The fields that were read still count.
+      }
+    }
+    return sessions.find(asked);
   }
 
   private void noteRefusal(RequestParameters asked, Session session, EngineException failure) {

@@ -98,7 +98,7 @@ final class QueryCall {
       return last;
     } catch (IOException | RuntimeException | Error e) {
       EngineException failure = Admission.typed(e);
-      ClientStatement.noteFailure(session, () -> failed(body, mostBytes), failure);
+      ClientStatement.noteFailure(session, () -> failed(body, mostBytes, failure), failure);
       listed.ifPresent(
           running -> running.end(counts(), Optional.of(failure), statementText, logged));
       progress.ifPresent(ProgressHeaders::end);
@@ -215,21 +215,30 @@ final class QueryCall {
     }
   }
 
-  /** The statement of a call that has failed. Of a damaged body, only the URL may tell. */
-  private Statement failed(InputStream body, long mostBytes) throws IOException {
+  /**
+   * The statement of a call that has failed. Of a damaged body, only the URL may tell; if it does
+   * not, the failure is thrown again.
+   */
+  private Statement failed(InputStream body, long mostBytes, EngineException failure)
+      throws IOException {
     if (known.isPresent()) {
       return known.get();
     }
-    return readsBody
-        ? ClientStatement.read(
-                asked.parameter("query"),
-                InputStream.nullInputStream(),
-                session.parameters(asked.values()),
-                session.maxQueryBytes(),
-                session.dialect())
-            .item()
-            .statement()
-        : unread(engine, asked, session, body, mostBytes);
+    if (!readsBody) {
+      return unread(engine, asked, session, body, mostBytes);
+    }
+    try {
+      return ClientStatement.read(
+              asked.parameter("query"),
+              InputStream.nullInputStream(),
+              session.parameters(asked.values()),
+              session.maxQueryBytes(),
+              session.dialect())
+          .item()
+          .statement();
+    } catch (EngineException notInUrl) {
+      throw failure;
+    }
   }
 
   private ByteBuffer answer(QueryResult result) throws IOException {

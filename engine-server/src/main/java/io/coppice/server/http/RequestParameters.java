@@ -51,6 +51,7 @@ final class RequestParameters {
   private final Account user;
   private final InetAddress from;
   private boolean formRead;
+  private boolean formWhole;
 
   /**
    * Reads a request.
@@ -125,11 +126,24 @@ final class RequestParameters {
     }
     if (!formRead) {
       formRead = true;
-      Form form = Form.read(request);
-      form.fields().forEach(parameters::putIfAbsent);
-      form.files().forEach((name, bytes) -> tables.put(name, externalTable(name, bytes)));
+      Map<String, String> fields = new LinkedHashMap<>();
+      Map<String, byte[]> files;
+      try {
+        files = Form.read(request, fields);
+      } finally {
+        fields.forEach(parameters::putIfAbsent);
+      }
+      formWhole = true;
+      files.forEach((name, bytes) -> tables.put(name, externalTable(name, bytes)));
+    } else if (!formWhole && parameter("query").isEmpty()) {
+      throw new IOException("the form of a request could not be read");
     }
     return InputStream.nullInputStream();
+  }
+
+  /** Whether the body is a form whose fields are not among the parameters yet. */
+  boolean hasUnreadForm() {
+    return Form.sent(request) && !formRead;
   }
 
   /** Takes the parameters that describe a file, which are no settings. */

@@ -114,6 +114,16 @@ final class Sessions {
     return asked.parameter("session_id").map(id -> kept.get(key(asked, id))).map(Kept::session);
   }
 
+  /** Whether a session of a request's user has a transaction. */
+  synchronized boolean anyTransaction(RequestParameters asked) {
+    String user = Admission.identity(asked.user());
+    return kept.entrySet().stream()
+        .anyMatch(
+            one ->
+                one.getKey().get(0).equals(user)
+                    && one.getValue().session().transaction().isPresent());
+  }
+
   private static List<String> key(RequestParameters asked, String id) {
     return List.of(Admission.identity(asked.user()), User.hash(id));
   }
