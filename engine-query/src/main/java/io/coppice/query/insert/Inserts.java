@@ -147,24 +147,35 @@ public final class Inserts {
       return insert(insert, table, columns, data.blocks().get());
     }
     Optional<InputStream> all = data.stream();
+    boolean small = false;
     if (queues(insert, table)) {
       QueuedInsert queued = new QueuedInsert(context);
       InputStream in = all.orElse(InputStream.nullInputStream());
       byte[] head = in.readNBytes(queued.maxBytes() + 1);
-      if (head.length <= queued.maxBytes()) {
+      small = head.length <= queued.maxBytes();
+      if (small && table.transaction().isEmpty()) {
         return queued.insert(insert, table, columns, format(insert), head, token());
       }
       all = Optional.of(new SequenceInputStream(new ByteArrayInputStream(head), in));
     }
-    try (StorageInsert into = begin(table, columns, mayBeRetry(insert))) {
-      read(insert, all, table.definition(context.settings()), columns, into::add);
+    try (StorageInsert into = begin(table, columns, mayBeRetry(insert, small))) {
+      Taking to = small ? (batch, ends) -> into.add(batch, false) : into::add;
+      read(insert, all, table.definition(context.settings()), columns, to);
       return into.finish();
     }
   }
 
-  /** In standard SQL, a client's equal VALUES are new rows, unless they have a token. */
-  private boolean mayBeRetry(Insert insert) {
-    return !hasStandardValues(insert) || token().isPresent();
+  /**
+   * In standard SQL, a client's equal VALUES are new rows, unless they have a token.
+   *
+   * @param small whether only a transaction keeps the insert from the queue. It is then one block
+   *     and follows the queue's setting, so that it has the same ids
+   */
+  private boolean mayBeRetry(Insert insert, boolean small) {
+    return token().isPresent()
+        || (small
+            ? InsertKeys.ASYNC_INSERT_DEDUPLICATE.in(context.settings())
+            : !hasStandardValues(insert));
   }
 
   private boolean hasStandardValues(Insert insert) {
@@ -209,7 +220,8 @@ public final class Inserts {
         new ReceivedBlocks(context, from, columns, table.definition().columns())) {
       blocks.withDefaultsOf(table.definition(context.settings()));
       QueuedInsert queued = new QueuedInsert(context);
-      if (queues(insert, table) && blocks.endWithin(queued.maxBytes())) {
+      boolean small = queues(insert, table) && blocks.endWithin(queued.maxBytes());
+      if (small && table.transaction().isEmpty()) {
         return queued.insert(
             insert,
             table,
@@ -219,8 +231,8 @@ public final class Inserts {
             blocks.sizeBytes(),
             token());
       }
-      try (StorageInsert into = begin(table, columns, mayBeRetry(insert))) {
-        blocks.forEach(into::add);
+      try (StorageInsert into = begin(table, columns, mayBeRetry(insert, small))) {
+        blocks.forEach(small ? block -> into.add(block, false) : into::add);
         return into.finish();
       }
     }
@@ -312,7 +324,6 @@ public final class Inserts {
     return QueuedInsert.wanted(insert, context)
         && (!hasStandardValues(insert)
             || token().isPresent() == InsertKeys.ASYNC_INSERT_DEDUPLICATE.in(context.settings()))
-        && table.transaction().isEmpty()
         && table.table().table().isPresent()
         && !fromSpool()
         && sequence().isEmpty();

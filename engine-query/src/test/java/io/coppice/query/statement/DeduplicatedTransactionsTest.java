@@ -104,6 +104,28 @@ class DeduplicatedTransactionsTest {
             EngineException.class, e -> assertThat(e.code()).as(e.getMessage()).isEqualTo(code));
   }
 
+  @Test
+  void anAsynchronousInsertIsOneBlockInATransactionToo() throws IOException {
+    run(
+        "SET async_insert = 1, async_insert_deduplicate = 1, wait_for_async_insert = 0, max_insert_block_size = 1, min_insert_block_size_rows = 1",
+        A,
+        "SYSTEM FLUSH ASYNC INSERT QUEUE");
+
+    run("BEGIN", A, "COMMIT");
+
+    requireBoth("[1,2,3]");
+  }
+
+  @Test
+  void anAsynchronousInsertNeedsItsSettingOrATokenToBeDeduplicated() throws IOException {
+    run("SET async_insert = 1, async_insert_deduplicate = 0");
+
+    run("BEGIN", B, "COMMIT", "BEGIN", B, "COMMIT");
+    run("BEGIN", NAMED, "COMMIT", "BEGIN", NAMED, "COMMIT");
+
+    requireBoth("[1,2,3,4,4]");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {A, NAMED})
   void aRetryInOrOutsideATransactionAddsNothing(String insert) throws IOException {
