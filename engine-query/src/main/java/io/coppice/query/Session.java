@@ -626,7 +626,11 @@ public final class Session {
   public <T> T attempt(Attempt<T> work) throws IOException {
     long before = begunCount;
     try {
-      return work.run();
+      try {
+        return work.run();
+      } catch (OutOfMemoryException | OversizedAllocationException e) {
+        throw DirectMemory.lacking(e, "the statement");
+      }
     } catch (EngineException | OutOfMemoryError e) {
       boolean noMemory =
           !(e instanceof EngineException known) || known.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED;

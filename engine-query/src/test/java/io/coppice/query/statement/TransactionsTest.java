@@ -105,6 +105,25 @@ class TransactionsTest {
     assertThat(run(own, ALL)).isEqualTo(BEFORE);
   }
 
+  /** Regression: Arrow's own exception left the transaction usable. */
+  @ParameterizedTest
+  @CsvSource({"0, ? + 1", "1, ?"})
+  void soDoesOneWhoseValuesFindNoDirectMemory(int standard, String value) throws IOException {
+    run(own, "BEGIN; TRUNCATE TABLE t; SET standard_sql = " + standard);
+    long limit = engine.allocator().getLimit();
+    engine.allocator().setLimit(0);
+    try {
+      assertThatThrownBy(() -> own.update("INSERT INTO t VALUES (" + value + ", 0)", 5))
+          .isInstanceOfSatisfying(
+              EngineException.class,
+              e -> assertThat(e.code()).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED));
+    } finally {
+      engine.allocator().setLimit(limit);
+    }
+    fails("COMMIT", ErrorCode.INVALID_TRANSACTION);
+    assertThat(run(other, ALL)).isEqualTo(BEFORE);
+  }
+
   /** Regression: no transaction had begun, so COMMIT stored the later writes. */
   @Test
   void aRefusedFirstWriteWithoutAutoCommitFailsItsTransaction() throws IOException {
