@@ -102,19 +102,19 @@ public final class Transaction implements AutoCloseable {
   }
 
   /**
-   * Inserts a batch, which is borrowed for the call, into a table and its views. A replicated table
-   * deduplicates it.
+   * Inserts a batch, which is borrowed for the call, into a table and its views. It has the ids
+   * that {@link Table#insert(VectorSchemaRoot)} would give it.
    */
   public void insert(String table, VectorSchemaRoot batch) throws IOException {
-    flushAppenders();
+    try {
+      flushAppenders();
+    } catch (RuntimeException | Error e) {
+      fail(e);
+      throw e;
+    }
     insert(
         Tables.inDefault(Engine.tableName(table)),
-        route -> {
-          StorageInsert insert = route.begin(InsertSettings.DEFAULT);
-          return route.table() instanceof ReplicatedStorage
-              ? insert
-              : insert.withoutDeduplication();
-        },
+        route -> route.begin(InsertSettings.DEFAULT),
         batch);
   }
 

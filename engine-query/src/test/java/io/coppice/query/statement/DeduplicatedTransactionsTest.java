@@ -10,18 +10,23 @@ import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
+import io.coppice.engine.AppenderSettings;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.Transaction;
 import io.coppice.engine.insert.LocalInserts;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.row.RowBuffer;
 import io.coppice.parts.set.PartSet;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +37,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.apache.arrow.vector.VectorSchemaRoot;
+import org.apache.arrow.vector.types.pojo.ArrowType;
+import org.apache.arrow.vector.types.pojo.Field;
+import org.apache.arrow.vector.types.pojo.Schema;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -102,6 +111,53 @@ class DeduplicatedTransactionsTest {
     assertThatThrownBy(() -> run(statements))
         .isInstanceOfSatisfying(
             EngineException.class, e -> assertThat(e.code()).as(e.getMessage()).isEqualTo(code));
+  }
+
+  private VectorSchemaRoot batchOf(int k) {
+    RowBuffer rows =
+        new RowBuffer(
+            new Schema(List.of(Field.notNullable("k", new ArrowType.Int(32, true)))),
+            ZoneOffset.UTC);
+    rows.add(k);
+    rows.endRow();
+    return rows.toBatch(engine.allocator());
+  }
+
+  /** Regression: a plain table never deduplicated it, so a retry doubled its rows. */
+  @Test
+  void aBatchOfJavaHasTheIdsThatItHasOutside() throws IOException {
+    try (VectorSchemaRoot first = batchOf(1);
+        VectorSchemaRoot second = batchOf(2)) {
+      engine.table("t").insert(first);
+      for (VectorSchemaRoot batch : List.of(first, second, second)) {
+        try (Transaction transaction = engine.begin()) {
+          transaction.insert("t", batch);
+          transaction.commit();
+        }
+      }
+      engine.table("t").insert(second);
+    }
+
+    requireBoth("[1,2]");
+  }
+
+  /** Regression: the commit stored the appender's rows without the batch. */
+  @Test
+  void aBatchThatIsInterruptedBehindAnAppenderFailsTheTransaction() throws IOException {
+    try (VectorSchemaRoot batch = batchOf(2);
+        Transaction transaction = engine.begin()) {
+      transaction.appender("t", AppenderSettings.DEFAULT.withDelay(Duration.ofDays(1))).append(1);
+      Thread.currentThread().interrupt();
+      try {
+        assertThatThrownBy(() -> transaction.insert("t", batch))
+            .hasMessageContaining("interrupted");
+      } finally {
+        Thread.interrupted();
+      }
+      assertThatThrownBy(transaction::commit).hasMessageContaining("can only be rolled back");
+    }
+
+    requireBoth("[]");
   }
 
   @Test
