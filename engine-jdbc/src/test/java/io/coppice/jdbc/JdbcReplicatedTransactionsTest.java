@@ -27,6 +27,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transactions on the replicated tables t and u of two engines. */
 @Timeout(300)
@@ -120,6 +123,61 @@ class JdbcReplicatedTransactionsTest {
       row.next();
       return List.of(row.getInt(1), row.getInt(2));
     }
+  }
+
+  /** Runs an asynchronous insert into p, and returns all rows of p. */
+  private String insertAsync(String settings, boolean inTransaction, String rows)
+      throws SQLException {
+    try (Connection connection = a.source.getConnection();
+        Statement statement = connection.createStatement()) {
+      run(
+          connection,
+          "CREATE TABLE IF NOT EXISTS p (x Int32) ENGINE = ReplicatedMergeTree('/p', '{replica}') PARTITION BY x % 2 ORDER BY x",
+          "SET async_insert = 1, async_insert_deduplicate = 1, async_insert_max_query_number = 1, "
+              + settings);
+      connection.setAutoCommit(!inTransaction);
+      statement.execute("INSERT INTO p VALUES " + rows);
+      connection.setAutoCommit(true);
+      try (ResultSet row =
+          statement.executeQuery("SELECT toString(arraySort(groupArray(x))) FROM p")) {
+        row.next();
+        return row.getString(1);
+      }
+    }
+  }
+
+  /** Regression: it had the ids of a synchronous insert, or none, so a retry doubled its rows. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "insert_deduplicate = 0",
+        "insert_deduplication_version = 'old_separate_hashes'",
+        "insert_deduplication_version = 'old_separate_hashes', insert_deduplication_token = 'a'",
+        "use_strict_insert_block_limits = 1, max_insert_block_size = 1"
+      })
+  void anAsynchronousInsertIsKnownInAndOutsideATransaction(String settings) throws SQLException {
+    for (boolean first : List.of(true, false)) {
+      assertThat(insertAsync(settings, first, "(1), (2), (3)")).isEqualTo("[1,2,3]");
+      assertThat(insertAsync(settings, !first, "(1), (2), (3)")).isEqualTo("[1,2,3]");
+      run(a.admin, "TRUNCATE TABLE p");
+    }
+  }
+
+  /** Regression: it was known by the sorted rows of each partition, so new rows were dropped. */
+  @ParameterizedTest
+  @CsvSource({"true, false", "false, true", "true, true"})
+  void anAsynchronousInsertIsKnownByItsWholeBlock(boolean first, boolean later)
+      throws SQLException {
+    String settings = "insert_deduplicate = 1";
+    insertAsync(settings, first, "(2)");
+    insertAsync(settings, first, "(1), (3)");
+    insertAsync(settings, first, "(4), (5)");
+
+    insertAsync(settings, later, "(2), (7)");
+    insertAsync(settings, later, "(3), (1)");
+    insertAsync(settings, later, "(4)");
+
+    assertThat(insertAsync(settings, later, "(4), (5)")).isEqualTo("[1,1,2,2,3,3,4,4,5,7]");
   }
 
   private void allShow(int t, int u) throws SQLException {

@@ -2,6 +2,7 @@ package io.coppice.engine;
 
 import io.coppice.base.check.Internal;
 import io.coppice.distributed.insert.InsertOptions;
+import io.coppice.engine.batch.AsyncInsertBatch;
 import io.coppice.engine.batch.BlockwiseInsert;
 import io.coppice.engine.distributed.DistributedStorage;
 import io.coppice.engine.insert.PositionStore;
@@ -184,6 +185,22 @@ public final class InsertRoute {
   /** Begins an insert into a MergeTree table. */
   public TableInsert beginParts(InsertSettings settings) {
     return (TableInsert) begin(settings);
+  }
+
+  /** Whether an asynchronous insert is one block, whose ids differ from those of other inserts. */
+  public boolean hasAsyncIds() {
+    return table() instanceof ReplicatedStorage replica
+        && replica.deduplicationWindow() > 0
+        && !feedsViews();
+  }
+
+  /** Begins a deduplicated asynchronous insert that shares its parts with no other. */
+  public TableInsert beginAsync(InsertSettings settings) {
+    if (!hasAsyncIds()) {
+      return beginParts(settings);
+    }
+    scope.ifPresent(InsertScope::noteAsync);
+    return beginParts(settings.withBlocks(AsyncInsertBatch.ONE_BLOCK));
   }
 
   InsertRoute in(InsertScope open) {

@@ -158,7 +158,7 @@ public final class Inserts {
       }
       all = Optional.of(new SequenceInputStream(new ByteArrayInputStream(head), in));
     }
-    try (StorageInsert into = begin(table, columns, mayBeRetry(insert, small))) {
+    try (StorageInsert into = beginData(insert, table, columns, small)) {
       Taking to = small ? (batch, ends) -> into.add(batch, false) : into::add;
       read(insert, all, table.definition(context.settings()), columns, to);
       return into.finish();
@@ -166,16 +166,20 @@ public final class Inserts {
   }
 
   /**
-   * In standard SQL, a client's equal VALUES are new rows, unless they have a token.
+   * Begins an insert of data. In standard SQL, a client's equal VALUES are new rows, unless they
+   * have a token.
    *
    * @param small whether only a transaction keeps the insert from the queue. It is then one block
    *     and follows the queue's setting, so that it has the same ids
    */
-  private boolean mayBeRetry(Insert insert, boolean small) {
-    return token().isPresent()
-        || (small
-            ? InsertKeys.ASYNC_INSERT_DEDUPLICATE.in(context.settings())
-            : !hasStandardValues(insert));
+  private StorageInsert beginData(
+      Insert insert, InsertRoute table, List<ColumnDefinition> columns, boolean small) {
+    if (small && InsertKeys.ASYNC_INSERT_DEDUPLICATE.in(context.settings())) {
+      StorageInsert into = ofColumns(table, table.beginAsync(settings(context, table)), columns);
+      token().ifPresent(into::withToken);
+      return into;
+    }
+    return begin(table, columns, token().isPresent() || !(small || hasStandardValues(insert)));
   }
 
   private boolean hasStandardValues(Insert insert) {
@@ -231,7 +235,7 @@ public final class Inserts {
             blocks.sizeBytes(),
             token());
       }
-      try (StorageInsert into = begin(table, columns, mayBeRetry(insert, small))) {
+      try (StorageInsert into = beginData(insert, table, columns, small)) {
         blocks.forEach(small ? block -> into.add(block, false) : into::add);
         return into.finish();
       }
@@ -240,9 +244,7 @@ public final class Inserts {
 
   private StorageInsert begin(
       InsertRoute table, List<ColumnDefinition> columns, boolean deduplicated) {
-    StorageInsert into =
-        RestrictedInsert.of(context, table, begin(table))
-            .ofColumns(columns.stream().map(ColumnDefinition::name).toList());
+    StorageInsert into = ofColumns(table, begin(table), columns);
     Optional<String> token = token();
     // 26.7 looks at insert_deduplicate for replicated tables only.
     if (!deduplicated
@@ -253,6 +255,12 @@ public final class Inserts {
     }
     token.ifPresent(into::withToken);
     return into;
+  }
+
+  private StorageInsert ofColumns(
+      InsertRoute table, StorageInsert begun, List<ColumnDefinition> columns) {
+    return RestrictedInsert.of(context, table, begun)
+        .ofColumns(columns.stream().map(ColumnDefinition::name).toList());
   }
 
   private StorageInsert begin(InsertRoute table) {

@@ -15,6 +15,7 @@ import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.RunningInserts;
 import io.coppice.parts.sent.SplitClaim;
+import io.coppice.parts.write.BlockLimits;
 import io.coppice.replicated.insert.InsertCommit;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -35,6 +36,10 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * <p>Guarded by the queue while it gathers, then confined to the thread that writes it.
  */
 public final class AsyncInsertBatch {
+  /** Limits that never end a block. */
+  public static final BlockLimits ONE_BLOCK =
+      new BlockLimits(Integer.MAX_VALUE, Long.MAX_VALUE, Integer.MAX_VALUE, 0, false);
+
   /** The values that inserts must share to be written together. */
   public record Key(
       Table table,
@@ -176,10 +181,7 @@ public final class AsyncInsertBatch {
                               .flatMap(TableState.Present::history)
                               .filter(table::convertsSince)
                               .isPresent());
-      if (key.deduplicate()
-          && replica.isPresent()
-          && replica.get().deduplicationWindow() > 0
-          && !route.feedsViews()) {
+      if (key.deduplicate() && replica.isPresent() && route.hasAsyncIds()) {
         for (List<Entry> together :
             converted ? entries.stream().map(List::of).toList() : List.of(entries)) {
           writeDeduplicated(replica.get(), together);
@@ -301,7 +303,11 @@ public final class AsyncInsertBatch {
   }
 
   private TableInsert begin(Entry first) {
-    TableInsert into = route.beginParts(key.settings()).ofColumns(key.columns());
+    TableInsert into =
+        (key.deduplicate() && !spooled
+                ? route.beginAsync(key.settings())
+                : route.beginParts(key.settings()))
+            .ofColumns(key.columns());
     into.beforeCommit(() -> {}); // the rows were all there when the gate admitted them
 
     if (!key.deduplicate()) {

@@ -15,7 +15,6 @@ import io.coppice.engine.table.TableState;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.BlockIdentity;
-import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PartIdentity;
 import io.coppice.parts.write.WrittenPart;
@@ -42,9 +41,6 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * the rows of these. Confined to one thread, used once.
  */
 final class ReplicatedInsertBatch {
-  private static final BlockLimits ONE_BLOCK =
-      new BlockLimits(Integer.MAX_VALUE, Long.MAX_VALUE, Integer.MAX_VALUE, 0, false);
-
   /** Of the ids of one part. ZooKeeper takes requests of 1 MB by default. */
   private static final long MAX_ID_BYTES = 768 << 10;
 
@@ -107,7 +103,11 @@ final class ReplicatedInsertBatch {
     return replica
         .inserts()
         .builder(
-            shape.definition(), temporary, 0, key.settings().withBlocks(ONE_BLOCK), surroundings);
+            shape.definition(),
+            temporary,
+            0,
+            key.settings().withBlocks(AsyncInsertBatch.ONE_BLOCK),
+            surroundings);
   }
 
   /**

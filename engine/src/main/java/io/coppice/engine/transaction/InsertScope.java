@@ -8,6 +8,7 @@ public final class InsertScope {
   private final boolean allowsPartial;
   private volatile boolean named;
   private volatile boolean recorded;
+  private volatile boolean async;
 
   /**
    * @param allowsPartial see {@link Repeats}
@@ -32,6 +33,15 @@ public final class InsertScope {
 
   boolean isNamed() {
     return named;
+  }
+
+  /** Says that the insert has the ids of an asynchronous one. It then feeds no view. */
+  public void noteAsync() {
+    async = true;
+  }
+
+  boolean isAsync() {
+    return async;
   }
 
   /** Says that a retry would be known, by the ids of new rows or by a producer's numbers. */

@@ -31,9 +31,12 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The last step of a transaction's insert into one replicated table. It drops the parts that the
@@ -150,14 +153,22 @@ public final class ReplicaStaging implements TableInsert.Commit {
   public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks)
       throws IOException {
     List<PartIds> ids = blocks.of(written);
-    ReplicaIds znodes = new ReplicaIds(replica, asked.version(), false);
+    // The queue too gives the usual ids to a block that a retry may divide in another way.
+    boolean async =
+        scope.isAsync()
+            && (ids.size() == 1 || ids.stream().allMatch(part -> part.group().isEmpty()));
+    ReplicaIds znodes = new ReplicaIds(replica, asked.version(), async);
     List<DedupIds.Ids> own =
         new ArrayList<>(Collections.nCopies(written.size(), DedupIds.Ids.NONE));
     for (int i = 0; i < ids.size(); i++) {
       PartName name = written.get(i).name();
       PartHeader header =
           PartHeader.of(storage.state().directory().within(PlainCommit.prefix(temporary) + name));
-      own.set(i, znodes.of(ids.get(i), Optional.of(header.blockId(name.partition()))));
+      own.set(
+          i,
+          znodes.of(
+              ids.get(i),
+              async ? Optional.empty() : Optional.of(header.blockId(name.partition()))));
     }
     List<String> partitions = written.stream().map(part -> part.name().partition()).toList();
     ClaimZnodes claims = znodes.claims(blocks, partitions);
@@ -167,6 +178,11 @@ public final class ReplicaStaging implements TableInsert.Commit {
         List.of(znodes.claims(blocks, partitions).onlyChecking()));
     List<List<Integer>> groups = znodes.groups(ids);
     List<Map<String, String>> known = new ArrayList<>(find(storage, asked, own, groups));
+    for (int i = 0; async && i < ids.size(); i++) {
+      Found found = withoutOtherBlocks(znodes, ids.get(i), new Found(own.get(i), known.get(i)));
+      own.set(i, found.ids());
+      known.set(i, found.texts());
+    }
     boolean repeated = known.stream().anyMatch(found -> !found.isEmpty());
     Coordinator session = session();
     return scope
@@ -212,6 +228,19 @@ public final class ReplicaStaging implements TableInsert.Commit {
             });
   }
 
+  /** The ids of a part, and the texts of those that the table has. */
+  private record Found(DedupIds.Ids ids, Map<String, String> texts) {}
+
+  /** An asynchronous insert is no retry of another one that has only some of its rows. */
+  private static Found withoutOtherBlocks(ReplicaIds znodes, PartIds part, Found found) {
+    Set<String> ofOthers = new HashSet<>(found.texts().keySet());
+    znodes.ofWholeBlock(part).forEach(ofOthers::remove);
+    DedupIds.Ids own = DedupIds.withoutOtherBlocks(found.ids(), ofOthers);
+    Map<String, String> texts = new LinkedHashMap<>(found.texts());
+    texts.keySet().retainAll(own.all());
+    return new Found(own, texts);
+  }
+
   /** A token that comes twice is a repeated statement. Equal rows are two inserts. */
   private Map<String, String> orStaged(
       Map<String, String> known, ReplicaWrites writes, DedupIds.Ids ids) {
@@ -244,6 +273,13 @@ public final class ReplicaStaging implements TableInsert.Commit {
     return new TableInsert.Committed(parts, holders.holders(), 0, holders.holdersById());
   }
 
+  private Found findGathered(PartIds part) {
+    ReplicaIds znodes = new ReplicaIds(replica, asked.version(), scope.isAsync());
+    DedupIds.Ids own = znodes.of(part, Optional.empty());
+    Found found = new Found(own, find(storage, asked, List.of(own)).get(0));
+    return scope.isAsync() ? withoutOtherBlocks(znodes, part, found) : found;
+  }
+
   /** Gathers a small insert with others, if it needs no id that comes from its own files. */
   @Override
   public InsertResult finishWithIds(
@@ -260,11 +296,10 @@ public final class ReplicaStaging implements TableInsert.Commit {
                 || !DedupIds.unifiedSuffices(replica, asked.version())))) {
       return apart.run();
     }
-    DedupIds.Ids own =
-        ids.isEmpty()
-            ? DedupIds.Ids.NONE
-            : new ReplicaIds(replica, asked.version(), false).of(ids.get().run(), Optional.empty());
-    Map<String, String> known = find(storage, asked, List.of(own)).get(0);
+    Found found =
+        ids.isEmpty() ? new Found(DedupIds.Ids.NONE, Map.of()) : findGathered(ids.get().run());
+    DedupIds.Ids own = found.ids();
+    Map<String, String> known = found.texts();
     Coordinator session = session();
     long rows = builder.rowCount();
     return scope
