@@ -403,6 +403,15 @@ public final class PartAdaptation {
   public List<Command> recomputations(String detached, List<Command> elsewhere) throws IOException {
     Set<String> names = recomputed(history.missedBy(detached));
     names.addAll(recomputed(elsewhere));
+    return materializing(names);
+  }
+
+  /** What some commands compute again, under the names that the columns have after the last one. */
+  static List<Command> recomputing(List<Command> commands) {
+    return materializing(recomputed(commands));
+  }
+
+  private static List<Command> materializing(Set<String> names) {
     return names.stream()
         .<Command>map(
             name ->
@@ -419,6 +428,9 @@ public final class PartAdaptation {
         names.add(materialize.name());
       } else if (command instanceof Alter.RenameColumn rename && names.remove(rename.from())) {
         names.add(rename.to());
+      } else if (command instanceof Alter.DropElement drop
+          && drop.element() == Alter.Element.COLUMN) {
+        names.remove(drop.name());
       }
     }
     return names;
@@ -452,12 +464,27 @@ public final class PartAdaptation {
       if (definition
           .column(name)
           .filter(c -> c.defaultKind() == DefaultKind.MATERIALIZED)
+          .filter(this::canRecompute)
           .isPresent()) {
         commands.add(
             new Alter.MaterializeElement(Alter.Element.COLUMN, name, true, Optional.empty()));
       }
     }
     return commands;
+  }
+
+  /** A later ALTER may have given the column an expression that only an insert can compute. */
+  private boolean canRecompute(ColumnDefinition column) {
+    Optional<String> obstacle = TableDependencies.of(definition).obstacleToRecomputing(column);
+    if (obstacle.isPresent() && !allowsLoss) {
+      throw EngineException.of(
+          ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN,
+          "it has missed an ALTER that computed column %s again, which now %s; set %s = 1 to keep its old values",
+          column.name(),
+          obstacle.get(),
+          ChangeKeys.COPPICE_ALLOW_VALUE_LOSS);
+    }
+    return obstacle.isEmpty();
   }
 
   /**
