@@ -114,4 +114,24 @@ public record MutationEntry(
       return Optional.empty();
     }
   }
+
+  /** Whether it deletes rows or gives them other values; true if that is unknown. */
+  public boolean changesRows() {
+    return parsedCommands()
+        .map(all -> all.stream().anyMatch(MutationEntry::changesRows))
+        .orElse(true);
+  }
+
+  private static boolean changesRows(Alter.Command command) {
+    return command instanceof Alter.Delete
+        || command instanceof Alter.Update
+        || (command instanceof Alter.ClearElement clear && clear.element() == Alter.Element.COLUMN)
+        || computesColumn(command);
+  }
+
+  /** Whether a command is MATERIALIZE COLUMN. */
+  public static boolean computesColumn(Alter.Command command) {
+    return command instanceof Alter.MaterializeElement materialize
+        && materialize.element() == Alter.Element.COLUMN;
+  }
 }

@@ -6,6 +6,8 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.SequentialName;
 import io.coppice.coordination.SessionLostException;
+import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.statement.Alter;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.execute.Downloads;
@@ -13,6 +15,7 @@ import io.coppice.replicated.execute.FetchInfo;
 import io.coppice.replicated.health.Activation;
 import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.plan.Alters;
 import io.coppice.replicated.plan.Awaited;
 import io.coppice.replicated.plan.Leader;
@@ -22,6 +25,7 @@ import io.coppice.replicated.plan.Partitions;
 import io.coppice.replicated.plan.ShardMove;
 import io.coppice.replicated.producer.HeldPositions;
 import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.QueueInfo;
 import io.coppice.replicated.queue.VirtualParts;
@@ -31,6 +35,7 @@ import io.coppice.replicated.replica.Quorums;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.RestoreReservation;
+import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Tenures;
@@ -641,12 +646,17 @@ public final class ReplicatedTable {
   /**
    * FETCH PARTITION: brings parts of another replicated table to {@code detached/}.
    *
+   * @param forced also takes parts that have yet to follow an ALTER of their table
    * @param check runs when the parts are there; if it throws, they are removed again
    * @throws EngineException NO_ACTIVE_REPLICAS; PARTITION_DOESNT_EXIST; PARTITION_ALREADY_EXISTS
    *     when such parts are in {@code detached/} already
    */
   public void fetchToDetached(
-      Coordinator session, TablePaths from, Predicate<PartName> meant, Runnable check)
+      Coordinator session,
+      TablePaths from,
+      Predicate<PartName> meant,
+      boolean forced,
+      Runnable check)
       throws IOException {
     if (replica.shared().isPresent()) {
       throw replica.error(
@@ -705,6 +715,9 @@ public final class ReplicatedTable {
         placed++;
       }
       check.run();
+      if (!forced) {
+        requireAltered(session, from, parts);
+      }
       disk.syncDirectory("detached");
       disk.syncDirectory("");
     } catch (Throwable e) {
@@ -720,6 +733,29 @@ public final class ReplicatedTable {
       }
       throw e;
     }
+  }
+
+  /** Such a part has columns or indexes that its table's definition no longer describes. */
+  private void requireAltered(Coordinator session, TablePaths from, List<PartName> parts) {
+    Predicate<Alter.Command> matters =
+        command ->
+            MutationEntry.computesColumn(command)
+                || (SchemaHistory.keeps(command) && !(command instanceof Alter.ModifyColumn));
+    Znodes.data(session, from.mutations())
+        .forEach(
+            (id, node) -> {
+              MutationEntry mutation = MutationEntry.parse(node.text());
+              if (mutation.alterVersion() >= 0
+                  && parts.stream().anyMatch(part -> MutationList.awaits(mutation, part))
+                  && mutation.parsedCommands().orElse(List.of()).stream().anyMatch(matters)) {
+                throw replica.error(
+                    ErrorCode.BAD_ARGUMENTS,
+                    "can't fetch from %s, whose parts have yet to follow an ALTER; wait for its mutation %s, or set %s = 1",
+                    from.root(),
+                    id,
+                    ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
+              }
+            });
   }
 
   /** Begins nothing more, and cancels what runs. Does not wait. */

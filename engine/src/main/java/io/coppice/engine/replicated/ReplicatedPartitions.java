@@ -6,6 +6,7 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Turn;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Read;
 import io.coppice.engine.Replication;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.PartitionIds;
@@ -17,6 +18,7 @@ import io.coppice.engine.table.TableState;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.MetadataVersionFile;
@@ -41,6 +43,7 @@ import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.SharedHolds;
 import io.coppice.replicated.replica.SharedParts;
+import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.shared.ListedPart;
 import io.coppice.replicated.table.MutationStatus;
 import io.coppice.replicated.table.ReplicatedTable;
@@ -122,18 +125,9 @@ public final class ReplicatedPartitions {
   void requireMutated(PartitionId partition, Awaited awaited) {
     Predicate<PartName> meant =
         PartitionIds.meant(table.definition(), partition, table.allocator());
-    Predicate<MutationEntry> ofRows =
-        entry ->
-            entry
-                .parsedCommands()
-                .map(
-                    all ->
-                        all.stream()
-                            .anyMatch(c -> c instanceof Alter.Delete || c instanceof Alter.Update))
-                .orElse(true);
-    protocol.alters().finish(ofRows, awaited.limit());
+    protocol.alters().finish(MutationEntry::changesRows, awaited.limit());
     for (MutationStatus status : protocol.mutations()) {
-      if (ofRows.test(status.entry()) && status.toDo().stream().anyMatch(meant)) {
+      if (status.entry().changesRows() && status.toDo().stream().anyMatch(meant)) {
         throw replica.error(
             ErrorCode.BAD_ARGUMENTS,
             "mutation %s has not yet changed rows of %s; wait for it, or stop it with KILL MUTATION",
@@ -167,6 +161,7 @@ public final class ReplicatedPartitions {
         from.ensemble().session(),
         from.paths(),
         PartitionIds.meant(table.definition(), fetch.partition(), table.allocator()),
+        forced,
         check);
   }
 
@@ -302,7 +297,7 @@ public final class ReplicatedPartitions {
     List<String> copies = new ArrayList<>();
     try {
       List<NewPart> parts = new ArrayList<>();
-      Runnable check = () -> {};
+      Runnable check = () -> requireNotRecomputed(begun);
       for (String detached : directories) {
         List<ListedPart> entry = sharedEntry(detached);
         PartAdaptation adaptation = new PartAdaptation(table, settings);
@@ -346,6 +341,29 @@ public final class ReplicatedPartitions {
       throw replica.error(
           ErrorCode.UNFINISHED,
           "it was altered while a part that lacks a column was attached; repeat the statement for the parts that are still detached");
+    }
+  }
+
+  /** The mutation of an ALTER does not reach a part that is committed after it. */
+  private void requireNotRecomputed(TableState.Present begun) {
+    TableDefinition before = begun.definition();
+    if (before.columns().stream().noneMatch(one -> one.defaultKind() == DefaultKind.MATERIALIZED)) {
+      return;
+    }
+    int version = begun.history().orElseThrow().version();
+    if (protocol
+        .tenures()
+        .during(
+            tenure ->
+                tenure.require(Read.data(replica.paths().metadata())).version() > version
+                    && Znodes.data(tenure.session(), replica.paths().mutations()).values().stream()
+                        .map(node -> MutationEntry.parse(node.text()))
+                        .filter(mutation -> mutation.alterVersion() > version)
+                        .flatMap(mutation -> mutation.parsedCommands().orElse(List.of()).stream())
+                        .anyMatch(MutationEntry::computesColumn))) {
+      throw replica.error(
+          ErrorCode.UNFINISHED,
+          "an ALTER has changed the values of a MATERIALIZED column meanwhile; repeat the statement for the parts that are still detached");
     }
   }
 

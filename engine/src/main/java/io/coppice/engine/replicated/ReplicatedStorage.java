@@ -808,7 +808,10 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     unstored.check();
     if (!(preflight.narrows(alteration) || unstored.dependsOnRows())
         || ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings)) {
-      return Optional.empty();
+      // An empty check still makes an ATTACH that is under way look at the ALTER.
+      return alteration.mutation().stream().anyMatch(MutationEntry::computesColumn)
+          ? Optional.of(() -> {})
+          : Optional.empty();
     }
     Tenure.Work check =
         () -> {
