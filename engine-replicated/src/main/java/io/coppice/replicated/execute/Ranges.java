@@ -32,8 +32,8 @@ final class Ranges {
     if (drop.detach()) {
       new Detaching(tenure)
           .copy(
-              PartRegistry.within(
-                  replica.parts().activeIn(drop.range().partition()), drop.range()));
+              PartRegistry.within(replica.parts().activeIn(drop.range().partition()), drop.range()),
+              drop.range());
     }
     replica.registry().accept(List.of(), Optional.of(drop.range()));
     replica.registry().purge(tenure, drop.range());

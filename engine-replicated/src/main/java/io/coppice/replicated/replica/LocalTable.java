@@ -25,6 +25,7 @@ import io.coppice.replicated.shared.SharedUploads;
 import io.coppice.replicated.transaction.PendingTransactions;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -179,6 +180,13 @@ public interface LocalTable {
   String mutate(
       PartName source, PartName result, List<Command> commands, long atSeconds, Runnable between)
       throws IOException;
+
+  /**
+   * Records for ATTACH what parts that were just detached must compute again.
+   *
+   * @param missed the mutations that each has not gone through, in order
+   */
+  void noteMissedByDetached(Map<PartName, List<MutationEntry>> missed) throws IOException;
 
   /** Commands that run under one definition, and the time by which its TTL goes. */
   record Pass(List<Command> commands, SchemaChoice schema, long atSeconds) {}

@@ -89,6 +89,32 @@ public final class UnfinishedMutations {
   }
 
   /**
+   * A pass for each of the first mutations, and a last one that leads to the present definition. In
+   * a common pass a CLEAR would come before the earlier mutations.
+   *
+   * @param tenure empty while the replica is being restored
+   * @param pending the mutations that a part awaits, in order
+   * @param due how many of them are to run
+   */
+  public static List<LocalTable.Pass> passes(
+      Replica replica, Optional<Tenure> tenure, List<MutationEntry> pending, int due) {
+    List<LocalTable.Pass> passes = new ArrayList<>();
+    for (int i = 0; i < due; i++) {
+      List<MutationEntry> rest = pending.subList(i, pending.size());
+      MutationEntry next = rest.get(0);
+      List<Alter.Command> commands = commands(replica, tenure, List.of(next));
+      if (!commands.isEmpty()
+          || FormerSchemasFile.find(replica.local().directory(), next).isPresent()) {
+        passes.add(
+            new LocalTable.Pass(
+                commands, schema(replica, () -> rest, 1), next.createTimeSeconds()));
+      }
+    }
+    passes.add(new LocalTable.Pass(List.of(), schema(replica, List::of, 0), replica.nowSeconds()));
+    return passes;
+  }
+
+  /**
    * Chooses the definition for a part's next mutation. A merge before it keeps to that too.
    *
    * @param pending tells the mutations that the part awaits, in order

@@ -14,7 +14,6 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.MutationList;
-import io.coppice.replicated.replica.FormerSchemasFile;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.Replacement;
 import io.coppice.replicated.replica.Replica;
@@ -80,7 +79,8 @@ final class SavedParts {
             kept);
       } else if (!saveMutated(name, forced, between)) {
         if (replica.local().outOfShape(part)) {
-          saveRewritten(name, passes(List.of()), between);
+          saveRewritten(
+              name, UnfinishedMutations.passes(replica, Optional.empty(), List.of(), 0), between);
         } else {
           SecondNames.ofDirectory(disk, name.text(), path(name));
         }
@@ -147,7 +147,8 @@ final class SavedParts {
           UnfinishedMutations.read(disk).stream()
               .filter(mutation -> MutationList.awaits(mutation, part))
               .toList();
-      List<LocalTable.Pass> passes = passes(pending);
+      List<LocalTable.Pass> passes =
+          UnfinishedMutations.passes(replica, Optional.empty(), pending, pending.size());
       if (passes.size() == 1) {
         return false;
       }
@@ -170,29 +171,6 @@ final class SavedParts {
           Level.WARNING, "part %s is restored without its mutations: %s", part, e.getMessage());
       return false;
     }
-  }
-
-  /**
-   * A pass for each mutation, and a last one that leads to the present definition. In a common pass
-   * a CLEAR would come before the earlier mutations.
-   */
-  private List<LocalTable.Pass> passes(List<MutationEntry> pending) {
-    List<LocalTable.Pass> passes = new ArrayList<>();
-    for (int i = 0; i < pending.size(); i++) {
-      LocalTable.Pass pass = pass(pending.subList(i, pending.size()), 1);
-      if (!pass.commands().isEmpty() || FormerSchemasFile.find(disk, pending.get(i)).isPresent()) {
-        passes.add(pass);
-      }
-    }
-    passes.add(pass(List.of(), 0));
-    return passes;
-  }
-
-  private LocalTable.Pass pass(List<MutationEntry> pending, int due) {
-    return new LocalTable.Pass(
-        UnfinishedMutations.commands(replica, Optional.empty(), pending.subList(0, due)),
-        UnfinishedMutations.schema(replica, () -> pending, due),
-        due == 0 ? replica.nowSeconds() : pending.get(due - 1).createTimeSeconds());
   }
 
   private void saveRewritten(PartName part, List<LocalTable.Pass> passes, Runnable between)

@@ -3,6 +3,7 @@ package io.coppice.simulation.story;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.sim.SimEnsemble;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -11,6 +12,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Parts that leave a replicated table and come back lose nothing and bring nothing back. */
 class DetachedPartsTest extends TwoReplicas {
+  private static final String NEW_ALIAS = "ALTER TABLE t MODIFY COLUMN y Int32 ALIAS -v";
+  private static final String DETACH = "ALTER TABLE t DETACH PARTITION 0";
+  private static final String ATTACH = "ALTER TABLE t ATTACH PARTITION 0";
+
   @Test
   void aDetachedPartFollowsTheAltersOfAnotherReplica() {
     create();
@@ -71,6 +76,125 @@ class DetachedPartsTest extends TwoReplicas {
     endsWith(1, 2);
     assertThat(b.sql("SELECT m FROM t WHERE y = " + alias))
         .containsExactly("" + materialized, "" + materialized);
+  }
+
+  private static String withAlias(String name, String alias) {
+    return table(name)
+        .replace("v Int32", "v Int32, y Int32 ALIAS " + alias + ", m Int32 MATERIALIZED y");
+  }
+
+  private void createWithAlias() {
+    world.everywhere(withAlias("t", "v"));
+    insert(a, 7);
+    world.settle();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          -7 | MODIFY COLUMN y Int32 ALIAS -v; DETACH PARTITION 0
+          -7 | DETACH PARTITION 0; MODIFY COLUMN y Int32 ALIAS -v
+           8 | UPDATE v = v + 1 WHERE 1; DETACH PARTITION 0
+           8 | UPDATE v = v + 1 WHERE 1; DETACH PART '0_0_0_0_1'
+           7 | DETACH PARTITION 0; UPDATE v = v + 1 WHERE 1
+           0 | CLEAR COLUMN v; DETACH PARTITION 0
+          -8 | UPDATE v = v + 1 WHERE 1; DETACH PARTITION 0; MODIFY COLUMN y Int32 ALIAS -v; RENAME COLUMN v TO w
+          """)
+  void aReplicaThatWasAwayDetachesTheSameRows(int value, String commands) {
+    createWithAlias();
+    b.stop();
+    for (String command : commands.split(";")) {
+      a.sql("ALTER TABLE t " + command + " SETTINGS mutations_sync = 1");
+    }
+    b.start();
+    world.settle();
+
+    b.sql(ATTACH);
+
+    endsWith(7);
+    assertThat(a.sql("SELECT y, m FROM t")).containsExactly(value + "\t" + value);
+  }
+
+  @Test
+  void aReplicaThatWasAwayDetachesNoDeletedRows() {
+    create();
+    a.sql("INSERT INTO t VALUES (0, 1, 1), (0, 2, 2)");
+    world.settle();
+    b.stop();
+    a.sql("DELETE FROM t WHERE x = 2 SETTINGS lightweight_deletes_sync = 1");
+    a.sql(DETACH);
+    b.start();
+    world.settle();
+
+    b.sql(ATTACH);
+
+    endsWith(1);
+    assertThat(detached(a)).isEmpty();
+  }
+
+  @Test
+  void aPartStaysUntilItsColumnsAreComputedAgain() {
+    createWithAlias();
+    world.everywhere(withAlias("u", "-v"));
+    world.everywhere("SYSTEM STOP MERGES t");
+    a.sql(NEW_ALIAS + " SETTINGS alter_sync = 0");
+    String fetch = "ALTER TABLE u FETCH PARTITION 0 FROM '/t'";
+
+    refused(ErrorCode.BAD_ARGUMENTS, () -> a.sql(DETACH));
+    refused(ErrorCode.BAD_ARGUMENTS, () -> a.sql("ALTER TABLE u ATTACH PARTITION 0 FROM t"));
+    refused(ErrorCode.BAD_ARGUMENTS, () -> a.sql(fetch));
+    b.sql(fetch + " SETTINGS coppice_allow_row_loss = 1");
+    world.everywhere("SYSTEM START MERGES t");
+    world.settle();
+    a.sql(fetch);
+    a.sql("ALTER TABLE u ATTACH PARTITION 0");
+
+    assertThat(a.sql("SELECT m FROM u")).containsExactly("-7");
+  }
+
+  @Test
+  void anAttachThatANewAliasOvertakesCanBeRepeated() {
+    createWithAlias();
+    a.sql(DETACH + " SETTINGS alter_sync = 2");
+    b.ensemble().beforeNext(SimEnsemble.touching("/block_numbers/"), () -> a.sql(NEW_ALIAS));
+
+    refused(ErrorCode.UNFINISHED, () -> b.sql(ATTACH));
+    world.settle();
+    b.sql(ATTACH);
+
+    endsWith(7);
+    assertThat(a.sql("SELECT m FROM t")).containsExactly("-7");
+  }
+
+  @Test
+  void aColumnIsNotComputedForADroppedOneOfItsName() {
+    createWithAlias();
+    a.sql("ALTER TABLE t ADD COLUMN k Int32 MATERIALIZED v");
+    a.sql("ALTER TABLE t MATERIALIZE COLUMN k SETTINGS mutations_sync = 2");
+    a.sql("ALTER TABLE t MODIFY COLUMN k Int32 MATERIALIZED 0");
+    a.sql(DETACH);
+    a.sql(NEW_ALIAS);
+    a.sql("ALTER TABLE t DROP COLUMN m");
+    a.sql("ALTER TABLE t RENAME COLUMN k TO m");
+
+    a.sql(ATTACH);
+
+    assertThat(a.sql("SELECT m FROM t")).containsExactly("7");
+  }
+
+  @Test
+  void aColumnIsNotComputedFromValuesThatAreNotStored() {
+    createWithAlias();
+    a.sql(DETACH);
+    a.sql(NEW_ALIAS);
+    a.sql("ALTER TABLE t ADD COLUMN e Int32 EPHEMERAL, MODIFY COLUMN m Int32 MATERIALIZED e");
+
+    refused(ErrorCode.ALTER_OF_COLUMN_IS_FORBIDDEN, () -> a.sql(ATTACH));
+    a.sql(ATTACH + " SETTINGS coppice_allow_value_loss = 1");
+
+    assertThat(a.sql("SELECT m FROM t")).containsExactly("7");
   }
 
   @Test

@@ -209,6 +209,29 @@ final class ReplicaStore implements LocalTable {
     }
   }
 
+  @Override
+  public void noteMissedByDetached(Map<PartName, List<MutationEntry>> missed) throws IOException {
+    if (missed.values().stream().flatMap(List::stream).allMatch(one -> one.alterVersion() < 0)) {
+      return;
+    }
+    synchronized (this) {
+      int version = history().version(); // later ALTERs are recorded when they are followed
+      Map<String, List<Command>> commands = new LinkedHashMap<>();
+      missed.forEach(
+          (part, mutations) ->
+              commands.put(
+                  part.text(),
+                  mutations.stream()
+                      .filter(one -> 0 <= one.alterVersion() && one.alterVersion() <= version)
+                      .flatMap(one -> one.parsedCommands().orElse(List.of()).stream())
+                      .toList()));
+      Map<String, String> files = DetachedHistory.recomputing(table, commands);
+      if (!files.isEmpty()) {
+        storage.storeDefinition(create(), files, List.of(), same -> table.become(same, history()));
+      }
+    }
+  }
+
   /** Runs an action while no ALTER is being applied to this replica. */
   synchronized void betweenAlters(Runnable action) {
     action.run();

@@ -19,10 +19,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * The ALTERs that the parts in {@code detached/} have missed: {@code detached_history.txt} in the
@@ -108,21 +107,51 @@ public final class DetachedHistory {
     if (detached.isEmpty()) {
       return Map.of();
     }
+    return continued(table, detached, name -> kept);
+  }
+
+  /**
+   * The file after parts were detached that have the present columns, but lack what ALTERs compute
+   * again; none if there is no such thing.
+   *
+   * @param missed the commands of those ALTERs, by a part's directory
+   */
+  public static Map<String, String> recomputing(TableState table, Map<String, List<Command>> missed)
+      throws IOException {
+    Map<String, List<Command>> kept = new TreeMap<>();
+    missed.forEach(
+        (name, commands) -> {
+          List<Command> own = new ArrayList<>(PartAdaptation.recomputing(commands));
+          commands.stream()
+              .filter(Alter.MaterializeTtl.class::isInstance)
+              .limit(1)
+              .forEach(own::add);
+          if (!own.isEmpty()) {
+            kept.put(name, own);
+          }
+        });
+    return kept.isEmpty()
+        ? Map.of()
+        : continued(table, table.partSet().detached(), name -> kept.getOrDefault(name, List.of()));
+  }
+
+  private static Map<String, String> continued(
+      TableState table, List<String> detached, Function<String, List<Command>> further)
+      throws IOException {
     DetachedHistory history = read(table.directory());
-    Set<String> keys = new TreeSet<>();
+    Map<String, List<Command>> byKey = new TreeMap<>();
     for (String name : detached) {
-      history.key(name).ifPresent(keys::add);
+      history
+          .key(name)
+          .ifPresent(key -> byKey.merge(key, further.apply(name), (x, y) -> x.isEmpty() ? y : x));
     }
     StringBuilder text = new StringBuilder(HEAD).append('\n');
-    for (String key : keys) {
-      history
-          .missed
-          .getOrDefault(key, List.of())
-          .forEach(command -> text.append(key).append('\t').append(command).append('\n'));
-      kept.forEach(
-          command ->
-              text.append(key).append('\t').append(command.text().replace('\n', ' ')).append('\n'));
-    }
+    byKey.forEach(
+        (key, commands) ->
+            Stream.concat(
+                    history.missed.getOrDefault(key, List.of()).stream(),
+                    commands.stream().map(command -> command.text().replace('\n', ' ')))
+                .forEach(command -> text.append(key).append('\t').append(command).append('\n')));
     return Map.of(FILE, text.toString());
   }
 
