@@ -163,6 +163,28 @@ class JdbcReplicatedTransactionsTest {
     }
   }
 
+  /** Regression: with one part it had other ids than in the queue, so a retry doubled its rows. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "rand() | (1, 1, DEFAULT)",
+        "now() | (1, 1, DEFAULT), (2, 1, DEFAULT), (2, -1, DEFAULT)"
+      })
+  void soIsOneWhoseDefaultChoosesThePartition(String varying, String rows) throws SQLException {
+    run(
+        a.admin,
+        "CREATE TABLE p (x Int32, v Int32, d UInt32 DEFAULT %s) ENGINE = ReplicatedSummingMergeTree('/p', '{replica}', v) PARTITION BY (intDiv(d, 4294967296), x) ORDER BY x"
+            .formatted(varying));
+    String settings =
+        "insert_deduplication_version = 'old_separate_hashes', insert_deduplication_token = 'a'";
+    for (boolean first : List.of(true, false)) {
+      assertThat(insertAsync(settings, first, rows)).isEqualTo("[1]");
+      assertThat(insertAsync(settings, !first, rows)).isEqualTo("[1]");
+      run(a.admin, "TRUNCATE TABLE p");
+    }
+  }
+
   /** Regression: it was known by the sorted rows of each partition, so new rows were dropped. */
   @ParameterizedTest
   @CsvSource({"true, false", "false, true", "true, true"})

@@ -14,7 +14,6 @@ import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.engine.table.TableState;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
-import io.coppice.parts.sent.BlockIdentity;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PartIdentity;
 import io.coppice.parts.write.WrittenPart;
@@ -131,6 +130,9 @@ final class ReplicatedInsertBatch {
       }
       identities = survey.pendingIdentities();
     }
+    if (InsertIds.needsOwnCommit(identities)) {
+      return false;
+    }
     Member member = new Member(entry);
     InsertIds insertIds = new InsertIds(table, begun);
     Optional<InsertIds> aliasIds = entry.alias().map(any -> new InsertIds(table, begun));
@@ -138,10 +140,6 @@ final class ReplicatedInsertBatch {
         new ReplicaIds(
             replica.protocol().tenures().replica(), key.settings().replicated().version(), true);
     for (PartIdentity part : identities) {
-      if (part.block().partitions() == BlockIdentity.Partitions.RANDOM
-          || (identities.size() > 1 && InsertIds.isRedivided(part))) {
-        return false;
-      }
       member.rows.put(part.partition(), part.rows());
       PartIds own = insertIds.next(part, entry.token());
       // The claims of a spool's block have its sizes.

@@ -239,6 +239,20 @@ public final class InsertIds {
     return partsOfBlocks.merge(block.number(), 1, Integer::sum) - 1;
   }
 
+  /**
+   * Whether the block of an asynchronous insert keeps the ids of a synchronous one, because a retry
+   * may divide it in another way.
+   *
+   * @param parts of the block, before the table's engine folds their rows
+   */
+  public static boolean needsOwnCommit(List<PartIdentity> parts) {
+    return parts.stream()
+        .anyMatch(
+            part ->
+                part.block().partitions() == BlockIdentity.Partitions.RANDOM
+                    || (parts.size() > 1 && isRedivided(part)));
+  }
+
   /** Whether a retry may divide the rows of the part's block in another way. */
   public static boolean isRedivided(PartIdentity part) {
     return part.block().moves() && part.sorted().isEmpty();

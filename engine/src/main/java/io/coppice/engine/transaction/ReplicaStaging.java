@@ -55,6 +55,9 @@ public final class ReplicaStaging implements TableInsert.Commit {
   /** The commit that the insert would have outside a transaction, for its questions. */
   private final TableInsert.Commit alone;
 
+  /** Whether the queue would give the insert the ids of an asynchronous one. */
+  private boolean async;
+
   public ReplicaStaging(
       InsertScope scope, TableVersion table, InsertSettings settings, String temporary) {
     this.scope = scope;
@@ -153,10 +156,6 @@ public final class ReplicaStaging implements TableInsert.Commit {
   public TableInsert.Committed run(List<WrittenPart> written, TableInsert.Blocks blocks)
       throws IOException {
     List<PartIds> ids = blocks.of(written);
-    // The queue too gives the usual ids to a block that a retry may divide in another way.
-    boolean async =
-        scope.isAsync()
-            && (ids.size() == 1 || ids.stream().allMatch(part -> part.group().isEmpty()));
     ReplicaIds znodes = new ReplicaIds(replica, asked.version(), async);
     List<DedupIds.Ids> own =
         new ArrayList<>(Collections.nCopies(written.size(), DedupIds.Ids.NONE));
@@ -274,10 +273,10 @@ public final class ReplicaStaging implements TableInsert.Commit {
   }
 
   private Found findGathered(PartIds part) {
-    ReplicaIds znodes = new ReplicaIds(replica, asked.version(), scope.isAsync());
+    ReplicaIds znodes = new ReplicaIds(replica, asked.version(), async);
     DedupIds.Ids own = znodes.of(part, Optional.empty());
     Found found = new Found(own, find(storage, asked, List.of(own)).get(0));
-    return scope.isAsync() ? withoutOtherBlocks(znodes, part, found) : found;
+    return async ? withoutOtherBlocks(znodes, part, found) : found;
   }
 
   /** Gathers a small insert with others, if it needs no id that comes from its own files. */
@@ -285,6 +284,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
   public InsertResult finishWithIds(
       PartBuilder builder, Optional<CatalogLock.Step<PartIds>> ids, TableInsert.Finish apart)
       throws IOException {
+    async = scope.isAsync() && !InsertIds.needsOwnCommit(builder.pendingIdentities());
     Optional<String> partition =
         scope
             .transaction()
