@@ -114,7 +114,7 @@ final class CommitAttempt implements AutoCloseable {
 
   private List<PartName> names(Advance advance) {
     return numbered.keySet().stream()
-        .filter(one -> advance.parts().contains(one.part))
+        .filter(one -> advance.parts().contains(one.given))
         .map(this::name)
         .toList();
   }
@@ -174,7 +174,7 @@ final class CommitAttempt implements AutoCloseable {
             .or(
                 () ->
                     advances.stream()
-                        .filter(advance -> advance.parts().contains(part))
+                        .filter(advance -> advance.parts().contains(one.given))
                         .map(
                             advance ->
                                 LoggedPosition.of(advance.change(), advance.parts().size())

@@ -103,7 +103,8 @@ public final class InsertCommit {
 
   /** Refuses a part whose values do not fit the present types of the table. */
   public interface TypeCheck {
-    void run(NewPart part) throws IOException;
+    /** Returns the part to commit, which it may have written again in the same directory. */
+    NewPart run(NewPart part) throws IOException;
   }
 
   /**
@@ -404,7 +405,7 @@ public final class InsertCommit {
     heldBack = false;
     try {
       for (PartCommit slice : slices) {
-        typeCheck.get().run(slice.part);
+        slice.part = typeCheck.get().run(slice.part);
       }
     } catch (EngineException e) {
       throw all.stream().allMatch(PartCommit::open) ? new Unfit(e) : e;

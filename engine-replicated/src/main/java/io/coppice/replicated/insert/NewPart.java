@@ -98,6 +98,12 @@ public record NewPart(
         directory, like, compact, header, ids, attached, detached, formerIds, note, suffixes);
   }
 
+  /** This part after its files were written again. Its rows keep their ids. */
+  public NewPart rewritten(boolean nowCompact, PartHeader nowHeader) {
+    return new NewPart(
+        directory, like, nowCompact, nowHeader, ids, attached, sources, formerIds, note, suffixes);
+  }
+
   public NewPart withNote(Optional<BlockNote> other) {
     return new NewPart(
         directory, like, compact, header, ids, attached, sources, formerIds, other, suffixes);

@@ -8,13 +8,18 @@ import java.util.Optional;
 
 /** One part of a commit, and what has become of it. Confined to one thread. */
 final class PartCommit {
-  final NewPart part;
+  final NewPart given;
+
+  /** As it is now: an ALTER may have had it written again. */
+  NewPart part;
+
   Optional<PartRegistry.Placed> placed = Optional.empty();
 
   /** The texts of those of its ids that were there. */
   final Map<String, String> known = new LinkedHashMap<>();
 
   PartCommit(NewPart part) {
+    this.given = part;
     this.part = part;
   }
 

@@ -6,6 +6,7 @@ import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
 import io.coppice.language.statement.Alter;
+import io.coppice.replicated.log.MutationEntry;
 import java.time.Duration;
 import java.util.List;
 
@@ -25,7 +26,7 @@ public final class ConversionGate {
 
   private final Tenure tenure;
 
-  /** The local definition has all conversions up to this version. */
+  /** The local definition has all conversions and recomputations up to this version. */
   private volatile int openVersion;
 
   ConversionGate(Tenure tenure) {
@@ -99,7 +100,11 @@ public final class ConversionGate {
       return false;
     }
     tenure.log().pull();
-    return own.continued(Integer.MAX_VALUE, tenure.log().mutations()).since(own.version()).stream()
-        .anyMatch(Alter.ModifyColumn.class::isInstance);
+    return tenure.log().mutations().entries().values().stream()
+        .filter(mutation -> mutation.alterVersion() > own.version())
+        .flatMap(mutation -> mutation.parsedCommands().orElse(List.of()).stream())
+        .anyMatch(
+            command ->
+                command instanceof Alter.ModifyColumn || MutationEntry.computesColumn(command));
   }
 }

@@ -3,9 +3,17 @@ package io.coppice.simulation.story;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.engine.TableInsert;
+import io.coppice.query.QueryResult;
+import io.coppice.query.Session;
+import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimWorld;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -296,6 +304,59 @@ class LateMutationsTest extends TwoReplicas {
     b.start();
     world.settle();
     assertThat(b.sql(ROWS)).isNotEqualTo(expected);
+  }
+
+  private static final String WITH_ALIAS =
+      table("t").replace("v Int32", "v Int32, y Int32 ALIAS v, m Int32 MATERIALIZED y");
+  private static final String NEW_ALIAS = "ALTER TABLE t MODIFY COLUMN y Int32 ALIAS -v";
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anInsertFollowsEachAliasThatOvertakesIt(boolean inTransaction) {
+    world.everywhere(WITH_ALIAS);
+    Predicate<List<Op>> numbering =
+        SimEnsemble.touching("/block_numbers/")
+            .and(ops -> ops.stream().noneMatch(op -> op.kind() == Op.Kind.DELETE));
+    b.ensemble()
+        .beforeNext(
+            numbering,
+            () -> {
+              a.sql("ALTER TABLE t MODIFY COLUMN y Int32 ALIAS 2 * v");
+              b.ensemble()
+                  .afterNext(
+                      COMMIT, () -> b.ensemble().beforeNext(numbering, () -> a.sql(NEW_ALIAS)));
+            });
+
+    try (SimClient client = b.connect()) {
+      String insert = "INSERT INTO t VALUES (0, 1, 1), (1, 2, 2)";
+      (inTransaction ? List.of("BEGIN", insert, "COMMIT") : List.of(insert)).forEach(client::sql);
+    }
+
+    endsWith(1, 2);
+    assertThat(a.sql("SELECT m FROM t ORDER BY x")).containsExactly("-1", "-2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOpenInsertFollowsANewAliasAndARename(boolean replicated) {
+    a.sql(
+        replicated ? WITH_ALIAS : WITH_ALIAS.replaceAll("ReplicatedMergeTree.*?\\)", "MergeTree"));
+
+    a.call(
+        Duration.ofMinutes(5),
+        engine -> {
+          try (TableInsert insert = engine.table("t").insert();
+              QueryResult row =
+                  new Session(engine).execute("SELECT toUInt8(0) p, toInt32(7) x, toInt32(7) v")) {
+            assertThat(row.next()).isTrue();
+            insert.add(row.batch());
+            engine.alterTable(NEW_ALIAS);
+            engine.alterTable("ALTER TABLE t RENAME COLUMN v TO w");
+            return insert.finish();
+          }
+        });
+
+    assertThat(a.sql("SELECT w, m FROM t")).containsExactly("7\t-7");
   }
 
   /** As after an ALTER by ClickHouse or an earlier release. */

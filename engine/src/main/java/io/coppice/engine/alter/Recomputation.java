@@ -142,6 +142,22 @@ public final class Recomputation {
     return commands;
   }
 
+  /**
+   * What a new part must compute again, because its insert began before some ALTERs. Empty unless
+   * that includes a MATERIALIZED column.
+   *
+   * @param history the commands of those ALTERs that rename, convert or drop
+   */
+  public static List<Command> ofInserted(
+      TableDefinition begun, TableDefinition now, List<Command> history) {
+    if (begun.columns().equals(now.columns())) {
+      return List.of();
+    }
+    List<Command> all = completed(begun, now, history);
+    List<Command> added = all.subList(history.size(), all.size());
+    return added.stream().anyMatch(Alter.MaterializeElement.class::isInstance) ? added : List.of();
+  }
+
   /** Whether functions of a column give other values for the same stored bytes. */
   private static boolean revalued(ColumnDefinition old, ColumnDefinition now, Former former) {
     if (alias(old) || alias(now)) {

@@ -3,6 +3,7 @@ package io.coppice.engine.insert;
 import io.coppice.base.check.Check;
 import io.coppice.base.disk.Disk;
 import io.coppice.engine.TableInsert;
+import io.coppice.engine.alter.Recomputation;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
@@ -21,6 +22,7 @@ import io.coppice.parts.set.PartSet;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
@@ -124,7 +126,7 @@ public final class LocalInserts {
     IoAction following =
         () -> {
           for (NewPart part : added) {
-            follow(part, begun.lastMutation(), temporary + "_following");
+            follow(part, begun, temporary + "_following");
             addedChecks.checkInserted(begun, part.directory(), part.written());
           }
         };
@@ -134,8 +136,10 @@ public final class LocalInserts {
   }
 
   /** Lets a part follow the ALTERs that it has missed. */
-  private void follow(NewPart part, long known, String place) throws IOException {
-    List<Alter.Command> missed = table.mutations().changesSince(known, part.written());
+  private void follow(NewPart part, TableState.Present begun, String place) throws IOException {
+    List<Alter.Command> missed =
+        new ArrayList<>(table.mutations().changesSince(begun.lastMutation(), part.written()));
+    missed.addAll(Recomputation.ofInserted(begun.definition(), table.definition(), missed));
     if (missed.isEmpty()) {
       return;
     }

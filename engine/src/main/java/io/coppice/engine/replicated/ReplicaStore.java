@@ -23,6 +23,7 @@ import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.engine.table.AlterPreflight;
 import io.coppice.engine.table.DetachedHistory;
 import io.coppice.engine.table.MutationLookups;
+import io.coppice.engine.table.PartAdaptation;
 import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.table.SharedTables;
 import io.coppice.engine.table.StableColumns;
@@ -61,6 +62,7 @@ import io.coppice.parts.write.Placement;
 import io.coppice.parts.write.SyncedFiles;
 import io.coppice.replicated.exchange.PartStream;
 import io.coppice.replicated.insert.InsertCommit;
+import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.MutationEntry;
@@ -74,9 +76,11 @@ import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.shared.SharedUploads;
 import io.coppice.replicated.transaction.PendingTransactions;
+import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -661,6 +665,7 @@ final class ReplicaStore implements LocalTable {
 
   /** The same, with a further check that no checked ALTER can overtake. */
   InsertCommit commitOf(TableState.Present begun, ReplicatedInsert asked, Runnable check) {
+    Map<String, ReplicaSchema> rewritten = new HashMap<>();
     return new InsertCommit(storage.protocol().tenures(), asked)
         .checking(
             part -> {
@@ -671,8 +676,32 @@ final class ReplicaStore implements LocalTable {
                   || !table.definition().columns().equals(begun.definition().columns())) {
                 new AlterPreflight(table)
                     .checkInserted(directory().within(part.directory()), part.like());
+                return recomputed(part, begun.shape(), rewritten);
               }
+              return part;
             });
+  }
+
+  /**
+   * Computes MATERIALIZED columns of a new part again: the mutation of an ALTER does not reach a
+   * part that is committed after it.
+   *
+   * @param rewritten the definitions that earlier attempts have brought parts to, by directory
+   */
+  private NewPart recomputed(
+      NewPart part, ReplicaSchema begun, Map<String, ReplicaSchema> rewritten) throws IOException {
+    ReplicaSchema before = rewritten.getOrDefault(part.directory(), begun);
+    ReplicaSchema now = table.present().shape();
+    List<Command> commands =
+        Recomputation.ofInserted(
+            before.definition(), now.definition(), now.history().since(before.history().version()));
+    if (commands.isEmpty()) {
+      return part;
+    }
+    LoadedPart written =
+        new PartAdaptation(table).inserted(part.directory(), part.like(), now, commands);
+    rewritten.put(part.directory(), now);
+    return part.rewritten(written.compact(), PartHeader.of(directory().within(part.directory())));
   }
 
   /** Merges and mutations that are going on. */

@@ -808,7 +808,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     unstored.check();
     if (!(preflight.narrows(alteration) || unstored.dependsOnRows())
         || ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings)) {
-      // An empty check still makes an ATTACH that is under way look at the ALTER.
+      // An empty check still makes an insert or ATTACH that is under way look at the ALTER.
       return alteration.mutation().stream().anyMatch(MutationEntry::computesColumn)
           ? Optional.of(() -> {})
           : Optional.empty();

@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Replication;
 import io.coppice.engine.alter.EnumChanges;
+import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
@@ -291,6 +292,21 @@ public final class PartAdaptation {
     return table.directory().exists(part + "/" + ColumnsFile.NAME)
         && !AddedChecks.known(columnNames(table.directory(), part), history.missedBy(detached))
             .containsAll(columns);
+  }
+
+  /**
+   * Brings a new part of a replica to a later definition, in its temporary directory.
+   *
+   * @param recomputations run after the changes of the schema's history
+   */
+  public LoadedPart inserted(
+      String directory, PartName name, ReplicaSchema now, List<Command> recomputations)
+      throws IOException {
+    List<Command> commands = new ArrayList<>(now.changes(open(directory, name, now.definition())));
+    commands.addAll(recomputations);
+    replace(directory, name, commands, now.definition());
+    now.history().stamp(table.directory().within(directory));
+    return open(directory, name, now.definition());
   }
 
   /** Adapts a part that has the table's columns, in its temporary directory. */
