@@ -6,10 +6,13 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.IoFailures;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.LocalTable;
+import io.coppice.replicated.replica.LocalTable.Leaving;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
@@ -24,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /** Makes the copies in {@code detached/} that the entries of a DETACH ask for. Thread-safe. */
 public final class Detaching {
@@ -80,54 +84,71 @@ public final class Detaching {
     }
     long until =
         range.level() >= PartName.LEGACY_MAX_LEVEL ? range.maxBlock() : range.dataVersion();
-    Map<PartName, List<MutationEntry>> missed = new LinkedHashMap<>();
-    for (PartName part : parts) {
-      if (!replica.local().directory().exists(part.text())) {
-        continue;
+    List<Leaving> leaving = new ArrayList<>();
+    try {
+      for (PartName part : parts) {
+        if (replica.local().directory().exists(part.text())) {
+          leaving.add(prepare(part, until));
+        }
       }
-      NavigableMap<Long, MutationEntry> pending = tenure.log().mutations().pending(part);
-      List<MutationEntry> earlier = List.copyOf(pending.headMap(until, true).values());
-      boolean mutated =
-          earlier.stream().anyMatch(MutationEntry::changesRows)
-              && detachAfter(part, List.copyOf(pending.values()), earlier.size());
-      if (!mutated && !detachedAlready(part) && !detachAsItReads(part)) {
-        replica.parts().copyToDetached(part);
-      }
-      missed.put(part, List.copyOf((mutated ? pending.tailMap(until, false) : pending).values()));
+      replica.local().detach(leaving, () -> place(leaving));
+    } finally {
+      leaving.stream()
+          .filter(Detaching::isRewritten)
+          .forEach(one -> replica.registry().deleteTemporary(one.directory()));
     }
-    replica.local().noteMissedByDetached(missed);
   }
 
   /**
-   * Detaches a part that has yet to follow ALTERs, of which nothing would tell when it is attached.
+   * Brings a part to what it was elsewhere at the DETACH, and no further: after an ATTACH, replicas
+   * know their copies by the checksum.
+   *
+   * @param until the block number of the last mutation that may be from before the DETACH
    */
-  private boolean detachAsItReads(PartName part) throws IOException {
-    return replica.parts().part(part).filter(replica.local()::outOfShape).isPresent()
-        && detachAfter(part, List.of(), 0);
+  private Leaving prepare(PartName part, long until) throws IOException {
+    NavigableMap<Long, MutationEntry> byBlock = tenure.log().mutations().pending(part);
+    List<MutationEntry> pending = List.copyOf(byBlock.values());
+    int earlier = byBlock.headMap(until, true).size();
+    List<MutationEntry> later = pending.subList(earlier, pending.size());
+    OptionalInt nextAlter =
+        later.stream().mapToInt(MutationEntry::alterVersion).filter(version -> version >= 0).min();
+    boolean behind = isBehind(part, nextAlter);
+    if (pending.stream().limit(earlier).anyMatch(MutationEntry::changesRows)
+        || (behind && nextAlter.isPresent())) {
+      Optional<String> mutated = rewrite(part, pending, earlier, nextAlter.isPresent());
+      if (mutated.isPresent()) {
+        return new Leaving(part, mutated.get(), later);
+      }
+    }
+    Optional<String> reshaped = behind ? rewrite(part, List.of(), 0, false) : Optional.empty();
+    return new Leaving(part, reshaped.orElse(part.text()), pending);
   }
 
-  /** Detaches a part as it is after the first of its pending mutations; false if that fails. */
-  private boolean detachAfter(PartName part, List<MutationEntry> pending, int due)
-      throws IOException {
-    Disk disk = replica.local().directory();
-    if (disk.exists("detached/" + part)) {
-      return false;
+  /** Whether a part has yet to follow an ALTER that is not known to be from after the DETACH. */
+  private boolean isBehind(PartName name, OptionalInt nextAlter) throws IOException {
+    Optional<Part> part = replica.parts().part(name).filter(replica.local()::outOfShape);
+    return part.isPresent()
+        && (nextAlter.isEmpty()
+            || !replica.local().inShapeBefore(part.get(), nextAlter.getAsInt()));
+  }
+
+  /**
+   * Writes a part as it is after the first of its pending mutations; empty if that fails.
+   *
+   * @param altered leaves it under the definition of the last of them, if that is known
+   */
+  private Optional<String> rewrite(
+      PartName part, List<MutationEntry> pending, int due, boolean altered) throws IOException {
+    if (replica.local().directory().exists("detached/" + part)) {
+      return Optional.empty();
     }
     try {
-      disk.createDirectories("detached");
-      disk.syncDirectory("");
-      disk.rename(
-          replica
-              .local()
-              .mutateInTurn(
-                  part,
-                  part,
-                  UnfinishedMutations.passes(replica, Optional.of(tenure), pending, due),
-                  tenure::requireGoing),
-          "detached/" + part);
-      disk.syncDirectory("detached");
-      disk.syncDirectory("");
-      return true;
+      List<LocalTable.Pass> passes =
+          UnfinishedMutations.passes(replica, Optional.of(tenure), pending, due);
+      if (altered && passes.size() > 1) {
+        passes = passes.subList(0, passes.size() - 1);
+      }
+      return Optional.of(replica.local().mutateInTurn(part, part, passes, tenure::requireGoing));
     } catch (EngineException e) {
       IoFailures.rethrowIfUnread(e);
       tenure.requireGoing();
@@ -136,7 +157,26 @@ public final class Detaching {
           "part %s is detached with the columns and rows that it had: %s",
           part,
           e.getMessage());
-      return false;
+      return Optional.empty();
+    }
+  }
+
+  private static boolean isRewritten(Leaving one) {
+    return !one.directory().equals(one.part().text());
+  }
+
+  private void place(List<Leaving> parts) throws IOException {
+    Disk disk = replica.local().directory();
+    for (Leaving one : parts) {
+      if (isRewritten(one)) {
+        disk.createDirectories("detached");
+        disk.syncDirectory("");
+        disk.rename(one.directory(), "detached/" + one.part());
+        disk.syncDirectory("detached");
+        disk.syncDirectory("");
+      } else if (!detachedAlready(one.part())) {
+        replica.parts().copyToDetached(one.part());
+      }
     }
   }
 

@@ -25,7 +25,6 @@ import io.coppice.replicated.shared.SharedUploads;
 import io.coppice.replicated.transaction.PendingTransactions;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -182,11 +181,21 @@ public interface LocalTable {
       throws IOException;
 
   /**
-   * Records for ATTACH what parts that were just detached must compute again.
+   * The files that a part is to have in {@code detached/}.
    *
-   * @param missed the mutations that each has not gone through, in order
+   * @param directory in the table's: the part's own, or a temporary one
+   * @param missed the mutations that the files have not gone through, in order
    */
-  void noteMissedByDetached(Map<PartName, List<MutationEntry>> missed) throws IOException;
+  record Leaving(PartName part, String directory, List<MutationEntry> missed) {}
+
+  /**
+   * Records for ATTACH the ALTERs that parts have missed, and then has them put into {@code
+   * detached/}. It may be repeated.
+   */
+  void detach(List<Leaving> parts, Tenure.Work placing) throws IOException;
+
+  /** Whether a part has nothing to follow of the ALTERs before some version of the schema. */
+  boolean inShapeBefore(Part part, int version) throws IOException;
 
   /** Commands that run under one definition, and the time by which its TTL goes. */
   record Pass(List<Command> commands, SchemaChoice schema, long atSeconds) {}

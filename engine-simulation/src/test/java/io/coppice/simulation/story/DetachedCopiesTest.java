@@ -8,6 +8,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which of its detached parts b deletes when a attaches one. */
@@ -48,6 +49,37 @@ class DetachedCopiesTest extends TwoReplicas {
     b.start();
     b.sql(ATTACH);
     endsWith(1, 1, 1, 1);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          true  | 1 | DETACH PARTITION 0; RENAME COLUMN v TO w
+          false | 1 | DETACH PARTITION 0; RENAME COLUMN v TO w
+          false | 1 | DETACH PARTITION 0; RENAME COLUMN v TO w; MODIFY COLUMN w String
+          false | 0 | DETACH PARTITION 0; DROP COLUMN v; ADD COLUMN v Int32; RENAME COLUMN v TO w
+          true  | 1 | RENAME COLUMN v TO w; DETACH PARTITION 0
+          true  | 1 | RENAME COLUMN v TO u; DETACH PARTITION 0; RENAME COLUMN u TO w
+          true  | 2 | UPDATE v = 2 WHERE 1; DETACH PARTITION 0; RENAME COLUMN v TO w
+          false | 2 | UPDATE v = 2 WHERE 1; DETACH PARTITION 0; RENAME COLUMN v TO w
+          false | 2 | UPDATE v = 2 WHERE 1; RENAME COLUMN v TO u; DETACH PARTITION 0; RENAME COLUMN u TO w
+          """)
+  void theCopyOfAReplicaThatWasAwayGoes(boolean aFirst, String value, String commands) {
+    createWith(1);
+    b.stop();
+    for (String command : commands.split(";")) {
+      a.sql("ALTER TABLE t " + command + " SETTINGS mutations_sync = 1");
+    }
+    b.start();
+    world.settle();
+
+    (aFirst ? a : b).sql(ATTACH);
+    (aFirst ? b : a).sql(ATTACH);
+
+    endsWith(1);
+    assertThat(a.sql("SELECT w FROM t")).containsExactly(value);
   }
 
   @Test

@@ -214,26 +214,55 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
-  public void noteMissedByDetached(Map<PartName, List<MutationEntry>> missed) throws IOException {
-    if (missed.values().stream().flatMap(List::stream).allMatch(one -> one.alterVersion() < 0)) {
+  public void detach(List<Leaving> parts, Tenure.Work placing) throws IOException {
+    if (missedBy(parts).isEmpty()) {
+      placing.run();
       return;
     }
-    synchronized (this) {
-      int version = history().version(); // later ALTERs are recorded when they are followed
-      Map<String, List<Command>> commands = new LinkedHashMap<>();
-      missed.forEach(
-          (part, mutations) ->
-              commands.put(
-                  part.text(),
-                  mutations.stream()
-                      .filter(one -> 0 <= one.alterVersion() && one.alterVersion() <= version)
-                      .flatMap(one -> one.parsedCommands().orElse(List.of()).stream())
-                      .toList()));
-      Map<String, String> files = DetachedHistory.recomputing(table, commands);
-      if (!files.isEmpty()) {
-        storage.storeDefinition(create(), files, List.of(), same -> table.become(same, history()));
+    synchronized (this) { // later ALTERs are recorded when they are followed
+      storage.storeDefinition(
+          create(),
+          DetachedHistory.arriving(table, missedBy(parts)),
+          List.of(),
+          same -> table.become(same, history()));
+      placing.run();
+    }
+  }
+
+  private List<DetachedHistory.Arrival> missedBy(List<Leaving> parts) throws IOException {
+    ReplicaSchema shape = table.present().shape();
+    int version = shape.history().version();
+    List<DetachedHistory.Arrival> arrivals = new ArrayList<>();
+    for (Leaving one : parts) {
+      if (one.part().patch()) {
+        continue;
+      }
+      Disk files = directory().within(one.directory());
+      List<Command> commands =
+          new ArrayList<>(
+              shape.changes(
+                  one.directory().equals(one.part().text())
+                      ? parts().part(one.part()).flatMap(Part::loaded).orElseThrow()
+                      : parts().open(files, one.part())));
+      commands.addAll(
+          DetachedHistory.recomputing(
+              one.missed().stream()
+                  .filter(entry -> 0 <= entry.alterVersion() && entry.alterVersion() <= version)
+                  .flatMap(entry -> entry.parsedCommands().orElse(List.of()).stream())
+                  .toList()));
+      if (!commands.isEmpty()) {
+        arrivals.add(new DetachedHistory.Arrival(one.part(), files, commands));
       }
     }
+    return arrivals;
+  }
+
+  @Override
+  public boolean inShapeBefore(Part part, int version) throws IOException {
+    return history()
+        .until(version - 1)
+        .since(part.loaded().orElseThrow().metadataVersion())
+        .isEmpty();
   }
 
   /** Runs an action while no ALTER is being applied to this replica. */

@@ -11,6 +11,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.format.ChecksumsFile;
 import io.coppice.parts.format.ColumnsFile;
 import io.coppice.parts.name.DetachedName;
+import io.coppice.parts.name.PartName;
 import io.coppice.parts.write.PartChange;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -21,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * The ALTERs that the parts in {@code detached/} have missed: {@code detached_history.txt} in the
@@ -107,51 +107,51 @@ public final class DetachedHistory {
     if (detached.isEmpty()) {
       return Map.of();
     }
-    return continued(table, detached, name -> kept);
+    Map<String, List<String>> lines = read(table.directory()).linesOf(detached);
+    lines.values().forEach(own -> own.addAll(texts(kept)));
+    return file(lines);
   }
 
-  /**
-   * The file after parts were detached that have the present columns, but lack what ALTERs compute
-   * again; none if there is no such thing.
-   *
-   * @param missed the commands of those ALTERs, by a part's directory
-   */
-  public static Map<String, String> recomputing(TableState table, Map<String, List<Command>> missed)
-      throws IOException {
-    Map<String, List<Command>> kept = new TreeMap<>();
-    missed.forEach(
-        (name, commands) -> {
-          List<Command> own = new ArrayList<>(PartAdaptation.recomputing(commands));
-          commands.stream()
-              .filter(Alter.MaterializeTtl.class::isInstance)
-              .limit(1)
-              .forEach(own::add);
-          if (!own.isEmpty()) {
-            kept.put(name, own);
-          }
-        });
-    return kept.isEmpty()
-        ? Map.of()
-        : continued(table, table.partSet().detached(), name -> kept.getOrDefault(name, List.of()));
-  }
+  /** A part that is about to be put into {@code detached/}, and all that it has missed. */
+  public record Arrival(PartName part, Disk files, List<Command> missed) {}
 
-  private static Map<String, String> continued(
-      TableState table, List<String> detached, Function<String, List<Command>> further)
+  /** The file to write before parts arrive. It replaces what an earlier attempt has recorded. */
+  public static Map<String, String> arriving(TableState table, List<Arrival> parts)
       throws IOException {
-    DetachedHistory history = read(table.directory());
-    Map<String, List<Command>> byKey = new TreeMap<>();
-    for (String name : detached) {
-      history
-          .key(name)
-          .ifPresent(key -> byKey.merge(key, further.apply(name), (x, y) -> x.isEmpty() ? y : x));
+    Map<String, List<String>> lines = read(table.directory()).linesOf(table.partSet().detached());
+    for (Arrival one : parts) {
+      lines.put(key(one.part(), one.files()), texts(one.missed()));
     }
+    return file(lines);
+  }
+
+  /** What the commands of some ALTERs compute again, under the columns' names after the last. */
+  public static List<Command> recomputing(List<Command> commands) {
+    List<Command> kept = new ArrayList<>(PartAdaptation.recomputing(commands));
+    commands.stream().filter(Alter.MaterializeTtl.class::isInstance).limit(1).forEach(kept::add);
+    return kept;
+  }
+
+  /** A copy of what is recorded for some directories of {@code detached/}. */
+  private Map<String, List<String>> linesOf(List<String> detached) throws IOException {
+    Map<String, List<String>> lines = new TreeMap<>();
+    for (String name : detached) {
+      key(name)
+          .ifPresent(key -> lines.put(key, new ArrayList<>(missed.getOrDefault(key, List.of()))));
+    }
+    return lines;
+  }
+
+  private static List<String> texts(List<Command> commands) {
+    return commands.stream().map(command -> command.text().replace('\n', ' ')).toList();
+  }
+
+  private static Map<String, String> file(Map<String, List<String>> lines) {
     StringBuilder text = new StringBuilder(HEAD).append('\n');
-    byKey.forEach(
+    lines.forEach(
         (key, commands) ->
-            Stream.concat(
-                    history.missed.getOrDefault(key, List.of()).stream(),
-                    commands.stream().map(command -> command.text().replace('\n', ' ')))
-                .forEach(command -> text.append(key).append('\t').append(command).append('\n')));
+            commands.forEach(
+                command -> text.append(key).append('\t').append(command).append('\n')));
     return Map.of(FILE, text.toString());
   }
 
@@ -194,12 +194,16 @@ public final class DetachedHistory {
     if (name.isEmpty() || !part.exists(ColumnsFile.NAME)) {
       return Optional.empty();
     }
+    return Optional.of(key(name.get().part(), part));
+  }
+
+  private static String key(PartName name, Disk part) throws IOException {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     for (String file : List.of(ChecksumsFile.NAME, ColumnsFile.NAME)) {
       if (part.exists(file)) {
         content.writeBytes(part.readAll(file, LIMIT_BYTES));
       }
     }
-    return Optional.of(name.get().part().text() + "\t" + FileHash.of(content.toByteArray()));
+    return name.text() + "\t" + FileHash.of(content.toByteArray());
   }
 }
