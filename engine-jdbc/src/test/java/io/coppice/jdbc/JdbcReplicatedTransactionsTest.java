@@ -185,6 +185,29 @@ class JdbcReplicatedTransactionsTest {
     }
   }
 
+  /** Regression: only the queue counted that partition, so a retry doubled the rows of another. */
+  @ParameterizedTest
+  @CsvSource({"async_insert = 1, true", "async_insert = 0, true", "async_insert = 0, false"})
+  void soIsOneWithAPartitionThatIsFoldedToNothing(String settings, boolean inTransaction)
+      throws SQLException {
+    run(
+        a.admin,
+        "CREATE TABLE p (x Int32, v Int32, d Date DEFAULT today()) ENGINE = ReplicatedSummingMergeTree('/p', '{replica}', v) PARTITION BY (d, x) ORDER BY x");
+    String rows = "(1, 1, DEFAULT), (1, -1, DEFAULT), (2, 1, DEFAULT), (3, 1, DEFAULT)";
+
+    insertAsync("async_insert = 1", false, rows);
+    assertThat(insertAsync(settings, inTransaction, rows)).isEqualTo("[2,3]");
+    assertThat(sumOfP()).isEqualTo(2);
+  }
+
+  private int sumOfP() throws SQLException {
+    try (Statement statement = a.admin.createStatement();
+        ResultSet row = statement.executeQuery("SELECT sum(v) FROM p")) {
+      row.next();
+      return row.getInt(1);
+    }
+  }
+
   /** Regression: it was known by the sorted rows of each partition, so new rows were dropped. */
   @ParameterizedTest
   @CsvSource({"true, false", "false, true", "true, true"})

@@ -141,7 +141,8 @@ final class BlockWriter implements AutoCloseable {
               Hashing hashed =
                   (sorted, order) -> {
                     if (hasher.isPresent()) {
-                      hashes[i] = hasher.get().hash(id, sorted, selection.length, order, allocator);
+                      hashes[i] =
+                          hasher.get().hash(id, i, sorted, selection.length, order, allocator);
                     }
                   };
               if (fold.isPresent()) {
@@ -236,6 +237,7 @@ final class BlockWriter implements AutoCloseable {
           identities.add(
               by.hash(
                   partition.getKey(),
+                  identities.size(),
                   sorted(block, order, owned),
                   selection.length,
                   order,

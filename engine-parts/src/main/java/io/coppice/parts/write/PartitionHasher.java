@@ -121,6 +121,7 @@ final class PartitionHasher {
    */
   PartIdentity hash(
       String partition,
+      int place,
       List<FieldVector> sorted,
       int rows,
       Optional<int[]> order,
@@ -128,7 +129,7 @@ final class PartitionHasher {
       throws IOException {
     if (!needsRows()) {
       return new PartIdentity(
-          partition, rows, block, Optional.empty(), Optional.empty(), Optional.empty());
+          partition, place, rows, block, Optional.empty(), Optional.empty(), Optional.empty());
     }
     SentValues own = order.map(sent::select).orElse(sent);
     ColumnHashes hashes = new ColumnHashes(stored, sorted, own, allocator);
@@ -137,6 +138,7 @@ final class PartitionHasher {
     boolean steady = byRows && isSteady(own::hasAll);
     return new PartIdentity(
         partition,
+        place,
         rows,
         block,
         steady ? Optional.of(hashes.identity(names)) : Optional.empty(),

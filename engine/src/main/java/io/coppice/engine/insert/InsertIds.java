@@ -181,7 +181,7 @@ public final class InsertIds {
     // Equal blocks of one insert are all stored, so each has its own id.
     int repeat =
         part.ofRows().map(rows -> repeats.merge(rows.hash(), 1, Integer::sum) - 1).orElse(0);
-    OptionalInt place = block.moves() ? OptionalInt.of(nextPlace(block)) : OptionalInt.empty();
+    OptionalInt place = block.moves() ? OptionalInt.of(placeOfRows(part)) : OptionalInt.empty();
     List<PartIds.Id> others = new ArrayList<>();
     if (altered && part.ofRows().isPresent() && !block.moves()) {
       // An ALTER may have added or removed a varying default since the first attempt.
@@ -189,6 +189,7 @@ public final class InsertIds {
           ofRows(
               new PartIdentity(
                   part.partition(),
+                  part.place(),
                   part.rows(),
                   block,
                   /* sorted= */ part.loose(),
@@ -233,6 +234,14 @@ public final class InsertIds {
 
   private static Hash128 numbered(InsertIdentity rows, String what, int number) {
     return number == 0 ? rows.hash() : InsertIdentity.salted(rows.hash(), what + number);
+  }
+
+  /**
+   * The queue numbers parts before they are folded. A group counts only those that are written, so
+   * that every attempt has the id of the first.
+   */
+  private int placeOfRows(PartIdentity part) {
+    return isRedivided(part) ? nextPlace(part.block()) : part.place();
   }
 
   private int nextPlace(BlockIdentity block) {
