@@ -200,6 +200,38 @@ class JdbcReplicatedTransactionsTest {
     assertThat(sumOfP()).isEqualTo(2);
   }
 
+  /** Regression: they left no part and so no ids. A retry counted again, or took new rows along. */
+  @ParameterizedTest
+  @CsvSource({
+    "SummingMergeTree, true",
+    "SummingMergeTree, false",
+    "CollapsingMergeTree, true",
+    "CollapsingMergeTree, false"
+  })
+  void queuedInsertsThatCancelEachOtherCountOnce(String engine, boolean storedBefore)
+      throws SQLException {
+    run(
+        a.admin,
+        "CREATE TABLE p (x Int32, v Int8) ENGINE = Replicated%s('/p', '{replica}', v) ORDER BY x"
+            .formatted(engine));
+    if (storedBefore) {
+      insertAsync("async_insert = 1", true, "(1, 1)");
+    }
+
+    run(
+        a.admin,
+        "SET async_insert = 1, async_insert_deduplicate = 1, wait_for_async_insert = 0, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_ms = 300000",
+        "INSERT INTO p VALUES (1, 1)",
+        "INSERT INTO p VALUES (1, -1)",
+        "SYSTEM FLUSH ASYNC INSERT QUEUE");
+    assertThat(sumOfP()).isZero();
+
+    insertAsync("async_insert = 1", true, "(1, -1)");
+    assertThat(sumOfP()).isZero();
+    insertAsync("async_insert = 1", false, "(1, 1)");
+    assertThat(sumOfP()).isZero();
+  }
+
   private int sumOfP() throws SQLException {
     try (Statement statement = a.admin.createStatement();
         ResultSet row = statement.executeQuery("SELECT sum(v) FROM p")) {

@@ -65,6 +65,7 @@ final class ReplicatedInsertBatch {
   private final Map<String, Long> idBytes = new HashMap<>();
   private long sizeBytes;
   private int roundTrips;
+  private boolean folding;
 
   /** One insert: its ids and how many rows it has, by partition. */
   private static final class Member {
@@ -92,6 +93,7 @@ final class ReplicatedInsertBatch {
     this.begun = begun;
     this.varying = varying;
     this.key = key;
+    this.folding = key.settings().folding();
     this.table = replica.state();
     this.surroundings = Surroundings.on(table.resources().config().time()).atThisMoment();
     this.replica = replica;
@@ -105,7 +107,7 @@ final class ReplicatedInsertBatch {
             shape.definition(),
             temporary,
             0,
-            key.settings().withBlocks(AsyncInsertBatch.ONE_BLOCK),
+            key.settings().withBlocks(AsyncInsertBatch.ONE_BLOCK).withFolding(folding),
             surroundings);
   }
 
@@ -211,6 +213,10 @@ final class ReplicatedInsertBatch {
         .toList();
   }
 
+  private static boolean isShared(String partition, List<Member> among) {
+    return among.stream().filter(member -> member.rows.containsKey(partition)).count() > 1;
+  }
+
   /** Commits the partitions that are to be without the same inserts. */
   private void write(Set<Member> without, Set<String> expected, String temporary)
       throws IOException {
@@ -237,6 +243,12 @@ final class ReplicatedInsertBatch {
           "table %s: the batched rows are too many for one block, or their partition is not"
               + " deterministic; insert them one insert at a time",
           table.name().text());
+    }
+    if (folding
+        && settled.stream().anyMatch(one -> !partitions.contains(one) && isShared(one, with))) {
+      // Inserts that cancel each other need a part for their ids, and one of them may be a retry.
+      folding = false;
+      return;
     }
     written.removeIf(part -> !settled.contains(part.name().partition()));
     for (WrittenPart part : written) {
