@@ -84,6 +84,14 @@ public final class Detaching {
     }
     long until =
         range.level() >= PartName.LEGACY_MAX_LEVEL ? range.maxBlock() : range.dataVersion();
+    while (!copyBetweenAlters(parts, until)) {
+      tenure.requireGoing();
+    }
+  }
+
+  /** Returns false, and leaves no copy, if the replica has followed an ALTER meanwhile. */
+  private boolean copyBetweenAlters(List<PartName> parts, long until) throws IOException {
+    int version = replica.local().history().version();
     List<Leaving> leaving = new ArrayList<>();
     try {
       for (PartName part : parts) {
@@ -91,7 +99,7 @@ public final class Detaching {
           leaving.add(prepare(part, until));
         }
       }
-      replica.local().detach(leaving, () -> place(leaving));
+      return replica.local().detach(leaving, version, () -> place(leaving));
     } finally {
       leaving.stream()
           .filter(Detaching::isRewritten)

@@ -190,9 +190,12 @@ public interface LocalTable {
 
   /**
    * Records for ATTACH the ALTERs that parts have missed, and then has them put into {@code
-   * detached/}. It may be repeated.
+   * detached/}. It may be repeated. No ALTER is followed meanwhile.
+   *
+   * @param version of the schema, before the parts were prepared
+   * @return false, and nothing is done, if the schema has another version now
    */
-  void detach(List<Leaving> parts, Tenure.Work placing) throws IOException;
+  boolean detach(List<Leaving> parts, int version, Tenure.Work placing) throws IOException;
 
   /** Whether a part has nothing to follow of the ALTERs before some version of the schema. */
   boolean inShapeBefore(Part part, int version) throws IOException;

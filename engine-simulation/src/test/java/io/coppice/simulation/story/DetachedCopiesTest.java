@@ -2,8 +2,17 @@ package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.disk.Disk;
 import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.engine.storage.DiskConfig;
+import io.coppice.engine.storage.StorageConfig;
+import io.coppice.simulation.SimReplica;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.time.ZoneOffset;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -80,6 +89,74 @@ class DetachedCopiesTest extends TwoReplicas {
 
     endsWith(1);
     assertThat(a.sql("SELECT w FROM t")).containsExactly(value);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          -2 | MODIFY COLUMN y Int32 ALIAS -v
+           0 | DROP COLUMN m; ADD COLUMN m Int32
+          """)
+  void anAlterOvertakesTheWritingOfACopy(String value, String commands) {
+    Queue<Runnable> actions = new ArrayDeque<>();
+    SimReplica c =
+        world.add(
+            "c",
+            config ->
+                config.withStorage(
+                    StorageConfig.NONE.withDisk(
+                        DiskConfig.of(
+                            "own", beforeMutating(config.disk().within("own"), actions)))),
+            session -> session);
+    String create =
+        table("t").replace("v Int32", "v Int32, y Int32 ALIAS v, m Int32 MATERIALIZED y");
+    a.sql(create);
+    c.sql(create + " SETTINGS disk = 'own'");
+    b.sql(create);
+    insert(a, 1);
+    world.settle();
+    c.stop();
+    a.sql("ALTER TABLE t UPDATE v = 2 WHERE 1 SETTINGS mutations_sync = 1");
+    a.sql(DETACH);
+    actions.add(
+        () -> {
+          for (String command : commands.split(";")) {
+            a.sql("ALTER TABLE t " + command);
+          }
+          seconds(5);
+        });
+    c.start();
+    world.settle();
+    assertThat(actions).isEmpty();
+
+    c.sql(ATTACH);
+    world.settle();
+    a.sql(ATTACH);
+
+    endsWith(1);
+    assertThat(a.sql("SELECT m FROM t")).containsExactly(value);
+  }
+
+  /** A disk that runs the next action when a mutation makes its directory. */
+  private static Disk beforeMutating(Disk disk, Queue<Runnable> actions) {
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("createDirectories")
+              && arguments[0].toString().contains("tmp_mut")
+              && !actions.isEmpty()) {
+            actions.remove().run();
+          }
+          try {
+            Object result = method.invoke(disk, arguments);
+            return result instanceof Disk inner ? beforeMutating(inner, actions) : result;
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return (Disk)
+        Proxy.newProxyInstance(Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, handler);
   }
 
   @Test

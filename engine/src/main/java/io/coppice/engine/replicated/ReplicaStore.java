@@ -214,19 +214,21 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
-  public void detach(List<Leaving> parts, Tenure.Work placing) throws IOException {
-    if (missedBy(parts).isEmpty()) {
-      placing.run();
-      return;
+  public synchronized boolean detach(List<Leaving> parts, int version, Tenure.Work placing)
+      throws IOException {
+    if (history().version() != version) {
+      return false;
     }
-    synchronized (this) { // later ALTERs are recorded when they are followed
+    List<DetachedHistory.Arrival> arrivals = missedBy(parts);
+    if (!arrivals.isEmpty()) {
       storage.storeDefinition(
           create(),
-          DetachedHistory.arriving(table, missedBy(parts)),
+          DetachedHistory.arriving(table, arrivals),
           List.of(),
           same -> table.become(same, history()));
-      placing.run();
     }
+    placing.run(); // later ALTERs are recorded when they are followed
+    return true;
   }
 
   private List<DetachedHistory.Arrival> missedBy(List<Leaving> parts) throws IOException {
