@@ -152,7 +152,8 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
-  public synchronized void adopt(UnaryOperator<CreateTable> change, SchemaHistory history) {
+  public void adopt(UnaryOperator<CreateTable> change, SchemaHistory history) {
+    // The wait for asynchronous inserts is outside the monitor, which a DETACH needs too.
     if (history.since(history().version()).stream()
         .anyMatch(command -> ViewRules.removed(command).isPresent())) {
       storage.context().alters().follow(table.name(), () -> store(change, history));
@@ -166,7 +167,7 @@ final class ReplicaStore implements LocalTable {
     store(change, SchemaHistory.NONE, table::becomeRestored);
   }
 
-  private void store(UnaryOperator<CreateTable> change, SchemaHistory history) {
+  private synchronized void store(UnaryOperator<CreateTable> change, SchemaHistory history) {
     store(change, history, altered -> table.become(altered, history));
   }
 
