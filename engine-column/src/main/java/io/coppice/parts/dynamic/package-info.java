@@ -17,6 +17,20 @@
  * <p>Start with {@link io.coppice.parts.dynamic.ValueType} and {@link
  * io.coppice.parts.dynamic.DocumentCursor}.
  *
+ * <ol>
+ *   <li>In memory a Variant, Dynamic or JSON value is a string of canonical bytes, so sorting,
+ *       grouping, joins and spills move it as a string.
+ *   <li>A writer's {@code Encoding} adopts the {@code DynamicStatistics} of the part's {@code
+ *       Ancestry}, and observes the first rows. That fixes which paths and types have streams.
+ *   <li>{@code Documents} divides each granule among {@code Dynamics}, {@code Variants} and {@code
+ *       SharedData}, and joins them again for a reader.
+ *   <li>{@code ReadSubcolumns} and the scan turn {@code getSubcolumn} into a column of the scan,
+ *       which a {@code SubcolumnEncoding} reads from its own streams.
+ *   <li>Text comes in through {@code DocumentParser}, whose {@code PathTree} predicts keys and
+ *       orders paths, and goes out through {@code BinaryPrinter}. {@code ValueCheck} guards inserts
+ *       of Arrow batches.
+ * </ol>
+ *
  * <p>Internal package.
  */
 package io.coppice.parts.dynamic;
