@@ -290,6 +290,25 @@ class JdbcReplicatedTransactionsTest {
     allShow(3, 3);
   }
 
+  /** Regression: it took its own position for another writer's, and reported a rollback. */
+  @Test
+  void aCommitWithoutPartsLeavesItsOutcomeOpenAfterALostReply() throws SQLException {
+    run(
+        a.admin,
+        "CREATE TABLE p (x Int32, v Int32) ENGINE = ReplicatedSummingMergeTree('/p', '{replica}') ORDER BY x");
+    String insert =
+        "INSERT INTO p SETTINGS coppice_producer = 'm', coppice_producer_sequence = 0 VALUES (1, 1), (1, -1)";
+    try (Connection connection = a.begin("default")) {
+      run(connection, insert);
+      a.ensemble.failNext(Fault.LOSE_REPLY, SimEnsemble.touching("/marks/"));
+      fails(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, "40003", connection::commit);
+      connection.rollback();
+      run(connection, insert + ", (1, 5)");
+      connection.commit();
+    }
+    assertThat(sumOfP()).isEqualTo(5);
+  }
+
   @Test
   void anUnknownOutcomeIsRetriedOnTheSameConnection() throws SQLException {
     run(b.admin, "SYSTEM STOP FETCHES u");

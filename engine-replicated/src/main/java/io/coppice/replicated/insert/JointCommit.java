@@ -31,6 +31,9 @@ public final class JointCommit {
   private Optional<PendingTransactions.Commit> announced = Optional.empty();
   private boolean committed;
 
+  /** Only parts tell afterwards whether a request has arrived, and a commit may have none. */
+  private Optional<SessionLostException> unresolved = Optional.empty();
+
   /**
    * @param tables each has been given its parts with {@link InsertCommit#adding}
    */
@@ -57,20 +60,26 @@ public final class JointCommit {
       awaitShown();
       tables.forEach(InsertCommit::awaitQuorum);
     } catch (PositionChange.Overtaken e) {
-      throw conflict("another insert of the same producer came first", e);
+      throw unresolved
+          .map(this::unknown)
+          .orElseGet(() -> conflict("another insert of the same producer came first", e));
     } catch (IOException | RuntimeException e) {
-      if (!isCommitted() && !isInDoubt()) {
+      if (!isCommitted() && !isInDoubt() && unresolved.isEmpty()) {
         throw e;
       }
-      throw new EngineException(
-          ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-          "%s: the transaction %s; run it again, and its inserts are deduplicated unless SYSTEM RESTORE REPLICA has run since: %s"
-              .formatted(
-                  first,
-                  isCommitted() ? "is committed, but not confirmed" : "may have been committed",
-                  e.getMessage()),
-          e);
+      throw unknown(e);
     }
+  }
+
+  private EngineException unknown(Exception cause) {
+    return new EngineException(
+        ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
+        "%s: the transaction %s; run it again, and its inserts are deduplicated unless SYSTEM RESTORE REPLICA has run since: %s"
+            .formatted(
+                first,
+                isCommitted() ? "is committed, but not confirmed" : "may have been committed",
+                cause.getMessage()),
+        cause);
   }
 
   private Stream<PartCommit> parts() {
@@ -90,6 +99,9 @@ public final class JointCommit {
       tables.forEach(InsertCommit::prepareQuorum);
       enter(new ArrayList<>());
     } catch (SessionLostException e) {
+      if (parts().findAny().isEmpty()) {
+        unresolved = Optional.of(e);
+      }
       // The new tenure of a table fences the request, and decides on its parts.
       boolean back = tables.stream().allMatch(InsertCommit::awaitTenure);
       if (!isCommitted() && (!back || isInDoubt())) {
