@@ -3,8 +3,11 @@ package io.coppice.replicated.execute;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
+import io.coppice.language.statement.Alter;
 import io.coppice.parts.format.ChecksumsFile;
+import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.log.Action;
@@ -14,6 +17,7 @@ import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.LocalTable.Leaving;
 import io.coppice.replicated.replica.PartRegistry;
+import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.UnfinishedMutations;
@@ -121,7 +125,7 @@ public final class Detaching {
     OptionalInt nextAlter =
         later.stream().mapToInt(MutationEntry::alterVersion).filter(version -> version >= 0).min();
     boolean behind = isBehind(part, nextAlter);
-    if (pending.stream().limit(earlier).anyMatch(MutationEntry::changesRows)
+    if (pending.stream().limit(earlier).anyMatch(Detaching::mustRun)
         || (behind && nextAlter.isPresent())) {
       Optional<String> mutated = rewrite(part, pending, earlier, nextAlter.isPresent());
       if (mutated.isPresent()) {
@@ -130,6 +134,16 @@ public final class Detaching {
     }
     Optional<String> reshaped = behind ? rewrite(part, List.of(), 0, false) : Optional.empty();
     return new Leaving(part, reshaped.orElse(part.text()), pending);
+  }
+
+  /** Whether a mutation changes rows, or builds or clears files that the checksum covers. */
+  private static boolean mustRun(MutationEntry mutation) {
+    return mutation.changesRows()
+        || mutation.parsedCommands().orElse(List.of()).stream()
+            .anyMatch(
+                command ->
+                    command instanceof Alter.MaterializeElement
+                        || command instanceof Alter.ClearElement);
   }
 
   /** Whether a part has yet to follow an ALTER that is not known to be from after the DETACH. */
@@ -147,9 +161,6 @@ public final class Detaching {
    */
   private Optional<String> rewrite(
       PartName part, List<MutationEntry> pending, int due, boolean altered) throws IOException {
-    if (replica.local().directory().exists("detached/" + part)) {
-      return Optional.empty();
-    }
     try {
       List<LocalTable.Pass> passes =
           UnfinishedMutations.passes(replica, Optional.of(tenure), pending, due);
@@ -160,6 +171,10 @@ public final class Detaching {
     } catch (EngineException e) {
       IoFailures.rethrowIfUnread(e);
       tenure.requireGoing();
+      if (e.code().kind() == ErrorCode.Kind.WEATHER
+          && rowsChangedElsewhere(pending.subList(0, due))) {
+        throw e; // the entry waits for space or memory, or for KILL MUTATION
+      }
       replica.log(
           Level.WARNING,
           "part %s is detached with the columns and rows that it had: %s",
@@ -167,6 +182,17 @@ public final class Detaching {
           e.getMessage());
       return Optional.empty();
     }
+  }
+
+  /** Whether another replica has finished one of some mutations that changes rows. */
+  private boolean rowsChangedElsewhere(List<MutationEntry> mutations) {
+    String finished =
+        tenure.others().stream()
+            .map(Peer::mutationPointer)
+            .max(Comparator.naturalOrder())
+            .orElse("");
+    return tenure.log().mutations().entries().headMap(finished, true).values().stream()
+        .anyMatch(one -> one.changesRows() && mutations.contains(one));
   }
 
   private static boolean isRewritten(Leaving one) {
@@ -179,13 +205,22 @@ public final class Detaching {
       if (isRewritten(one)) {
         disk.createDirectories("detached");
         disk.syncDirectory("");
-        disk.rename(one.directory(), "detached/" + one.part());
+        disk.rename(one.directory(), "detached/" + freeName(one.part()));
         disk.syncDirectory("detached");
         disk.syncDirectory("");
       } else if (!detachedAlready(one.part())) {
         replica.parts().copyToDetached(one.part());
       }
     }
+  }
+
+  /** An equal directory under the part's name may have the rows of another insert. */
+  private DetachedName freeName(PartName part) throws IOException {
+    DetachedName name = new DetachedName(Optional.empty(), part, 0);
+    while (replica.local().directory().exists("detached/" + name)) {
+      name = new DetachedName(Optional.empty(), part, name.attempt() + 1);
+    }
+    return name;
   }
 
   /** Whether an attempt before a crash has come so far. */

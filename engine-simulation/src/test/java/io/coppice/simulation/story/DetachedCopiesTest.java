@@ -13,6 +13,7 @@ import java.lang.reflect.Proxy;
 import java.time.ZoneOffset;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -137,6 +138,97 @@ class DetachedCopiesTest extends TwoReplicas {
 
     endsWith(1);
     assertThat(a.sql("SELECT m FROM t")).containsExactly(value);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"MATERIALIZE INDEX late", "MATERIALIZE PROJECTION q", "CLEAR INDEX early"})
+  void aLateCopyHasTheSameIndexesAndProjections(String command) {
+    createWith();
+    a.sql("ALTER TABLE t ADD INDEX early v TYPE minmax");
+    insert(a, 1);
+    a.sql("ALTER TABLE t ADD INDEX late v TYPE set(9)");
+    a.sql("ALTER TABLE t ADD PROJECTION q (SELECT v, count() GROUP BY v)");
+    world.settle();
+    b.stop();
+    a.sql("ALTER TABLE t " + command + " SETTINGS mutations_sync = 1");
+    a.sql(DETACH);
+    b.start();
+    world.settle();
+
+    a.sql(ATTACH);
+    b.sql(ATTACH);
+
+    endsWith(1);
+  }
+
+  @Test
+  void aLateCopyIsMutatedAlsoIfItsNameIsTaken() {
+    createWith(1);
+    world.everywhere(table("u"));
+    a.sql("INSERT INTO u VALUES (0, 9, 9)");
+    b.sql("ALTER TABLE t FETCH PARTITION 0 FROM '/u'");
+    b.stop();
+    a.sql("ALTER TABLE t UPDATE v = 2 WHERE 1 SETTINGS mutations_sync = 1");
+    a.sql(DETACH);
+    b.start();
+    world.settle();
+
+    b.sql("ALTER TABLE t ATTACH PART '0_0_0_0_try1'");
+    a.sql(ATTACH);
+
+    endsWith(1);
+    assertThat(a.sql("SELECT v FROM t")).containsExactly("2");
+    assertThat(detached(b)).containsExactly("0_0_0_0");
+  }
+
+  @Test
+  void aLateCopyWaitsForSpace() {
+    AtomicBoolean full = new AtomicBoolean();
+    SimReplica c =
+        world.add(
+            "c",
+            config ->
+                config.withStorage(
+                    StorageConfig.NONE.withDisk(
+                        DiskConfig.of("own", filling(config.disk().within("own"), full)))),
+            session -> session);
+    a.sql(table("t"));
+    b.sql(table("t"));
+    c.sql(table("t", "disk = 'own'"));
+    insert(a, 1);
+    world.settle();
+    c.stop();
+    a.sql("ALTER TABLE t UPDATE v = 2 WHERE 1 SETTINGS mutations_sync = 1");
+    a.sql(DETACH);
+    full.set(true);
+    c.start();
+    seconds(20);
+    full.set(false);
+    world.settle();
+
+    c.sql(ATTACH);
+
+    endsWith(1);
+    assertThat(a.sql("SELECT v FROM t")).containsExactly("2");
+  }
+
+  /** A disk that reports no free space while it is full. */
+  private static Disk filling(Disk disk, AtomicBoolean full) {
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("freeBytes") && full.get()) {
+            return 0L;
+          }
+          try {
+            Object result = method.invoke(disk, arguments);
+            return result instanceof Disk inner ? filling(inner, full) : result;
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return (Disk)
+        Proxy.newProxyInstance(Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, handler);
   }
 
   /** A disk that runs the next action when a mutation makes its directory. */
