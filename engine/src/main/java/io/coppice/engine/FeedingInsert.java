@@ -217,8 +217,37 @@ public abstract class FeedingInsert implements StorageInsert {
    */
   public List<String> keys(
       long block, Optional<String> partition, String name, UnaryOperator<String> origins) {
-    return (sourceKeys.isEmpty() ? List.of(name) : sourceKeys)
-        .stream().map(key -> key + ":block-" + block).toList();
+    return ofBlock(sourceKeys.isEmpty() ? List.of(name) : sourceKeys, block);
+  }
+
+  private static List<String> ofBlock(List<String> keys, long block) {
+    return keys.stream().map(key -> key + ":block-" + block).toList();
+  }
+
+  /**
+   * The {@link #keys} of rows that leave no part.
+   *
+   * @param given the keys of the source, or the block's name
+   */
+  public List<String> keysWithoutPart(List<String> given, long block, Optional<String> partition) {
+    return ofBlock(given, block);
+  }
+
+  /** Whether a block has written a part, in one partition or in any. */
+  public boolean hasPart(long block, Optional<String> partition) {
+    return false;
+  }
+
+  /**
+   * Whether the table has a part of an earlier attempt for rows that have folded to nothing now.
+   */
+  public boolean knowsCancelledRows() {
+    return false;
+  }
+
+  /** Whether the table has taken the results of a view under one of some keys. */
+  public boolean knowsAny(List<String> keys) {
+    return false;
   }
 
   /** Decides on the token, before the views get the first block. */

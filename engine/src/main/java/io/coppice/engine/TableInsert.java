@@ -15,6 +15,7 @@ import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.runtime.Cleanup;
+import io.coppice.engine.view.ViewFeed;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.BlockIdentity;
@@ -405,7 +406,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     List<PartIdentity> parts = builder.identities();
     for (int i = 0; i < parts.size(); i++) {
       PartIdentity part = parts.get(i);
-      if (part.block().number() == block && partition.map(part.partition()::equals).orElse(true)) {
+      if (isOf(part, block, partition)) {
         // The holder tells equal values apart, and does not change when a column is renamed.
         List<String> own =
             token.isPresent()
@@ -418,7 +419,63 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       }
     }
     // The table's engine has folded these rows to nothing.
-    return keys.stream().map(key -> key + "@" + partition.orElse("")).toList();
+    return keysWithoutPart(sourceKeys().isEmpty() ? List.of(name) : sourceKeys(), block, partition);
+  }
+
+  private static boolean isOf(PartIdentity part, long block, Optional<String> partition) {
+    return part.block().number() == block && partition.map(part.partition()::equals).orElse(true);
+  }
+
+  @Internal
+  @Override
+  public List<String> keysWithoutPart(List<String> given, long block, Optional<String> partition) {
+    return super.keysWithoutPart(given, block, partition).stream()
+        .map(key -> key + "@" + partition.orElse(""))
+        .toList();
+  }
+
+  @Internal
+  @Override
+  public boolean hasPart(long block, Optional<String> partition) {
+    return builder.identities().stream().anyMatch(part -> isOf(part, block, partition));
+  }
+
+  @Internal
+  @Override
+  public boolean knowsCancelledRows() {
+    // A part that stands for its whole block has the ids that the cancelled rows would have had.
+    List<PartIdentity> parts =
+        builder.cancelledIdentities().stream()
+            .filter(
+                part ->
+                    !InsertIds.isRedivided(part)
+                        || !hasPart(part.block().number(), Optional.empty()))
+            .toList();
+    if (parts.isEmpty()) {
+      return false;
+    }
+    InsertIds ids = commit.ids();
+    return commit
+        .earlier(parts.stream().map(part -> next(ids, part, keysOf(part))).toList())
+        .hasRows();
+  }
+
+  @Internal
+  @Override
+  public boolean knowsAny(List<String> keys) {
+    List<PartIdentity> parts = builder.identities();
+    if (!deduplicated || parts.isEmpty()) {
+      return false;
+    }
+    InsertIds ids = commit.ids();
+    List<PartIds> sought = new ArrayList<>();
+    for (PartIdentity part : parts) {
+      sought.add(ids.ofTokens(part, PartIds.Kind.VIEW, keys.get(0), keys));
+      if (commitsAcrossBlocks()) {
+        keys.forEach(key -> sought.add(InsertIds.acrossBlocks(part, key, 0)));
+      }
+    }
+    return commit.earlier(sought).hasRows();
   }
 
   @Internal
@@ -485,6 +542,9 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     List<WrittenPart> written = builder.written();
     if (alias.isPresent() && views().isEmpty()) {
       settleToken(builder.identities());
+    }
+    if (deduplicated) {
+      views().ifPresent(ViewFeed::requireSameFolding);
     }
     List<PartIds> ids = deduplicated ? ids(builder.identities()) : List.of();
     boolean guarded =
@@ -619,22 +679,10 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                   Long::sum));
     }
     for (PartIdentity part : parts) {
-      Optional<String> former = token.map(text -> text + origin(part.partition()));
-      // The former token depends on the partition, which a retry may change.
-      List<String> keys =
-          sourceKeys().isEmpty() && !sourceHolders.isEmpty() && part.block().moves()
-              ? List.of(token.orElseThrow() + sourceHolders)
-              : sourceKeys();
-      PartIds own =
-          keys.isEmpty()
-              ? ids.next(part, former)
-              : ids.ofTokens(
-                  part,
-                  isOfSomeRows() ? PartIds.Kind.VIEW_OF_SOME : PartIds.Kind.VIEW,
-                  former.orElseThrow(),
-                  keys);
+      List<String> keys = keysOf(part);
+      PartIds own = next(ids, part, keys);
       if (token.isPresent() && keys.size() <= 1 && (large || guardsOrder())) {
-        String key = keys.isEmpty() ? former.orElseThrow() : keys.get(0);
+        String key = keys.isEmpty() ? formerToken(part).orElseThrow() : keys.get(0);
         own =
             large && commitsAcrossBlocks()
                 ? ids.acrossBlocks(part, own, key)
@@ -663,6 +711,27 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                       part.block().number())));
     }
     return all;
+  }
+
+  private Optional<String> formerToken(PartIdentity part) {
+    return token.map(text -> text + origin(part.partition()));
+  }
+
+  /** The former token depends on the partition, which a retry may change. */
+  private List<String> keysOf(PartIdentity part) {
+    return sourceKeys().isEmpty() && !sourceHolders.isEmpty() && part.block().moves()
+        ? List.of(token.orElseThrow() + sourceHolders)
+        : sourceKeys();
+  }
+
+  private PartIds next(InsertIds ids, PartIdentity part, List<String> keys) {
+    return keys.isEmpty()
+        ? ids.next(part, formerToken(part))
+        : ids.ofTokens(
+            part,
+            isOfSomeRows() ? PartIds.Kind.VIEW_OF_SOME : PartIds.Kind.VIEW,
+            formerToken(part).orElseThrow(),
+            keys);
   }
 
   /**

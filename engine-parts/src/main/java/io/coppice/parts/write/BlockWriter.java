@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.DateDayVector;
@@ -102,6 +103,7 @@ final class BlockWriter implements AutoCloseable {
    * @param limit of its partitions, asked before anything is written
    * @param taking gets the parts that were written, with their hashes after {@link #hashing}, in
    *     the order of their numbers, also when another failed
+   * @param cancelled gets the hashes of the partitions that are folded to nothing
    */
   void write(
       List<FieldVector> block,
@@ -109,7 +111,8 @@ final class BlockWriter implements AutoCloseable {
       Collection<int[]> known,
       long first,
       PartitionLimit limit,
-      BiConsumer<WrittenPart, Optional<PartIdentity>> taking)
+      BiConsumer<WrittenPart, Optional<PartIdentity>> taking,
+      Consumer<PartIdentity> cancelled)
       throws IOException {
     try (TableKeys.Evaluated partition = keys.evaluate(keys.partition(), block, rows, allocator);
         TableKeys.Evaluated sorting = keys.evaluate(keys.sorting(), block, rows, allocator);
@@ -163,6 +166,11 @@ final class BlockWriter implements AutoCloseable {
                       dictionaries,
                       Optional.of(hashed));
             });
+        for (int i = 0; i < made.length; i++) {
+          if (made[i] == null && hashes[i] != null) {
+            cancelled.accept(hashes[i]);
+          }
+        }
       } finally {
         for (int i = 0; i < made.length; i++) {
           if (made[i] != null) {

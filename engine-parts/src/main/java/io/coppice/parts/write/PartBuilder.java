@@ -108,6 +108,7 @@ public final class PartBuilder implements AutoCloseable {
   private final SentQueue sent = new SentQueue();
   private final BlockSizes sizes = new BlockSizes();
   private final List<PartIdentity> identities = new ArrayList<>();
+  private final List<PartIdentity> cancelled = new ArrayList<>();
 
   /**
    * The block that a part's rows came in.
@@ -384,6 +385,12 @@ public final class PartBuilder implements AutoCloseable {
     return List.copyOf(identities);
   }
 
+  /** The {@link #identities} of the rows that were folded to nothing, and so have no part. */
+  @Internal
+  public List<PartIdentity> cancelledIdentities() {
+    return List.copyOf(cancelled);
+  }
+
   /**
    * Adds the rows of a batch, which is borrowed for the call, as a block of the input; writes parts
    * when enough is gathered.
@@ -624,7 +631,7 @@ public final class PartBuilder implements AutoCloseable {
       writer.placing(placement);
       writer.syncing(syncs);
       writer.hashing(hasher);
-      writer.write(block, rows, selections, nextBlock, partitions, this::keep);
+      writer.write(block, rows, selections, nextBlock, partitions, this::keep, cancelled::add);
     }
   }
 

@@ -248,4 +248,77 @@ class ViewsOfPartitionsTest {
         insert);
     assertThat(value("SELECT (SELECT count() FROM t), count() FROM u")).isEqualTo("2\t2");
   }
+
+  private void createSums(String source) throws IOException {
+    run(
+        "CREATE TABLE t (p Int64, v Int64) ENGINE = "
+            + source
+            + " PARTITION BY p ORDER BY p SETTINGS non_replicated_deduplication_window = 10");
+  }
+
+  private void requireRefused(String insert) {
+    assertThatThrownBy(() -> run(insert)).hasMessageContaining("folded them to nothing");
+  }
+
+  /** Regression: views knew rows without a part by other keys, and counted them again. */
+  @ParameterizedTest
+  @ValueSource(strings = {"ReplicatedSummingMergeTree('/t', 'r')", "SummingMergeTree"})
+  void aRetryThatFoldsOtherRowsToNothingIsRefused(String source) throws IOException {
+    createSums(source);
+    run(
+        "CREATE MATERIALIZED VIEW passed ENGINE = Null AS SELECT * FROM t",
+        "CREATE VIEW stored AS SELECT * FROM t");
+    String insert = "INSERT INTO t SETTINGS optimize_on_insert = %d%s VALUES (1, 1), (1, -1)";
+    for (String view :
+        List.of(
+            "MergeTree ORDER BY p AS SELECT * FROM t",
+            "MergeTree ORDER BY p AS SELECT * FROM passed",
+            "MergeTree ORDER BY p AS SELECT * FROM t WHERE p NOT IN (SELECT -p FROM stored)",
+            "Memory AS SELECT * FROM t")) {
+      for (String token : List.of("", ", insert_deduplication_token = 'a'")) {
+        for (int first = 0; first <= 1; first++) {
+          run(
+              "CREATE MATERIALIZED VIEW u ENGINE = " + view,
+              insert.formatted(first, token),
+              insert.formatted(first, token));
+          requireRefused(insert.formatted(1 - first, token));
+          assertThat(value("SELECT count() FROM u")).as(view).isEqualTo("2");
+          run(insert.formatted(1 - first, token + ", deduplicate_insert = 'disable'"));
+          assertThat(value("SELECT count() FROM u")).as(view).isEqualTo("4");
+          run("DROP TABLE u SYNC", "TRUNCATE TABLE t");
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ReplicatedSummingMergeTree('/t', 'r')", "SummingMergeTree"})
+  void aReloadReachesTheViewsOfRowsThatFoldToNothing(String source) throws IOException {
+    createSums(source);
+    String unfolded = "INSERT INTO t SETTINGS optimize_on_insert = 0 VALUES (1, 0), (2, 1)";
+    String named = "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES ";
+    run(
+        "CREATE MATERIALIZED VIEW u ENGINE = MergeTree ORDER BY p AS SELECT * FROM t",
+        unfolded,
+        "TRUNCATE TABLE t",
+        unfolded,
+        "ALTER TABLE t DROP PARTITION 1",
+        "INSERT INTO t VALUES (1, 0), (2, 1)",
+        named + "(3, 0)",
+        "TRUNCATE TABLE t",
+        named + "(3, 1)");
+    assertThat(value("SELECT arraySort(groupArray(p)) FROM u")).isEqualTo("[1,1,1,2,2,3,3]");
+  }
+
+  @Test
+  void aRetryIsRefusedIfANewColumnKeepsItsRowsFromFolding() throws IOException {
+    createSums("SummingMergeTree");
+    String insert = "INSERT INTO t (p, v) VALUES (1, 1), (1, -1)";
+    run(
+        "CREATE MATERIALIZED VIEW u ENGINE = MergeTree ORDER BY p AS SELECT p FROM t",
+        insert,
+        "ALTER TABLE t ADD COLUMN more Int8 DEFAULT 1");
+    requireRefused(insert);
+    assertThat(value("SELECT (SELECT count() FROM t), count() FROM u")).isEqualTo("0\t2");
+  }
 }

@@ -447,7 +447,11 @@ public final class TableState {
 
   /** Whether a merge may fold rows to nothing. */
   public boolean cancelsRows() {
-    return switch (definition().kind()) {
+    return cancelsRows(definition());
+  }
+
+  public static boolean cancelsRows(TableDefinition table) {
+    return switch (table.kind()) {
       case SUMMING, COLLAPSING, VERSIONED_COLLAPSING -> true;
       default -> false;
     };

@@ -106,6 +106,10 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
     }
   }
 
+  private synchronized boolean knows(String id) {
+    return known.contains(id);
+  }
+
   private static List<ColumnDefinition> layout(TableDefinition table) {
     return table.storedColumns().stream()
         .map(c -> ColumnDefinition.of(c.name(), c.type()))
@@ -168,6 +172,11 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
     @Override
     public boolean local() {
       return !identified();
+    }
+
+    @Override
+    public boolean knowsAny(List<String> keys) {
+      return identified() && knows(keys.toString());
     }
 
     @Override

@@ -19,6 +19,7 @@ import io.coppice.engine.resources.RunningEntry;
 import io.coppice.engine.resources.ViewCommitGate;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.engine.runtime.IoAction;
+import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.JointPublications;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.TableReferences;
@@ -637,6 +638,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
         feed.held.remove(0).rows().close();
       }
       feed.prepareDeliveries();
+      feed.requireNoCancelledAttempt(feed.deliveries.stream().filter(one -> one.branch().late));
     }
     return !due.isEmpty();
   }
@@ -719,6 +721,73 @@ public final class ViewFeed implements GatheredBlock.Observer {
           parts.replaceAll((partition, part) -> feed.origins.apply(part));
           return parts;
         });
+  }
+
+  /**
+   * Refuses a retry that the targets would not know. They know rows by their part in the source,
+   * and by other keys if these have folded to nothing. Before the source's commit.
+   */
+  public void requireSameFolding() {
+    if ((!deliveries.isEmpty() || !held.isEmpty()) && source.knowsCancelledRows()) {
+      throw otherFolding();
+    }
+    requireNoCancelledAttempt(deliveries.stream());
+  }
+
+  private void requireNoCancelledAttempt(Stream<Delivery> some) {
+    // With the usual setting, a token that has got a part may be a reload with other rows.
+    if (cancelsRows()
+        && (!settings.folding() || source.token().isEmpty())
+        && some.anyMatch(this::wasCancelledBefore)) {
+      throw otherFolding();
+    }
+  }
+
+  private EngineException otherFolding() {
+    return EngineException.of(
+        ErrorCode.DUPLICATE_DATA_PART,
+        "a materialized view would count rows again, because table %s has folded them to nothing in one attempt of this insert and not in another. Repeat the insert with the first attempt's optimize_on_insert, or set deduplicate_insert = 'disable' to store all rows again",
+        table.version().name().text());
+  }
+
+  private boolean cancelsRows() {
+    return TableState.cancelsRows(table.definition());
+  }
+
+  /** Whether a target has rows that have a part in the source now, from an attempt without one. */
+  private boolean wasCancelledBefore(Delivery delivery) {
+    ViewInputs.Input input = delivery.input();
+    if (input.partitions().isEmpty()) {
+      return source.hasPart(delivery.block(), Optional.empty())
+          && delivery
+              .insert()
+              .token()
+              .map(List::of)
+              .filter(delivery.insert()::knowsAny)
+              .isPresent();
+    }
+    return isKnownWithoutPart(
+        delivery,
+        source.sourceKeys().isEmpty() ? List.of(input.name()) : source.sourceKeys(),
+        input.partitions().stream().filter(one -> source.hasPart(delivery.block(), one)).toList());
+  }
+
+  /** Looks on behind a target that may have kept no part either. */
+  private boolean isKnownWithoutPart(
+      Delivery delivery, List<String> given, List<Optional<String>> partitions) {
+    List<String> keys =
+        partitions.stream()
+            .flatMap(one -> source.keysWithoutPart(given, delivery.block(), one).stream())
+            .map(key -> token(delivery.branch(), key))
+            .toList();
+    if (keys.isEmpty()) {
+      return false;
+    }
+    return delivery.insert().knowsAny(keys)
+        || delivery.insert().views().stream()
+            .filter(next -> next.cancelsRows() || next.table.version().present().isEmpty())
+            .flatMap(next -> next.deliveries.stream())
+            .anyMatch(one -> one.feed().isKnownWithoutPart(one, keys, one.input().partitions()));
   }
 
   /** Tells the insert of one of this feed's deliveries where its rows have come from. */
