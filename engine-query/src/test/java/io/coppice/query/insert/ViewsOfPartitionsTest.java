@@ -8,7 +8,11 @@ import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.FeedingInsert;
+import io.coppice.engine.InsertSettings;
 import io.coppice.engine.ReplicationConfig;
+import io.coppice.language.statement.TableName;
+import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import io.coppice.replicated.exchange.InProcessTransport;
@@ -320,5 +324,28 @@ class ViewsOfPartitionsTest {
         "ALTER TABLE t ADD COLUMN more Int8 DEFAULT 1");
     requireRefused(insert);
     assertThat(value("SELECT (SELECT count() FROM t), count() FROM u")).isEqualTo("0\t2");
+  }
+
+  /** Regression: the search for an earlier attempt failed the insert with the target's error. */
+  @ParameterizedTest
+  @CsvSource({"DROP TABLE u SYNC, false", "DETACH TABLE u, true"})
+  void anInsertIntoSumsOutlivesATarget(String removal, boolean ignoresErrors) throws IOException {
+    createSums("ReplicatedSummingMergeTree('/t', 'r')");
+    String storage = "ENGINE = ReplicatedMergeTree('/u', 'r') ORDER BY p";
+    if (ignoresErrors) {
+      run("CREATE TABLE u AS t " + storage, "CREATE MATERIALIZED VIEW w TO u AS SELECT * FROM t");
+    } else {
+      run("CREATE MATERIALIZED VIEW u " + storage + " AS SELECT * FROM t");
+    }
+    InsertSettings settings = InsertSettings.DEFAULT.withoutViews(ignoresErrors);
+    try (QueryResult rows = session.execute("SELECT toInt64(1) AS p, p AS v");
+        FeedingInsert insert = engine.route(TableName.of("default", "t")).begin(settings)) {
+      assertThat(rows.next()).isTrue();
+      insert.add(rows.batch());
+      insert.prepare();
+      run(removal);
+      insert.commit();
+    }
+    assertThat(value("SELECT count() FROM t")).isEqualTo("1");
   }
 }

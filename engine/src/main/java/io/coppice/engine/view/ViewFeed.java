@@ -523,28 +523,33 @@ public final class ViewFeed implements GatheredBlock.Observer {
     return input + ":view-" + branch.label;
   }
 
-  /**
-   * Runs a step of a view. Its error ends the insert, unless the settings say to go on, or the view
-   * and its rows are gone.
-   */
+  /** Runs a step of a view, unless the view has failed. */
   private void attempt(Branch branch, IoAction step) throws IOException {
     if (branch.failed) {
       return;
     }
-    String view = "materialized view " + branch.view.version().name().text();
     try {
       step.run();
     } catch (PositionChange.Overtaken e) {
       throw e;
     } catch (EngineException e) {
-      boolean gone = ((ViewStorage) branch.view.table()).goneWithInner();
-      if (!(settings.withoutViews() || gone || mayFail(branch)) || cancellation.ended()) {
-        throw e.within(seesOtherTables(branch) ? view + WITH_OTHER_TABLES : view);
-      }
-      branch.failed = true;
-      if (!gone) {
-        LOG.log(System.Logger.Level.WARNING, "{0} misses rows: {1}", view, e.getMessage());
-      }
+      fail(branch, e);
+    }
+  }
+
+  /**
+   * The error of a view ends the insert, unless the settings say to go on, or the view and its rows
+   * are gone.
+   */
+  private void fail(Branch branch, EngineException error) {
+    String view = "materialized view " + branch.view.version().name().text();
+    boolean gone = ((ViewStorage) branch.view.table()).goneWithInner();
+    if (!(settings.withoutViews() || gone || mayFail(branch)) || cancellation.ended()) {
+      throw error.within(seesOtherTables(branch) ? view + WITH_OTHER_TABLES : view);
+    }
+    branch.failed = true;
+    if (!gone) {
+      LOG.log(System.Logger.Level.WARNING, "{0} misses rows: {1}", view, error.getMessage());
     }
   }
 
@@ -759,12 +764,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
     ViewInputs.Input input = delivery.input();
     if (input.partitions().isEmpty()) {
       return source.hasPart(delivery.block(), Optional.empty())
-          && delivery
-              .insert()
-              .token()
-              .map(List::of)
-              .filter(delivery.insert()::knowsAny)
-              .isPresent();
+          && delivery.insert().token().filter(key -> knowsAny(delivery, List.of(key))).isPresent();
     }
     return isKnownWithoutPart(
         delivery,
@@ -783,11 +783,22 @@ public final class ViewFeed implements GatheredBlock.Observer {
     if (keys.isEmpty()) {
       return false;
     }
-    return delivery.insert().knowsAny(keys)
+    return knowsAny(delivery, keys)
         || delivery.insert().views().stream()
+            .filter(next -> !delivery.branch().failed)
             .filter(next -> next.cancelsRows() || next.table.version().present().isEmpty())
             .flatMap(next -> next.deliveries.stream())
             .anyMatch(one -> one.feed().isKnownWithoutPart(one, keys, one.input().partitions()));
+  }
+
+  /** Asks a target. One that cannot answer fails its view, as it would in the commit. */
+  private boolean knowsAny(Delivery delivery, List<String> keys) {
+    try {
+      return !delivery.branch().failed && delivery.insert().knowsAny(keys);
+    } catch (EngineException e) {
+      fail(delivery.branch(), e);
+      return false;
+    }
   }
 
   /** Tells the insert of one of this feed's deliveries where its rows have come from. */
