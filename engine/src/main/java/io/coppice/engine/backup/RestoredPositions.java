@@ -209,7 +209,7 @@ record RestoredPositions(
     table
         .positions()
         .edit(
-            record.or(saved::containsKey),
+            record.or(saved.keySet()::contains),
             positions -> {
               IntStream.range(0, ids.size())
                   .filter(number -> named.test(ids.get(number)))
