@@ -53,7 +53,17 @@ record Checkout(Path root) {
 
   /** The commit at which the last passed {@code .ci/run full} began, if this checkout has it. */
   Optional<String> baseline() {
-    String commit = text(root.resolve(".ci/baseline")).lines().findFirst().orElseThrow();
+    return known(text(root.resolve(".ci/baseline")).lines().findFirst().orElseThrow());
+  }
+
+  /** The commit at which an unfinished full check has passed its lint, or else the baseline. */
+  Optional<String> lintBaseline() {
+    return FullProgress.passedAt(root.resolve(".ci/full-progress.tsv"), "lint")
+        .flatMap(this::known)
+        .or(this::baseline);
+  }
+
+  private Optional<String> known(String commit) {
     return git("cat-file", "-e", commit + "^{commit}").map(nothing -> commit);
   }
 

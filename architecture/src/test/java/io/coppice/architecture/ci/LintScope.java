@@ -30,7 +30,7 @@ record LintScope(List<Path> files, String reason) {
   }
 
   static LintScope sinceBaseline(Checkout checkout) {
-    Optional<String> baseline = checkout.baseline();
+    Optional<String> baseline = checkout.lintBaseline();
     if (baseline.isEmpty()) {
       return all(checkout, "git lacks the baseline commit");
     }

@@ -101,6 +101,19 @@ class LintScopeTest {
   }
 
   @Test
+  void theLintOfAnUnfinishedFullCheckCountsOnceItHasPassed() throws IOException {
+    source("Checked", "class Checked {}");
+    git("add -A");
+    git("-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false commit -qm next");
+    source("Added", "class Added {}");
+
+    write(".ci/full-progress.tsv", "models\t" + git("rev-parse HEAD"));
+    assertThat(scope()).containsExactly("Added", "Checked");
+    write(".ci/full-progress.tsv", "lint\t" + git("rev-parse HEAD"));
+    assertThat(scope()).containsExactly("Added");
+  }
+
+  @Test
   void withoutTheBaselineAllFilesAreChecked() throws IOException {
     write(".ci/baseline", "0123456789".repeat(4));
     assertThat(scope()).hasSize(5);
