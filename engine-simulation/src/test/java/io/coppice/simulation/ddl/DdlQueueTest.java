@@ -573,6 +573,7 @@ class DdlQueueTest {
     sql("ALTER TABLE t UPDATE v = 4 WHERE 1", "ALTER TABLE t DETACH PARTITION tuple()");
     sql("SET " + sync, clear + "ATTACH PARTITION tuple()");
     cluster.finishMutations();
+    cluster.world.settle(); // the other replica may have attached it
     assertThat(sql("SELECT v FROM t")).containsExactly("4");
   }
 
