@@ -195,10 +195,15 @@ public interface LocalTable {
    * @param version of the schema, before the parts were prepared
    * @return false, and nothing is done, if the schema has another version now
    */
-  boolean detach(List<Leaving> parts, int version, Tenure.Work placing) throws IOException;
+  default boolean detach(List<Leaving> parts, int version, Tenure.Work placing) throws IOException {
+    placing.run();
+    return true;
+  }
 
   /** Whether a part has nothing to follow of the ALTERs before some version of the schema. */
-  boolean inShapeBefore(Part part, int version) throws IOException;
+  default boolean inShapeBefore(Part part, int version) throws IOException {
+    return !outOfShape(part);
+  }
 
   /** Commands that run under one definition, and the time by which its TTL goes. */
   record Pass(List<Command> commands, SchemaChoice schema, long atSeconds) {}

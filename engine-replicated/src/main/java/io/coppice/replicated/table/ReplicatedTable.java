@@ -643,6 +643,12 @@ public final class ReplicatedTable {
     return part -> quorums.required(part) == 0;
   }
 
+  /** FETCH PARTITION without comparing the two tables. */
+  public void fetchToDetached(Coordinator session, TablePaths from, Predicate<PartName> meant)
+      throws IOException {
+    fetchToDetached(session, from, meant, /* forced= */ true, () -> {});
+  }
+
   /**
    * FETCH PARTITION: brings parts of another replicated table to {@code detached/}.
    *
