@@ -56,11 +56,13 @@ record Checkout(Path root) {
     return known(text(root.resolve(".ci/baseline")).lines().findFirst().orElseThrow());
   }
 
-  /** The commit at which an unfinished full check has passed its lint, or else the baseline. */
+  /** The commit at which a full check last passed its lint, or else the baseline. */
   Optional<String> lintBaseline() {
-    return FullProgress.passedAt(root.resolve(".ci/full-progress.tsv"), "lint")
-        .flatMap(this::known)
-        .or(this::baseline);
+    return lintIn(".ci/full-progress.tsv").or(() -> lintIn(".ci/baseline")).or(this::baseline);
+  }
+
+  private Optional<String> lintIn(String file) {
+    return FullProgress.passedAt(root.resolve(file), "lint").flatMap(this::known);
   }
 
   private Optional<String> known(String commit) {

@@ -12,7 +12,7 @@ import java.util.Optional;
  * passed, a tab, and the commit at which it passed. The script records its other steps itself.
  */
 record FullProgress(Path file, int javaVersion, String commit) {
-  /** The commit at which a step has passed; empty if it has not, or if no check is under way. */
+  /** The commit at which a step has passed; empty if it has not, or if the file is missing. */
   static Optional<String> passedAt(Path file, String step) {
     return (Files.exists(file) ? Checkout.text(file) : "")
         .lines()

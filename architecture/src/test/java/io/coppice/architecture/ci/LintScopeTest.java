@@ -101,7 +101,8 @@ class LintScopeTest {
   }
 
   @Test
-  void theLintOfAnUnfinishedFullCheckCountsOnceItHasPassed() throws IOException {
+  void theLintOfAFullCheckCountsOnceItHasPassed() throws IOException {
+    String began = git("rev-parse HEAD").strip();
     source("Checked", "class Checked {}");
     git("add -A");
     git("-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false commit -qm next");
@@ -110,6 +111,9 @@ class LintScopeTest {
     write(".ci/full-progress.tsv", "models\t" + git("rev-parse HEAD"));
     assertThat(scope()).containsExactly("Added", "Checked");
     write(".ci/full-progress.tsv", "lint\t" + git("rev-parse HEAD"));
+    assertThat(scope()).containsExactly("Added");
+    write(".ci/full-progress.tsv", "");
+    write(".ci/baseline", began + "\nlint\t" + git("rev-parse HEAD"));
     assertThat(scope()).containsExactly("Added");
   }
 
