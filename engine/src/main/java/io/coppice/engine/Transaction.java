@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -71,11 +72,13 @@ public final class Transaction implements AutoCloseable {
   private final AtomicInteger running = new AtomicInteger();
   private volatile long usedNanos;
 
+  /** The first failure of a write, or null. Setting it needs no memory. */
+  private final AtomicReference<Throwable> failure = new AtomicReference<>();
+
   /** Held while the writes are used, and to change the next fields. */
   private final ReentrantLock lock = new ReentrantLock();
 
   private volatile WriteSet writes;
-  private volatile Optional<Throwable> failure = Optional.empty();
   private volatile boolean ended;
   private boolean released;
 
@@ -187,7 +190,11 @@ public final class Transaction implements AutoCloseable {
   public void commit() {
     try {
       commitAndClose();
-    } catch (OutOfMemoryError e) {
+    } catch (OutOfMemoryError | IllegalArgumentException e) {
+      // The JVM may throw one error twice. try-with-resources then fails to suppress it in itself.
+      if (e instanceof IllegalArgumentException && !(e.getCause() instanceof OutOfMemoryError)) {
+        throw e;
+      }
       throw new EngineException(
           ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
           "the JVM ran out of memory, and the transaction may have been committed; check its rows before you run it again",
@@ -276,13 +283,8 @@ public final class Transaction implements AutoCloseable {
   /** Gives up all writes, because one has failed. Later statements and the commit report that. */
   @Internal
   public void fail(Throwable cause) {
-    lock.lock();
-    try {
-      failure = failure.or(() -> Optional.of(cause));
-      release();
-    } finally {
-      lock.unlock();
-    }
+    failure.compareAndSet(null, cause); // first, because the heap may be too full for the rest
+    release();
   }
 
   /** Changes the cause of its failure and the errors of later writes, which may quote its rows. */
@@ -291,7 +293,7 @@ public final class Transaction implements AutoCloseable {
     shown = how;
     lock.lock();
     try {
-      failure = failure.map(cause -> cause instanceof EngineException e ? shown.apply(e) : cause);
+      failure.updateAndGet(cause -> cause instanceof EngineException e ? shown.apply(e) : cause);
     } finally {
       lock.unlock();
     }
@@ -303,8 +305,8 @@ public final class Transaction implements AutoCloseable {
     if (ended) {
       throw new EngineException(ErrorCode.INVALID_TRANSACTION, "the transaction has ended");
     }
-    if (failure.isPresent()) {
-      Throwable cause = failure.get();
+    Throwable cause = failure.get();
+    if (cause != null) {
       boolean conflict =
           cause instanceof EngineException known && known.code() == ErrorCode.SERIALIZATION_ERROR;
       throw new EngineException(
@@ -325,16 +327,14 @@ public final class Transaction implements AutoCloseable {
   public <T> T write(Step<T> step) {
     lock.lock();
     try {
-      requireUsable();
-      return step.run(writes);
-    } catch (IOException e) {
-      EngineException known = writeFailure(e);
-      fail(known);
-      throw known;
-    } catch (EngineException e) {
-      EngineException known = shown.apply(e);
-      fail(known);
-      throw known;
+      try {
+        requireUsable();
+        return step.run(writes);
+      } catch (IOException e) {
+        throw writeFailure(e);
+      } catch (EngineException e) {
+        throw shown.apply(e);
+      }
     } catch (RuntimeException | Error e) {
       fail(e);
       throw e;

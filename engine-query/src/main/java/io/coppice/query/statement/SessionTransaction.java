@@ -103,7 +103,10 @@ public final class SessionTransaction {
     if (!autoCommit && open().isEmpty()) {
       last = Optional.of(all.beginToFail());
     }
-    open().ifPresent(open -> open.fail(cause));
+    Optional<Transaction> open = open();
+    if (open.isPresent()) {
+      open.get().fail(cause); // no lambda, because the heap may be full
+    }
   }
 
   boolean commitsEachStatement() {
