@@ -4,6 +4,7 @@ import io.coppice.base.check.Internal;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.engine.insert.EarlierAttempts;
+import io.coppice.engine.insert.FormerOrigin;
 import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.view.RunningInserts;
@@ -45,6 +46,7 @@ public abstract class FeedingInsert implements StorageInsert {
   private final Set<String> varying = new TreeSet<>();
   private List<String> sourceKeys = List.of();
   private boolean ofSomeRows;
+  private Optional<FormerOrigin> formerOrigin = Optional.empty();
   private boolean unordered;
   private boolean guardsOrder;
   private Set<String> computed = Set.of();
@@ -217,37 +219,42 @@ public abstract class FeedingInsert implements StorageInsert {
    */
   public List<String> keys(
       long block, Optional<String> partition, String name, UnaryOperator<String> origins) {
-    return ofBlock(sourceKeys.isEmpty() ? List.of(name) : sourceKeys, block);
+    return ofBlock(sourceKeys, name, block);
   }
 
-  private static List<String> ofBlock(List<String> keys, long block) {
-    return keys.stream().map(key -> key + ":block-" + block).toList();
+  private static List<String> ofBlock(List<String> keys, String name, long block) {
+    return (keys.isEmpty() ? List.of(name) : keys)
+        .stream().map(key -> key + ":block-" + block).toList();
   }
 
-  /**
-   * The {@link #keys} of rows that leave no part.
-   *
-   * @param given the keys of the source, or the block's name
-   */
-  public List<String> keysWithoutPart(List<String> given, long block, Optional<String> partition) {
-    return ofBlock(given, block);
+  /** Adds the origin that earlier releases give the rows. Before the commit. */
+  public final void orFrom(FormerOrigin origin) {
+    formerOrigin = Optional.of(origin);
   }
 
-  /** Whether a block has written a part, in one partition or in any. */
-  public boolean hasPart(long block, Optional<String> partition) {
-    return false;
+  public final Optional<FormerOrigin> formerOrigin() {
+    return formerOrigin;
   }
 
-  /**
-   * Whether the table has a part of an earlier attempt for rows that have folded to nothing now.
-   */
-  public boolean knowsCancelledRows() {
-    return false;
+  /** Whether rows have been folded to an empty part, here or in a source. */
+  public boolean hasEmptyParts() {
+    return formerOrigin.isPresent();
   }
 
-  /** Whether the table has taken the results of a view under one of some keys. */
-  public boolean knowsAny(List<String> keys) {
-    return false;
+  /** Whether the targets of views must write the ids of their {@link FormerOrigin}. */
+  public boolean needsFormerOrigin() {
+    return formerOrigin.filter(FormerOrigin::written).isPresent();
+  }
+
+  /** The {@link #keys} for a {@link FormerOrigin}. */
+  public List<String> formerKeys(
+      long block, Optional<String> partition, String name, UnaryOperator<String> origins) {
+    return ofBlock(formerOrigin.map(FormerOrigin::keys).orElse(sourceKeys), name, block);
+  }
+
+  /** The {@link #holders} for a {@link FormerOrigin}. */
+  public Map<String, String> formerHolders(long block) {
+    return formerOrigin.map(FormerOrigin::holders).orElseGet(() -> holders(block));
   }
 
   /** Decides on the token, before the views get the first block. */

@@ -11,11 +11,11 @@ import io.coppice.base.hash.SipHash;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.insert.EarlierAttempts;
 import io.coppice.engine.insert.EvenBatches;
+import io.coppice.engine.insert.FormerOrigin;
 import io.coppice.engine.insert.InsertIds;
 import io.coppice.engine.insert.PartIds;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.runtime.Cleanup;
-import io.coppice.engine.view.ViewFeed;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.BlockIdentity;
@@ -34,7 +34,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
@@ -135,6 +137,11 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       return false;
     }
 
+    /** Whether a replica is ClickHouse or a release that knows only the former ids. */
+    default boolean besideFormerIds() {
+      return false;
+    }
+
     /** Whether the commit needs no other server. */
     default boolean plain() {
       return false;
@@ -222,7 +229,9 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
           duplicateRows += written.get(i).rowCount();
           continue;
         }
-        taken.add(parts.get(i));
+        if (written.get(i).rowCount() > 0) {
+          taken.add(parts.get(i));
+        }
         rows += written.get(i).rowCount();
         bytes += written.get(i).sizeBytes();
       }
@@ -388,94 +397,82 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   @Internal
   @Override
   public Map<String, String> holders(long block) {
+    return holdersOf(places(block, Optional.empty()));
+  }
+
+  @Internal
+  @Override
+  public Map<String, String> formerHolders(long block) {
+    return holdersOf(withRows(places(block, Optional.empty())));
+  }
+
+  private Map<String, String> holdersOf(IntStream places) {
     Map<String, String> byPartition = new TreeMap<>();
     List<PartIdentity> parts = builder.identities();
-    for (int i = 0; i < committed.holders().size(); i++) {
-      if (parts.get(i).block().number() == block) {
-        byPartition.put(parts.get(i).partition(), committed.holders().get(i));
-      }
-    }
+    places
+        .filter(i -> i < committed.holders().size())
+        .forEach(i -> byPartition.put(parts.get(i).partition(), committed.holders().get(i)));
     return byPartition;
+  }
+
+  /** The places of a block's parts, in one partition or in all. */
+  private IntStream places(long block, Optional<String> partition) {
+    List<PartIdentity> parts = builder.identities();
+    return IntStream.range(0, parts.size())
+        .filter(i -> parts.get(i).block().number() == block)
+        .filter(i -> partition.map(parts.get(i).partition()::equals).orElse(true));
+  }
+
+  private IntStream withRows(IntStream places) {
+    List<WrittenPart> written = builder.written();
+    return places.filter(i -> written.get(i).rowCount() > 0);
   }
 
   @Internal
   @Override
   public List<String> keys(
       long block, Optional<String> partition, String name, UnaryOperator<String> origins) {
-    List<String> keys = super.keys(block, partition, name, origins);
-    List<PartIdentity> parts = builder.identities();
-    for (int i = 0; i < parts.size(); i++) {
-      PartIdentity part = parts.get(i);
-      if (isOf(part, block, partition)) {
-        // The holder tells equal values apart, and does not change when a column is renamed.
-        List<String> own =
-            token.isPresent()
-                ? keys
-                : List.of(part.ofRows().orElse(part.block().whole()).values().numberHex());
-        List<String> holders = committed.holdersById().get(i);
-        return IntStream.range(0, own.size())
-            .mapToObj(k -> own.get(k) + "@" + origins.apply(holders.get(k)))
-            .toList();
-      }
-    }
-    // The table's engine has folded these rows to nothing.
-    return keysWithoutPart(sourceKeys().isEmpty() ? List.of(name) : sourceKeys(), block, partition);
-  }
-
-  private static boolean isOf(PartIdentity part, long block, Optional<String> partition) {
-    return part.block().number() == block && partition.map(part.partition()::equals).orElse(true);
+    return keysOfPart(
+        places(block, partition).findFirst().orElseThrow(),
+        super.keys(block, partition, name, origins),
+        origins);
   }
 
   @Internal
   @Override
-  public List<String> keysWithoutPart(List<String> given, long block, Optional<String> partition) {
-    return super.keysWithoutPart(given, block, partition).stream()
-        .map(key -> key + "@" + partition.orElse(""))
+  public List<String> formerKeys(
+      long block, Optional<String> partition, String name, UnaryOperator<String> origins) {
+    List<String> keys = super.formerKeys(block, partition, name, origins);
+    OptionalInt place = withRows(places(block, partition)).findFirst();
+    return place.isPresent()
+        ? keysOfPart(place.getAsInt(), keys, origins)
+        : keys.stream().map(key -> key + "@" + partition.orElse("")).toList();
+  }
+
+  private List<String> keysOfPart(int place, List<String> ofBlock, UnaryOperator<String> origins) {
+    PartIdentity part = builder.identities().get(place);
+    // The holder tells equal values apart, and does not change when a column is renamed.
+    List<String> own =
+        token.isPresent()
+            ? ofBlock
+            : List.of(part.ofRows().orElse(part.block().whole()).values().numberHex());
+    List<String> holders = committed.holdersById().get(place);
+    return IntStream.range(0, own.size())
+        .mapToObj(k -> own.get(k) + "@" + origins.apply(holders.get(k)))
         .toList();
   }
 
   @Internal
   @Override
-  public boolean hasPart(long block, Optional<String> partition) {
-    return builder.identities().stream().anyMatch(part -> isOf(part, block, partition));
+  public boolean hasEmptyParts() {
+    return super.hasEmptyParts()
+        || builder.written().stream().anyMatch(part -> part.rowCount() == 0);
   }
 
   @Internal
   @Override
-  public boolean knowsCancelledRows() {
-    // A part that stands for its whole block has the ids that the cancelled rows would have had.
-    List<PartIdentity> parts =
-        builder.cancelledIdentities().stream()
-            .filter(
-                part ->
-                    !InsertIds.isRedivided(part)
-                        || !hasPart(part.block().number(), Optional.empty()))
-            .toList();
-    if (parts.isEmpty()) {
-      return false;
-    }
-    InsertIds ids = commit.ids();
-    return commit
-        .earlier(parts.stream().map(part -> next(ids, part, keysOf(part))).toList())
-        .hasRows();
-  }
-
-  @Internal
-  @Override
-  public boolean knowsAny(List<String> keys) {
-    List<PartIdentity> parts = builder.identities();
-    if (!deduplicated || parts.isEmpty()) {
-      return false;
-    }
-    InsertIds ids = commit.ids();
-    List<PartIds> sought = new ArrayList<>();
-    for (PartIdentity part : parts) {
-      sought.add(ids.ofTokens(part, PartIds.Kind.VIEW, keys.get(0), keys));
-      if (commitsAcrossBlocks()) {
-        keys.forEach(key -> sought.add(InsertIds.acrossBlocks(part, key, 0)));
-      }
-    }
-    return commit.earlier(sought).hasRows();
+  public boolean needsFormerOrigin() {
+    return super.needsFormerOrigin() || commit.besideFormerIds();
   }
 
   @Internal
@@ -543,9 +540,6 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     if (alias.isPresent() && views().isEmpty()) {
       settleToken(builder.identities());
     }
-    if (deduplicated) {
-      views().ifPresent(ViewFeed::requireSameFolding);
-    }
     List<PartIds> ids = deduplicated ? ids(builder.identities()) : List.of();
     boolean guarded =
         guardsOrder() && builder.identities().stream().anyMatch(part -> part.block().number() > 0);
@@ -575,7 +569,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                     : List.of(),
                 sizes().map(this::besideViews)));
     InsertResult result = committed.counted(written, statistics);
-    if (result.duplicateRows() > 0 && mayConflict()) {
+    if (committed.parts().stream().anyMatch(Objects::isNull) && mayConflict()) {
       if (guarded) {
         throw new EngineException(
             ErrorCode.UNKNOWN_STATUS_OF_INSERT,
@@ -659,6 +653,23 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   }
 
   private List<PartIds> ids(List<PartIdentity> parts) {
+    List<PartIds> own = ids(parts, sourceKeys(), sourceHolders);
+    if (formerOrigin().isEmpty()) {
+      return own;
+    }
+    FormerOrigin origin = formerOrigin().get();
+    List<PartIds> former = ids(parts, origin.keys(), origin.holders());
+    return IntStream.range(0, own.size())
+        .mapToObj(
+            i ->
+                origin.written()
+                    ? own.get(i).alsoWriting(former.get(i))
+                    : own.get(i).orKnownAs(former.get(i)))
+        .toList();
+  }
+
+  private List<PartIds> ids(
+      List<PartIdentity> parts, List<String> sourceKeys, Map<String, String> sourceHolders) {
     InsertIds ids = commit.ids();
     List<PartIds> all = new ArrayList<>();
     Optional<InsertIds> aliasIds = alias.map(any -> commit.ids());
@@ -679,10 +690,22 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
                   Long::sum));
     }
     for (PartIdentity part : parts) {
-      List<String> keys = keysOf(part);
-      PartIds own = next(ids, part, keys);
+      Optional<String> former = token.map(text -> text + origin(sourceHolders, part.partition()));
+      // The former token depends on the partition, which a retry may change.
+      List<String> keys =
+          sourceKeys.isEmpty() && !sourceHolders.isEmpty() && part.block().moves()
+              ? List.of(token.orElseThrow() + sourceHolders)
+              : sourceKeys;
+      PartIds own =
+          keys.isEmpty()
+              ? ids.next(part, former)
+              : ids.ofTokens(
+                  part,
+                  isOfSomeRows() ? PartIds.Kind.VIEW_OF_SOME : PartIds.Kind.VIEW,
+                  former.orElseThrow(),
+                  keys);
       if (token.isPresent() && keys.size() <= 1 && (large || guardsOrder())) {
-        String key = keys.isEmpty() ? formerToken(part).orElseThrow() : keys.get(0);
+        String key = keys.isEmpty() ? former.orElseThrow() : keys.get(0);
         own =
             large && commitsAcrossBlocks()
                 ? ids.acrossBlocks(part, own, key)
@@ -713,32 +736,11 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     return all;
   }
 
-  private Optional<String> formerToken(PartIdentity part) {
-    return token.map(text -> text + origin(part.partition()));
-  }
-
-  /** The former token depends on the partition, which a retry may change. */
-  private List<String> keysOf(PartIdentity part) {
-    return sourceKeys().isEmpty() && !sourceHolders.isEmpty() && part.block().moves()
-        ? List.of(token.orElseThrow() + sourceHolders)
-        : sourceKeys();
-  }
-
-  private PartIds next(InsertIds ids, PartIdentity part, List<String> keys) {
-    return keys.isEmpty()
-        ? ids.next(part, formerToken(part))
-        : ids.ofTokens(
-            part,
-            isOfSomeRows() ? PartIds.Kind.VIEW_OF_SOME : PartIds.Kind.VIEW,
-            formerToken(part).orElseThrow(),
-            keys);
-  }
-
   /**
    * The parts that a view's rows have come from. Where the source has the same partition, only its
    * part counts, so that inserting a block again refills a partition that was dropped from both.
    */
-  private String origin(String partition) {
+  private static String origin(Map<String, String> sourceHolders, String partition) {
     return sourceHolders.isEmpty()
         ? ""
         : sourceHolders.getOrDefault(partition, sourceHolders.toString());

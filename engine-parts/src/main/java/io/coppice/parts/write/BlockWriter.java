@@ -32,7 +32,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.DateDayVector;
@@ -62,6 +61,7 @@ final class BlockWriter implements AutoCloseable {
   private Optional<Placement> placement = Optional.empty();
   private Optional<PartitionHasher> hasher = Optional.empty();
   private Syncs syncs = Syncs.AT_ONCE;
+  private boolean keepsEmpty;
   private final Workers workers;
   private final Optional<BlockFold> fold;
   private final Optional<PatchParts> patch;
@@ -103,7 +103,6 @@ final class BlockWriter implements AutoCloseable {
    * @param limit of its partitions, asked before anything is written
    * @param taking gets the parts that were written, with their hashes after {@link #hashing}, in
    *     the order of their numbers, also when another failed
-   * @param cancelled gets the hashes of the partitions that are folded to nothing
    */
   void write(
       List<FieldVector> block,
@@ -111,8 +110,7 @@ final class BlockWriter implements AutoCloseable {
       Collection<int[]> known,
       long first,
       PartitionLimit limit,
-      BiConsumer<WrittenPart, Optional<PartIdentity>> taking,
-      Consumer<PartIdentity> cancelled)
+      BiConsumer<WrittenPart, Optional<PartIdentity>> taking)
       throws IOException {
     try (TableKeys.Evaluated partition = keys.evaluate(keys.partition(), block, rows, allocator);
         TableKeys.Evaluated sorting = keys.evaluate(keys.sorting(), block, rows, allocator);
@@ -166,11 +164,6 @@ final class BlockWriter implements AutoCloseable {
                       dictionaries,
                       Optional.of(hashed));
             });
-        for (int i = 0; i < made.length; i++) {
-          if (made[i] == null && hashes[i] != null) {
-            cancelled.accept(hashes[i]);
-          }
-        }
       } finally {
         for (int i = 0; i < made.length; i++) {
           if (made[i] != null) {
@@ -188,6 +181,11 @@ final class BlockWriter implements AutoCloseable {
 
   void hashing(Optional<PartitionHasher> given) {
     hasher = given;
+  }
+
+  /** Whether rows that are folded to nothing leave an empty part. */
+  void keepingEmpty(boolean wanted) {
+    keepsEmpty = wanted;
   }
 
   void placing(Optional<Placement> given) {
@@ -308,7 +306,7 @@ final class BlockWriter implements AutoCloseable {
     return day.getYear() * 10_000 + day.getMonthValue() * 100 + day.getDayOfMonth();
   }
 
-  /** Writes what the fold leaves of a part's rows; null when it leaves nothing. */
+  /** Writes what the fold leaves of a part's rows; null if no part is written. */
   private WrittenPart writeFolded(
       PartName name,
       Map<String, byte[]> small,
@@ -323,7 +321,7 @@ final class BlockWriter implements AutoCloseable {
     try (BlockFold.Folded folded = folded(block, selection.length, order, hashed)) {
       int left = folded.rows();
       if (left == 0) {
-        return null;
+        return keepsEmpty ? writeEmpty(name, small) : null;
       }
       List<FieldVector> columns = folded.columns();
       try (TableKeys.Evaluated keysLeft = keys.evaluate(keys.sorting(), columns, left, allocator);
@@ -342,6 +340,21 @@ final class BlockWriter implements AutoCloseable {
             new HashMap<>(),
             Optional.empty());
       }
+    }
+  }
+
+  private WrittenPart writeEmpty(PartName name, Map<String, byte[]> small) throws IOException {
+    small.keySet().retainAll(List.of(PartitionFile.NAME));
+    boolean compact = EmptyPart.isCompact(table.settings());
+    try (Placement.Place place = reserve(List.of(), 0, small)) {
+      return writeTemporary(
+          place.directory(),
+          name,
+          (temporary, its) -> {
+            EmptyPart.write(
+                place.directory(), temporary, table, compact, small, List.of(), allocator);
+            return new WrittenPart(name, 0, compact, 0, 0);
+          });
     }
   }
 
@@ -393,9 +406,7 @@ final class BlockWriter implements AutoCloseable {
           indexInputs.ordered(vector -> taken(vector, order, owned));
       computed.add(indexValues);
       try (Placement.Place place = reserve(sorted, selection.length, small)) {
-        return writeTemporary(
-            place.directory(),
-            name,
+        PartWriter.Block content =
             new PartWriter.Block(
                 selection.length,
                 sorted,
@@ -403,8 +414,11 @@ final class BlockWriter implements AutoCloseable {
                 small,
                 indexValues,
                 computed.bytes(),
-                new PartWriter.Origin(block, rows, selection, dictionaries)),
-            order);
+                new PartWriter.Origin(block, rows, selection, dictionaries));
+        return writeTemporary(
+            place.directory(),
+            name,
+            (temporary, its) -> writeFiles(temporary, name, content, order, its));
       }
     } finally {
       Vectors.close(owned);
@@ -418,7 +432,7 @@ final class BlockWriter implements AutoCloseable {
       return Placement.Place.in(disk);
     }
     long sizeBytes = 0;
-    for (int i = 0; i < columns.size(); i++) {
+    for (int i = 0; i < block.size(); i++) {
       sizeBytes += InMemorySize.of(block.get(i), columns.get(i).type(), rows);
     }
     return placement
@@ -485,8 +499,30 @@ final class BlockWriter implements AutoCloseable {
     }
   }
 
-  private WrittenPart writeTemporary(
-      Disk chosen, PartName name, PartWriter.Block block, Optional<int[]> order)
+  private WrittenPart writeFiles(
+      String temporary, PartName name, PartWriter.Block block, Optional<int[]> order, Syncs its)
+      throws IOException {
+    PartWriter.Result result =
+        writer.write(
+            disk.within(temporary),
+            table,
+            block,
+            synced.map(files -> files.into(disk, temporary)),
+            projections.write(writer, disk.within(temporary), block.origin(), order),
+            its);
+    if (table.settings().fsyncPartDirectory()) {
+      its.directory(disk, temporary);
+    }
+    return new WrittenPart(
+        name, block.rows(), result.compact(), result.markCount(), result.sizeBytes());
+  }
+
+  /** Fills the directory of a part. */
+  private interface Content {
+    WrittenPart write(String temporary, Syncs syncs) throws IOException;
+  }
+
+  private WrittenPart writeTemporary(Disk chosen, PartName name, Content content)
       throws IOException {
     String temporary = staging.orElse("tmp_insert_") + name.text();
     if (staging.isEmpty() && disk.exists(name.text())) {
@@ -498,19 +534,9 @@ final class BlockWriter implements AutoCloseable {
     disk.deleteRecursively(temporary);
     chosen.createDirectories(temporary);
     Syncs its = workers.several() ? syncs : Syncs.AT_ONCE;
-    PartWriter.Result result;
+    WrittenPart result;
     try {
-      result =
-          writer.write(
-              disk.within(temporary),
-              table,
-              block,
-              synced.map(files -> files.into(disk, temporary)),
-              projections.write(writer, disk.within(temporary), block.origin(), order),
-              its);
-      if (table.settings().fsyncPartDirectory()) {
-        its.directory(disk, temporary);
-      }
+      result = content.write(temporary, its);
       if (staging.isEmpty()) {
         its.await();
         disk.rename(temporary, name.text());
@@ -527,8 +553,7 @@ final class BlockWriter implements AutoCloseable {
     if (staging.isEmpty() && table.settings().fsyncPartDirectory()) {
       disk.syncDirectory("");
     }
-    return new WrittenPart(
-        name, block.rows(), result.compact(), result.markCount(), result.sizeBytes());
+    return result;
   }
 
   @Override

@@ -45,6 +45,11 @@ import org.apache.arrow.memory.BufferAllocator;
 public final class EmptyPart {
   private EmptyPart() {}
 
+  static boolean isCompact(TableSettings settings) {
+    return settings.adaptive()
+        && (settings.minBytesForWidePart() > 0 || settings.minRowsForWidePart() > 0);
+  }
+
   /**
    * Writes one, with the table's columns.
    *
@@ -58,16 +63,13 @@ public final class EmptyPart {
       LoadedPart dropped,
       BufferAllocator allocator)
       throws IOException {
-    TableSettings settings = table.settings();
-    boolean compact =
-        settings.adaptive()
-            && (settings.minBytesForWidePart() > 0 || settings.minRowsForWidePart() > 0);
+
     Map<String, byte[]> keys =
         dropped.files().containsKey(PartitionFile.NAME)
             ? Map.of(
                 PartitionFile.NAME, dropped.readAll(PartitionFile.NAME, PartitionFile.LIMIT_BYTES))
             : Map.of();
-    write(disk, directory, table, compact, keys, List.of(), allocator);
+    write(disk, directory, table, isCompact(table.settings()), keys, List.of(), allocator);
   }
 
   /**

@@ -108,7 +108,6 @@ public final class PartBuilder implements AutoCloseable {
   private final SentQueue sent = new SentQueue();
   private final BlockSizes sizes = new BlockSizes();
   private final List<PartIdentity> identities = new ArrayList<>();
-  private final List<PartIdentity> cancelled = new ArrayList<>();
 
   /**
    * The block that a part's rows came in.
@@ -366,7 +365,10 @@ public final class PartBuilder implements AutoCloseable {
     return this;
   }
 
-  /** Shows each block to an observer, who may ask for its hash after {@link #hashingBlocks}. */
+  /**
+   * Shows each block to an observer, who may ask for its hash after {@link #hashingBlocks}. It then
+   * knows rows by their parts, so rows that are folded to nothing leave an empty one.
+   */
   public PartBuilder observing(GatheredBlock.Observer given) {
     observer = Optional.of(given);
     return this;
@@ -383,12 +385,6 @@ public final class PartBuilder implements AutoCloseable {
   @Internal
   public List<PartIdentity> identities() {
     return List.copyOf(identities);
-  }
-
-  /** The {@link #identities} of the rows that were folded to nothing, and so have no part. */
-  @Internal
-  public List<PartIdentity> cancelledIdentities() {
-    return List.copyOf(cancelled);
   }
 
   /**
@@ -631,7 +627,8 @@ public final class PartBuilder implements AutoCloseable {
       writer.placing(placement);
       writer.syncing(syncs);
       writer.hashing(hasher);
-      writer.write(block, rows, selections, nextBlock, partitions, this::keep, cancelled::add);
+      writer.keepingEmpty(hashing && observer.isPresent());
+      writer.write(block, rows, selections, nextBlock, partitions, this::keep);
     }
   }
 

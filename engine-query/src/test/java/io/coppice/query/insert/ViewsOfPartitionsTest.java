@@ -260,41 +260,6 @@ class ViewsOfPartitionsTest {
             + " PARTITION BY p ORDER BY p SETTINGS non_replicated_deduplication_window = 10");
   }
 
-  private void requireRefused(String insert) {
-    assertThatThrownBy(() -> run(insert)).hasMessageContaining("folded them to nothing");
-  }
-
-  /** Regression: views knew rows without a part by other keys, and counted them again. */
-  @ParameterizedTest
-  @ValueSource(strings = {"ReplicatedSummingMergeTree('/t', 'r')", "SummingMergeTree"})
-  void aRetryThatFoldsOtherRowsToNothingIsRefused(String source) throws IOException {
-    createSums(source);
-    run(
-        "CREATE MATERIALIZED VIEW passed ENGINE = Null AS SELECT * FROM t",
-        "CREATE VIEW stored AS SELECT * FROM t");
-    String insert = "INSERT INTO t SETTINGS optimize_on_insert = %d%s VALUES (1, 1), (1, -1)";
-    for (String view :
-        List.of(
-            "MergeTree ORDER BY p AS SELECT * FROM t",
-            "MergeTree ORDER BY p AS SELECT * FROM passed",
-            "MergeTree ORDER BY p AS SELECT * FROM t WHERE p NOT IN (SELECT -p FROM stored)",
-            "Memory AS SELECT * FROM t")) {
-      for (String token : List.of("", ", insert_deduplication_token = 'a'")) {
-        for (int first = 0; first <= 1; first++) {
-          run(
-              "CREATE MATERIALIZED VIEW u ENGINE = " + view,
-              insert.formatted(first, token),
-              insert.formatted(first, token));
-          requireRefused(insert.formatted(1 - first, token));
-          assertThat(value("SELECT count() FROM u")).as(view).isEqualTo("2");
-          run(insert.formatted(1 - first, token + ", deduplicate_insert = 'disable'"));
-          assertThat(value("SELECT count() FROM u")).as(view).isEqualTo("4");
-          run("DROP TABLE u SYNC", "TRUNCATE TABLE t");
-        }
-      }
-    }
-  }
-
   @ParameterizedTest
   @ValueSource(strings = {"ReplicatedSummingMergeTree('/t', 'r')", "SummingMergeTree"})
   void aReloadReachesTheViewsOfRowsThatFoldToNothing(String source) throws IOException {
@@ -315,18 +280,17 @@ class ViewsOfPartitionsTest {
   }
 
   @Test
-  void aRetryIsRefusedIfANewColumnKeepsItsRowsFromFolding() throws IOException {
+  void aRetryIsKnownIfANewColumnKeepsItsRowsFromFolding() throws IOException {
     createSums("SummingMergeTree");
     String insert = "INSERT INTO t (p, v) VALUES (1, 1), (1, -1)";
     run(
         "CREATE MATERIALIZED VIEW u ENGINE = MergeTree ORDER BY p AS SELECT p FROM t",
         insert,
-        "ALTER TABLE t ADD COLUMN more Int8 DEFAULT 1");
-    requireRefused(insert);
+        "ALTER TABLE t ADD COLUMN more Int8 DEFAULT 1",
+        insert);
     assertThat(value("SELECT (SELECT count() FROM t), count() FROM u")).isEqualTo("0\t2");
   }
 
-  /** Regression: the search for an earlier attempt failed the insert with the target's error. */
   @ParameterizedTest
   @CsvSource({"DROP TABLE u SYNC, false", "DETACH TABLE u, true"})
   void anInsertIntoSumsOutlivesATarget(String removal, boolean ignoresErrors) throws IOException {

@@ -59,6 +59,8 @@ class DeduplicatedTransactionsTest {
       "CREATE TABLE s (k Int32, v Int32) ENGINE = SummingMergeTree ORDER BY k SETTINGS non_replicated_deduplication_window = 100";
   private static final String UP = "INSERT INTO s VALUES (0, 1)";
   private static final String DOWN = "INSERT INTO s VALUES (0, -1)";
+  private static final String COPIES =
+      "CREATE MATERIALIZED VIEW copies ORDER BY k AS SELECT k FROM s";
   private static final String MERGE = "OPTIMIZE TABLE s FINAL";
 
   private SimDisk sim = new SimDisk(Seeds.seed());
@@ -481,6 +483,50 @@ class DeduplicatedTransactionsTest {
   }
 
   /** An id moves from a dropped part to a new one, so it must be there whatever the outcome. */
+  @Test
+  void aPowerCutLosesNoIdOfRowsThatAreFoldedToNothing() throws IOException {
+    LOG.setLevel(Level.OFF);
+    run("DROP TABLE w", "DROP TABLE t", SUMS, COPIES);
+    SimDisk before = sim.reboot();
+    String insert = "INSERT INTO s VALUES (1, 0)";
+    boolean crashed = true;
+    for (long step = 0; crashed; step++) {
+      sim = before;
+      restart();
+      run("BEGIN", insert);
+      disk.runAt(disk.operationCount() + step, sim::crash);
+      try {
+        run("COMMIT");
+      } catch (EngineException e) {
+        assertThat(sim.crashed()).as(e.toString()).isTrue();
+      }
+      crashed = sim.crashed();
+      disk.heal();
+      restart();
+      run(insert);
+      assertThat(rows("copies")).as("seed %d, step %d", Seeds.seed(), step).isEqualTo("[1]");
+    }
+  }
+
+  @Test
+  void emptyPartsKeepTheirIdsThroughChanges() throws IOException {
+    run(SUMS, COPIES, "BEGIN");
+    for (String change :
+        List.of(
+            "DELETE FROM s WHERE rand() > 0; COMMIT",
+            "ALTER TABLE s ADD COLUMN w Int8; ALTER TABLE s DROP COLUMN w",
+            MERGE,
+            UP + "; " + MERGE,
+            MERGE)) {
+      for (int k = 1; k <= 9; k++) {
+        run("INSERT INTO s VALUES (" + k + ", 0)");
+      }
+      run(change);
+      restart();
+      assertThat(run("SELECT count() FROM copies WHERE k > 0")).as(change).isEqualTo("9");
+    }
+  }
+
   @Test
   void aPowerCutInAReloadLosesNoId() throws IOException {
     LOG.setLevel(Level.OFF);

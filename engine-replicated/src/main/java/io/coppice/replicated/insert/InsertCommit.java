@@ -171,7 +171,7 @@ public final class InsertCommit {
       for (List<PartCommit> together :
           quorum.inLine() ? slices.stream().map(List::of).toList() : List.of(slices)) {
         commitInOrder(together);
-        together.forEach(slice -> slice.taken().ifPresent(part -> quorum.expect(part, 0)));
+        together.forEach(this::expectQuorum);
         quorum.await();
       }
     } catch (EngineException e) {
@@ -259,8 +259,18 @@ public final class InsertCommit {
   }
 
   void awaitQuorum() {
-    all.forEach(one -> one.taken().ifPresent(part -> quorum.expect(part, 0)));
+    all.forEach(this::expectQuorum);
     quorum.await();
+  }
+
+  /** An empty part may be removed as soon as it has its quorum. Its id tells that from a drop. */
+  private void expectQuorum(PartCommit one) {
+    one.taken()
+        .ifPresent(
+            part -> {
+              one.part.ids().stream().findFirst().ifPresent(id -> quorum.foundBy(id, part.text()));
+              quorum.expect(part, 0);
+            });
   }
 
   /** Waits until the table is active again; false if it takes too long. */

@@ -165,6 +165,43 @@ class PartitionDedupStoriesTest extends TwoReplicas {
     assertThat(idCount()).isEqualTo(6);
   }
 
+  private void addEarlierRelease() {
+    world.add("c", config -> config, WithEarlierMark::new);
+  }
+
+  /** Other programs delete only the ids whose names begin with the partition. */
+  private void deleteIdsOf(String partition) {
+    for (String directory : TablePaths.ID_DIRECTORIES) {
+      for (String id : world.keeper().children("/t/" + directory)) {
+        if (id.startsWith(partition + "_")) {
+          world.keeper().apply(Op.delete("/t/" + directory + "/" + id));
+        }
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aViewKnowsFoldedRowsAfterTheirEmptyPartIsGone(boolean mixed) {
+    if (mixed) {
+      addEarlierRelease();
+    }
+    world.everywhere(table("t").replace("MergeTree", "SummingMergeTree"));
+    a.sql("CREATE MATERIALIZED VIEW copy ENGINE = MergeTree ORDER BY x AS SELECT * FROM t");
+    a.sql("CREATE MATERIALIZED VIEW kept ENGINE = Memory AS SELECT * FROM t");
+    for (int attempt = 0; attempt < 3; attempt++) {
+      seconds(60);
+      assertThat(b.parts("t")).isEmpty();
+      assertThat(stored(a, "SETTINGS insert_quorum = 2 VALUES (1, 1, 0)")).isZero();
+      assertThat(stored(a, "VALUES (1, 2, 0)")).isZero();
+      if (mixed) {
+        deleteIdsOf("1");
+      }
+    }
+    assertThat(a.sql("SELECT count() FROM copy")).containsExactly("2");
+    assertThat(a.sql("SELECT count() FROM kept")).containsExactly("2");
+  }
+
   @Test
   void aViewKnowsTheRetryOfAnInsertThatReleaseBa281d02StoredBesideEqualRows() {
     create();

@@ -46,6 +46,11 @@ final class CommitIds {
     numbered = written.stream().map(entry -> entry.in(names.get(entry.part()))).toList();
   }
 
+  /** Whether one of the ids is that of a numbered part. */
+  boolean names(PartName part) {
+    return numbered.stream().map(DeduplicationLog.Entry::part).anyMatch(part::equals);
+  }
+
   /** Whether the log has one of the ids still, for a part that the commit drops. */
   boolean takesOver() {
     return written.stream().anyMatch(entry -> log.find(entry.block()).isPresent());

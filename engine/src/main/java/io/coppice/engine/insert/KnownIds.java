@@ -157,13 +157,17 @@ public record KnownIds(
             .collect(
                 Collectors.toUnmodifiableMap(
                     SplitClaim::id, SplitClaim::storedNote, (first, second) -> first));
-    List<PartIds.Id> own = ids.written();
+    List<String> own =
+        Stream.concat(ids.extra().stream(), ids.written().stream())
+            .map(PartIds.Id::unified)
+            .distinct()
+            .toList();
     // The last id of a part stays longest in the window.
     return IntStream.range(0, own.size())
         .mapToObj(
             k ->
                 new DeduplicationLog.Entry(
-                    own.get(k).unified(),
+                    own.get(k),
                     part,
                     ids.former().unified(),
                     k == own.size() - 1 ? notes : Map.of()));

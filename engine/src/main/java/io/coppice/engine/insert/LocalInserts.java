@@ -73,6 +73,11 @@ public final class LocalInserts {
     this.deduplication = new DeduplicationLog(table.disks().home(), remembered());
     if (!table.readOnly()) {
       table.cancelled().load();
+      for (Part part : parts.emptyParts()) {
+        if (deduplication.names(part.name()) && !table.cancelled().covers(part.name())) {
+          table.cancelled().add(part.name(), 0); // a crash has ended its insert
+        }
+      }
       // Such a merge was not committed, or a later one has covered it.
       table
           .cancelled()
@@ -217,6 +222,9 @@ public final class LocalInserts {
       throws IOException {
     idsLock.lock();
     try {
+      if (written.stream().anyMatch(part -> part.rowCount() == 0)) {
+        saveForgotten(); // no merge may come to remove the needless cancelled parts
+      }
       KnownIds before = knownIds(any -> true);
       KnownIds.Sifted sifted =
           before.sift(written.stream().map(WrittenPart::name).toList(), ids, claims);

@@ -29,6 +29,7 @@ import java.util.stream.Stream;
  * @param others that an earlier attempt may have written
  * @param group parts with the same number are committed together, and known together
  * @param note tells the part's block from others that have the same id in this partition
+ * @param extra those of the others that the table writes too
  */
 public record PartIds(
     Kind kind,
@@ -37,7 +38,8 @@ public record PartIds(
     List<Id> moving,
     List<Id> others,
     OptionalLong group,
-    Optional<BlockNote> note) {
+    Optional<BlockNote> note,
+    List<Id> extra) {
   /** Those of a part without a note. */
   public PartIds(
       Kind kind,
@@ -46,7 +48,7 @@ public record PartIds(
       List<Id> moving,
       List<Id> others,
       OptionalLong group) {
-    this(kind, former, current, moving, others, group, Optional.empty());
+    this(kind, former, current, moving, others, group, Optional.empty(), List.of());
   }
 
   /** Where the rows come from. */
@@ -103,11 +105,12 @@ public record PartIds(
         moving,
         others,
         group,
-        note);
+        note,
+        extra);
   }
 
   public PartIds withNote(BlockNote other) {
-    return new PartIds(kind, former, current, moving, others, group, Optional.of(other));
+    return new PartIds(kind, former, current, moving, others, group, Optional.of(other), extra);
   }
 
   /** These, looking also for the ids that the part has under another token. */
@@ -119,7 +122,19 @@ public record PartIds(
         moving,
         Stream.concat(others.stream(), alias.all().stream()).toList(),
         group,
-        note);
+        note,
+        extra);
+  }
+
+  /** As {@link #orKnownAs}, and the table writes those ids too. */
+  public PartIds alsoWriting(PartIds alias) {
+    List<Id> more = new ArrayList<>(alias.written());
+    if (alias.kind == Kind.CLIENT || (alias.kind == Kind.VIEW && !alias.former.equals(former))) {
+      more.add(alias.former);
+    }
+    more.removeAll(written());
+    return new PartIds(
+        kind, former, current, moving, orKnownAs(alias).others, group, note, List.copyOf(more));
   }
 
   /** The ids that a table writes unless it has replicas that would not know them. */
@@ -171,7 +186,7 @@ public record PartIds(
 
   /** These for a part that commits with the others of a group. */
   public PartIds inGroup(long number) {
-    return new PartIds(kind, former, current, moving, others, OptionalLong.of(number), note);
+    return new PartIds(kind, former, current, moving, others, OptionalLong.of(number), note, extra);
   }
 
   /** The error for rows that were dropped together, although the table has only some. */

@@ -2,6 +2,7 @@ package io.coppice.engine.insert;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.TableState;
@@ -209,6 +210,8 @@ public final class PlainCommit implements AutoCloseable {
         // Only the disk knows all of the parts and their ids.
         table.partSet().markStale(); // first, because it needs no memory
         PartitionCommands.retire(List.of(table), "memory ran out");
+      } else if (ids.isPresent()) {
+        keepIdsOfEmptyParts();
       }
     } finally {
       // A merge would reveal hidden rows.
@@ -216,6 +219,18 @@ public final class PlainCommit implements AutoCloseable {
       ids.ifPresent(own -> own.close(table.isOpen()));
       publication.ifPresentOrElse(joint -> joint.afterwards(arrived), arrived);
       lock.unlock();
+    }
+  }
+
+  /** After a crash before this, the next start does the same. */
+  private void keepIdsOfEmptyParts() {
+    for (Part part : prepared) {
+      if (part.loaded().filter(one -> one.rowCount() == 0).isPresent()
+          && ids.orElseThrow().names(part.name())) {
+        Cleanup.run(
+            "keep the ids of an empty part",
+            () -> table.cancelled().add(part.name(), part.change()));
+      }
     }
   }
 

@@ -2,12 +2,14 @@ package io.coppice.engine.insert;
 
 import io.coppice.engine.TableInsert;
 import io.coppice.parts.sent.SplitClaim;
+import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.insert.BlockNote;
 import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.DroppedIds;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
+import io.coppice.replicated.znode.PartHeader;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -59,11 +61,21 @@ public final class ReplicaIds {
       }
       DedupIds.Ids own = of(id, ofFiles.filter(any -> !byIdentity || id.equals(part.former())));
       sought.addAll(own.all());
-      if (written.contains(id)) {
+      if (written.contains(id) || part.extra().contains(id)) {
         created.addAll(own.written());
       }
     }
     return new DedupIds.Ids(created, sought);
+  }
+
+  /** The znodes of a part that has its own files. Those of empty parts tell no rows apart. */
+  public DedupIds.Ids ofWritten(PartIds ids, WrittenPart part, PartHeader header) {
+    return of(
+        ids,
+        Optional.of(
+            part.rowCount() == 0
+                ? ids.former().unified()
+                : header.blockId(part.name().partition())));
   }
 
   /** The znodes of a gathered insert that do not come from the rows of a partition. */

@@ -476,6 +476,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       }
 
       @Override
+      public boolean besideFormerIds() {
+        return !replica.shard().allKnowIdentities();
+      }
+
+      @Override
       public InsertIds ids() {
         return new InsertIds(table, begun);
       }
@@ -576,7 +581,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                           ? DedupIds.Ids.NONE
                           : replica.loader()
                               ? idsOfLoad(blocks, index, partition)
-                              : znodes.of(ids.get(index), Optional.of(header.blockId(partition))))
+                              : znodes.ofWritten(ids.get(index), part, header))
               .withNote(ids.isEmpty() ? Optional.empty() : znodes.note(ids.get(index))));
     }
     if (parts.isEmpty()) {

@@ -15,9 +15,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * The merged parts of a plain table whose rows have all cancelled each other. Nobody has dropped
- * them, so their blocks stay in the {@link DeduplicationLog}. Each is an empty file with the part's
- * name in {@code cancelled-1}, where 1 is the version. Thread-safe.
+ * The merged or inserted parts of a plain table whose rows have all cancelled each other. Nobody
+ * has dropped them, so their blocks stay in the {@link DeduplicationLog}. Each is an empty file
+ * with the part's name in {@code cancelled-1}, where 1 is the version. Thread-safe.
  */
 public final class CancelledParts {
   private static final String DIRECTORY = "cancelled-1";

@@ -288,6 +288,11 @@ public final class DeduplicationLog implements AutoCloseable {
     return !records.values().stream().map(Entry::part).allMatch(part::disjoint);
   }
 
+  /** Whether it remembers a block that was inserted as just this part. */
+  public boolean names(PartName part) {
+    return records.values().stream().map(Entry::part).anyMatch(part::equals);
+  }
+
   /** The part that holds a block, if it is remembered. */
   public Optional<PartName> find(String block) {
     return entry(block).map(Entry::part);

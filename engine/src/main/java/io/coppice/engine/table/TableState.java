@@ -447,11 +447,7 @@ public final class TableState {
 
   /** Whether a merge may fold rows to nothing. */
   public boolean cancelsRows() {
-    return cancelsRows(definition());
-  }
-
-  public static boolean cancelsRows(TableDefinition table) {
-    return switch (table.kind()) {
+    return switch (definition().kind()) {
       case SUMMING, COLLAPSING, VERSIONED_COLLAPSING -> true;
       default -> false;
     };

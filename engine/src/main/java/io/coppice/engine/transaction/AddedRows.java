@@ -18,9 +18,11 @@ import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -50,6 +52,9 @@ final class AddedRows {
 
   /** The keys of the producers that have brought parts, by the parts' first block numbers. */
   private final Map<Long, String> producers = new HashMap<>();
+
+  /** The parts that inserts have folded to nothing, and have written for their ids. */
+  private final Set<PartName> cancelled = new HashSet<>();
 
   /** Null while no rows are gathered. */
   private PartBuilder gathered;
@@ -138,10 +143,17 @@ final class AddedRows {
       table.directory().rename(PlainCommit.prefix(ofInsert) + part.name(), directory);
       PartName name = numbered(part.name());
       names.add(name);
+      if (part.rowCount() == 0) {
+        cancelled.add(name);
+      }
       producer.ifPresent(key -> producers.put(name.minBlock(), key));
       add(files.adopt(directory, name));
     }
     return names;
+  }
+
+  boolean isCancelled(PartName part) {
+    return cancelled.contains(part);
   }
 
   /** The key of the producer whose rows a part has. A part has no other rows then. */
@@ -187,7 +199,7 @@ final class AddedRows {
             settings(),
             MergeOptions.Ttl.LEFT);
     if (TableWrites.rows(merged) == 0 && schema.history().isEmpty()) {
-      files.discard(merged); // a plain table keeps ids only for parts with rows
+      files.discard(merged); // the commit would leave it out, with its ids
       return false;
     }
     last.forEach(files::discard);

@@ -81,6 +81,11 @@ public final class ReplicaStaging implements TableInsert.Commit {
   }
 
   @Override
+  public boolean besideFormerIds() {
+    return alone.besideFormerIds();
+  }
+
+  @Override
   public EarlierAttempts earlier(List<PartIds> parts) {
     if (!scope.isNamed()) {
       return alone.earlier(parts);
@@ -165,9 +170,9 @@ public final class ReplicaStaging implements TableInsert.Commit {
           PartHeader.of(storage.state().directory().within(PlainCommit.prefix(temporary) + name));
       own.set(
           i,
-          znodes.of(
-              ids.get(i),
-              async ? Optional.empty() : Optional.of(header.blockId(name.partition()))));
+          async
+              ? znodes.of(ids.get(i), Optional.empty())
+              : znodes.ofWritten(ids.get(i), written.get(i), header));
     }
     List<String> partitions = written.stream().map(part -> part.name().partition()).toList();
     ClaimZnodes claims = znodes.claims(blocks, partitions);

@@ -58,8 +58,7 @@ final class TableCommit implements AutoCloseable {
   PlainCommit prepare() throws IOException {
     user = table.tryBegin();
     writes.requireSameDefinition();
-    List<Part> added =
-        writes.added.finish().stream().filter(part -> TableWrites.rows(part) > 0).toList();
+    List<Part> added = writes.added.finish().stream().filter(writes::isKept).toList();
     List<NewPart> parts = new ArrayList<>();
     if (!writes.changed.isEmpty()) {
       for (Map.Entry<Part, List<Part>> holder : reserve().entrySet()) {

@@ -202,14 +202,21 @@ final class TableWrites {
     ids.noteDropped(meant);
   }
 
-  /** The added parts that have rows left. */
+  /** The added parts that have rows left, or that only hold ids. */
   List<Part> kept() throws IOException {
-    return added.parts().stream().filter(part -> rows(part) > 0).toList();
+    return added.parts().stream().filter(this::isKept).toList();
+  }
+
+  boolean isKept(Part part) {
+    return rows(part) > 0 || added.isCancelled(part.name());
   }
 
   /** Whether a retry could leave its rows beside those of this attempt. */
   boolean accumulates() throws IOException {
-    return !kept().stream().map(Part::name).allMatch(ids::dropsPartitionOf);
+    return !kept().stream()
+        .filter(part -> rows(part) > 0)
+        .map(Part::name)
+        .allMatch(ids::dropsPartitionOf);
   }
 
   private Predicate<PartName> meant(PartitionId partition) {
@@ -241,7 +248,9 @@ final class TableWrites {
     Map<String, Long> found = count(meant, condition, surroundings);
     boolean random = Effects.variesByEvaluation(Aliases.expand(schema.definition(), condition));
     rewrite(
-        random ? meant : name -> found.containsKey(name.text()),
+        random
+            ? meant.and(name -> !added.isCancelled(name))
+            : name -> found.containsKey(name.text()),
         (part, settings) -> {
           if (deletes && !random && found.get(part.name().text()) == rows(part)) {
             return Optional.empty();

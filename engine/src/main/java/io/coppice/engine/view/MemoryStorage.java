@@ -9,6 +9,7 @@ import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.MemoryTable;
 import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.insert.FormerOrigin;
 import io.coppice.engine.insert.LocalInserts;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.engine.table.ColumnRenames;
@@ -86,28 +87,27 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
   }
 
   private synchronized void append(
-      List<VectorSchemaRoot> rows, TableDefinition begun, Optional<String> id) {
+      List<VectorSchemaRoot> rows, TableDefinition begun, List<String> ids) {
     requireOpen();
     if (!layout(begun).equals(layout(definition()))) {
       throw EngineException.of(
           ErrorCode.ABORTED, "table %s was altered during the insert; insert again", name().text());
     }
-    Object insert = id.isPresent() ? id.get() : new Object();
+    List<String> earlier = new ArrayList<>(ids);
+    earlier.retainAll(known);
+    Object insert = ids.isEmpty() ? new Object() : (earlier.isEmpty() ? ids : earlier).get(0);
     try (JointPublications.Publication joint = context.publications().begin()) {
       joint.add(uuid(), () -> contents.update(before -> before.revealing(insert)));
-      if (id.isPresent() && !known.add(id.get())) {
+      if (!earlier.isEmpty()) {
         return;
       }
-      if (known.size() > LocalInserts.VIEW_WINDOW) {
+      known.addAll(ids);
+      while (known.size() > LocalInserts.VIEW_WINDOW) {
         known.remove(known.iterator().next());
       }
       contents.update(before -> before.with(insert, rows));
       rows.clear();
     }
-  }
-
-  private synchronized boolean knows(String id) {
-    return known.contains(id);
   }
 
   private static List<ColumnDefinition> layout(TableDefinition table) {
@@ -175,11 +175,6 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
     }
 
     @Override
-    public boolean knowsAny(List<String> keys) {
-      return identified() && knows(keys.toString());
-    }
-
-    @Override
     public void take(VectorSchemaRoot block) {
       for (int from = 0; from < block.getRowCount(); from += BATCH_ROWS) {
         int count = Math.min(BATCH_ROWS, block.getRowCount() - from);
@@ -189,13 +184,19 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
 
     @Override
     public InsertResult commitOwn() {
-      append(
-          taken,
-          begun,
-          token()
-              .filter(any -> identified())
-              .map(text -> sourceKeys().isEmpty() ? text + holders(0) : sourceKeys().toString()));
+      List<String> ids = new ArrayList<>();
+      if (identified()) {
+        ids.add(id(sourceKeys(), holders(0)));
+        formerOrigin()
+            .filter(FormerOrigin::written)
+            .ifPresent(origin -> ids.add(id(origin.keys(), origin.holders())));
+      }
+      append(taken, begun, ids);
       return result();
+    }
+
+    private String id(List<String> keys, Map<String, String> holders) {
+      return keys.isEmpty() ? token().orElseThrow() + holders : keys.toString();
     }
 
     @Override

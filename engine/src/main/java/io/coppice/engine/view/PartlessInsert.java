@@ -124,6 +124,12 @@ public abstract class PartlessInsert extends FeedingInsert {
   }
 
   @Override
+  public final List<String> formerKeys(
+      long block, Optional<String> partition, String name, UnaryOperator<String> origins) {
+    return super.formerKeys(block, partition, name + formerHolders(block), origins);
+  }
+
+  @Override
   public final List<SplitClaim> uncheckedClaims() {
     return Stream.concat(claims(holders).stream(), numberedSizes(holders).stream()).toList();
   }

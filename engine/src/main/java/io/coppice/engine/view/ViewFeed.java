@@ -12,6 +12,7 @@ import io.coppice.engine.InsertRoute;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.ViewQueries;
 import io.coppice.engine.insert.EvenBatches;
+import io.coppice.engine.insert.FormerOrigin;
 import io.coppice.engine.insert.JointCommits;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.resources.EngineResources;
@@ -19,7 +20,6 @@ import io.coppice.engine.resources.RunningEntry;
 import io.coppice.engine.resources.ViewCommitGate;
 import io.coppice.engine.runtime.BatchCopy;
 import io.coppice.engine.runtime.IoAction;
-import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.JointPublications;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.TableReferences;
@@ -32,6 +32,7 @@ import io.coppice.parts.write.Workers;
 import io.coppice.replicated.producer.PositionChange;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -40,6 +41,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -523,33 +525,28 @@ public final class ViewFeed implements GatheredBlock.Observer {
     return input + ":view-" + branch.label;
   }
 
-  /** Runs a step of a view, unless the view has failed. */
+  /**
+   * Runs a step of a view. Its error ends the insert, unless the settings say to go on, or the view
+   * and its rows are gone.
+   */
   private void attempt(Branch branch, IoAction step) throws IOException {
     if (branch.failed) {
       return;
     }
+    String view = "materialized view " + branch.view.version().name().text();
     try {
       step.run();
     } catch (PositionChange.Overtaken e) {
       throw e;
     } catch (EngineException e) {
-      fail(branch, e);
-    }
-  }
-
-  /**
-   * The error of a view ends the insert, unless the settings say to go on, or the view and its rows
-   * are gone.
-   */
-  private void fail(Branch branch, EngineException error) {
-    String view = "materialized view " + branch.view.version().name().text();
-    boolean gone = ((ViewStorage) branch.view.table()).goneWithInner();
-    if (!(settings.withoutViews() || gone || mayFail(branch)) || cancellation.ended()) {
-      throw error.within(seesOtherTables(branch) ? view + WITH_OTHER_TABLES : view);
-    }
-    branch.failed = true;
-    if (!gone) {
-      LOG.log(System.Logger.Level.WARNING, "{0} misses rows: {1}", view, error.getMessage());
+      boolean gone = ((ViewStorage) branch.view.table()).goneWithInner();
+      if (!(settings.withoutViews() || gone || mayFail(branch)) || cancellation.ended()) {
+        throw e.within(seesOtherTables(branch) ? view + WITH_OTHER_TABLES : view);
+      }
+      branch.failed = true;
+      if (!gone) {
+        LOG.log(System.Logger.Level.WARNING, "{0} misses rows: {1}", view, e.getMessage());
+      }
     }
   }
 
@@ -643,7 +640,6 @@ public final class ViewFeed implements GatheredBlock.Observer {
         feed.held.remove(0).rows().close();
       }
       feed.prepareDeliveries();
-      feed.requireNoCancelledAttempt(feed.deliveries.stream().filter(one -> one.branch().late));
     }
     return !due.isEmpty();
   }
@@ -673,7 +669,8 @@ public final class ViewFeed implements GatheredBlock.Observer {
       } else if (from.repeat() != FeedingInsert.Repeat.DROPPED) {
         commit(delivery, committed);
       } else if (committed.contains(from)) {
-        delivery.insert().identify(holders(delivery.feed(), delivery.block()));
+        delivery.insert().identify(holders(delivery.feed(), delivery.block(), false));
+        addFormerOrigin(delivery);
         commit(delivery, committed);
       }
     }
@@ -711,94 +708,25 @@ public final class ViewFeed implements GatheredBlock.Observer {
   /**
    * The parts that have a block of a feed's source, by partition. Earlier releases have made one
    * insert of all that share its token.
+   *
+   * @param former whether they are for a {@link FormerOrigin}
    */
-  private Map<String, String> holders(ViewFeed feed, long block) {
+  private Map<String, String> holders(ViewFeed feed, long block, boolean former) {
+    Function<FeedingInsert, Map<String, String>> own =
+        insert -> former ? insert.formerHolders(block) : insert.holders(block);
     return holders.computeIfAbsent(
-        feed.source.token() + " " + block,
+        feed.source.token() + " " + block + " " + former,
         any -> {
-          Map<String, String> parts = new TreeMap<>(feed.source.holders(block));
+          Map<String, String> parts = new TreeMap<>(own.apply(feed.source));
           if (feed.source.isOfSomeRows()) {
             tree().stream()
                 .map(Delivery::insert)
                 .filter(insert -> insert.token().equals(feed.source.token()))
-                .forEach(insert -> parts.putAll(insert.holders(block)));
+                .forEach(insert -> parts.putAll(own.apply(insert)));
           }
           parts.replaceAll((partition, part) -> feed.origins.apply(part));
           return parts;
         });
-  }
-
-  /**
-   * Refuses a retry that the targets would not know. They know rows by their part in the source,
-   * and by other keys if these have folded to nothing. Before the source's commit.
-   */
-  public void requireSameFolding() {
-    if ((!deliveries.isEmpty() || !held.isEmpty()) && source.knowsCancelledRows()) {
-      throw otherFolding();
-    }
-    requireNoCancelledAttempt(deliveries.stream());
-  }
-
-  private void requireNoCancelledAttempt(Stream<Delivery> some) {
-    // With the usual setting, a token that has got a part may be a reload with other rows.
-    if (cancelsRows()
-        && (!settings.folding() || source.token().isEmpty())
-        && some.anyMatch(this::wasCancelledBefore)) {
-      throw otherFolding();
-    }
-  }
-
-  private EngineException otherFolding() {
-    return EngineException.of(
-        ErrorCode.DUPLICATE_DATA_PART,
-        "a materialized view would count rows again, because table %s has folded them to nothing in one attempt of this insert and not in another. Repeat the insert with the first attempt's optimize_on_insert, or set deduplicate_insert = 'disable' to store all rows again",
-        table.version().name().text());
-  }
-
-  private boolean cancelsRows() {
-    return TableState.cancelsRows(table.definition());
-  }
-
-  /** Whether a target has rows that have a part in the source now, from an attempt without one. */
-  private boolean wasCancelledBefore(Delivery delivery) {
-    ViewInputs.Input input = delivery.input();
-    if (input.partitions().isEmpty()) {
-      return source.hasPart(delivery.block(), Optional.empty())
-          && delivery.insert().token().filter(key -> knowsAny(delivery, List.of(key))).isPresent();
-    }
-    return isKnownWithoutPart(
-        delivery,
-        source.sourceKeys().isEmpty() ? List.of(input.name()) : source.sourceKeys(),
-        input.partitions().stream().filter(one -> source.hasPart(delivery.block(), one)).toList());
-  }
-
-  /** Looks on behind a target that may have kept no part either. */
-  private boolean isKnownWithoutPart(
-      Delivery delivery, List<String> given, List<Optional<String>> partitions) {
-    List<String> keys =
-        partitions.stream()
-            .flatMap(one -> source.keysWithoutPart(given, delivery.block(), one).stream())
-            .map(key -> token(delivery.branch(), key))
-            .toList();
-    if (keys.isEmpty()) {
-      return false;
-    }
-    return knowsAny(delivery, keys)
-        || delivery.insert().views().stream()
-            .filter(next -> !delivery.branch().failed)
-            .filter(next -> next.cancelsRows() || next.table.version().present().isEmpty())
-            .flatMap(next -> next.deliveries.stream())
-            .anyMatch(one -> one.feed().isKnownWithoutPart(one, keys, one.input().partitions()));
-  }
-
-  /** Asks a target. One that cannot answer fails its view, as it would in the commit. */
-  private boolean knowsAny(Delivery delivery, List<String> keys) {
-    try {
-      return !delivery.branch().failed && delivery.insert().knowsAny(keys);
-    } catch (EngineException e) {
-      fail(delivery.branch(), e);
-      return false;
-    }
   }
 
   /** Tells the insert of one of this feed's deliveries where its rows have come from. */
@@ -806,15 +734,37 @@ public final class ViewFeed implements GatheredBlock.Observer {
     ViewInputs.Input input = delivery.input();
     delivery
         .insert()
-        .descend(
-            input.partitions().stream()
-                .flatMap(
-                    partition ->
-                        source.keys(delivery.block(), partition, input.name(), origins).stream())
-                .map(key -> token(delivery.branch(), key))
-                .distinct()
-                .toList(),
-            input.rows().isPresent() || source.isOfSomeRows());
+        .descend(keys(delivery, false), input.rows().isPresent() || source.isOfSomeRows());
+  }
+
+  private List<String> keys(Delivery delivery, boolean former) {
+    String name = delivery.input().name();
+    return delivery.input().partitions().stream()
+        .map(
+            partition ->
+                former
+                    ? source.formerKeys(delivery.block(), partition, name, origins)
+                    : source.keys(delivery.block(), partition, name, origins))
+        .flatMap(List::stream)
+        .map(key -> token(delivery.branch(), key))
+        .distinct()
+        .toList();
+  }
+
+  private void addFormerOrigin(Delivery delivery) {
+    ViewFeed feed = delivery.feed();
+    if (feed.source.hasEmptyParts()) {
+      List<String> keys = feed.keys(delivery, false);
+      List<String> former = feed.keys(delivery, true);
+      // The key of folded rows must not drop the results of other partitions with them.
+      delivery
+          .insert()
+          .orFrom(
+              new FormerOrigin(
+                  Collections.disjoint(keys, former) ? former : keys,
+                  holders(feed, delivery.block(), true),
+                  feed.source.needsFormerOrigin()));
+    }
   }
 
   private void commit(Delivery delivery, Set<FeedingInsert> committed) throws IOException {

@@ -225,10 +225,7 @@ final class ViewInputs {
     for (Map.Entry<String, int[]> partition : origin().partitions().entrySet()) {
       String id = partition.getKey();
       inputs.add(
-          input(
-              Optional.of(partition.getValue()),
-              List.of(Optional.of(id)),
-              tokens.getOrDefault(id, name() + ":block-" + block.number() + ":" + id)));
+          input(Optional.of(partition.getValue()), List.of(Optional.of(id)), tokens.get(id)));
     }
     return inputs;
   }
@@ -293,7 +290,6 @@ final class ViewInputs {
         && (partitioned == 0
             ? keys <= MAX_KEYS
             : partitioned == 1 && keys <= MAX_KEYS_IN_PARTITIONS && division != Division.SAME)
-        && keys == origin().parts().size()
         && reached.stream()
             .allMatch(
                 one ->
@@ -328,7 +324,7 @@ final class ViewInputs {
     return table.target().isPresent() || table.storage() instanceof NullStorage;
   }
 
-  /** Sums of zero leave no part by which further views could know a retry. */
+  /** In earlier releases, sums of zero leave no part by which further views know a retry. */
   private static boolean takesSeveralKeys(Routes routes, TableVersion table) {
     return storesNothing(table)
         || (table.present().isPresent()

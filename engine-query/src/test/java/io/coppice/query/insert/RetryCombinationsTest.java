@@ -1,0 +1,176 @@
+package io.coppice.query.insert;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.seed.Seeds;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.sim.SimKeeper;
+import io.coppice.engine.Durability;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.engine.ReplicationConfig;
+import io.coppice.fixtures.Sweep;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
+import io.coppice.replicated.exchange.InProcessTransport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Walks engines, routes, settings and views. A retry adds no row to any table, and a reload loses
+ * none. The quick sweep takes a few combinations, which the seed chooses.
+ */
+class RetryCombinationsTest {
+  private static final List<Boolean> BOTH = List.of(false, true);
+  private static final String COLUMNS = "(p Int32, v Int32, s Int8)";
+  private static final String ZERO = "(%1$d, 1, 1), (%1$d, -1, -1)";
+
+  @TempDir Path directory;
+  private Engine engine;
+  private Session session;
+
+  enum Route {
+    SYNC,
+    ASYNC,
+    TRANSACTION
+  }
+
+  /** How the attempts of an insert reach their table. */
+  record Way(boolean replicated, boolean token, Route route) {}
+
+  private static List<Way> ways() {
+    List<Way> all = new ArrayList<>();
+    for (Route route : Route.values()) {
+      BOTH.forEach(replicated -> BOTH.forEach(token -> all.add(new Way(replicated, token, route))));
+    }
+    return all;
+  }
+
+  private static Stream<Arguments> sample(List<Arguments> all) {
+    Collections.shuffle(all, new Random(Seeds.seed()));
+    return all.stream().limit(Sweep.size(6, all.size()));
+  }
+
+  @BeforeEach
+  void open() {
+    engine =
+        Engine.open(
+            EngineConfig.at(directory)
+                .withDurability(Durability.FAST)
+                .withReplication(
+                    ReplicationConfig.of(new SimKeeper(TimeSource.system()).connect())
+                        .withTransport(new InProcessTransport())));
+    session = new Session(engine);
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  private void run(String... statements) throws IOException {
+    for (String statement : statements) {
+      session.execute(statement).close();
+    }
+  }
+
+  private int count(String from) throws IOException {
+    return Integer.parseInt(Texts.tsv(session, engine.allocator(), "SELECT count() FROM " + from));
+  }
+
+  private void create(Way way, String table, String columns, String storage) throws IOException {
+    String replicated =
+        "Replicated" + storage.replaceFirst("\\(", "('/" + table + "', 'r', ").replace(", )", ")");
+    run(
+        "CREATE TABLE %s %s ENGINE = %s ORDER BY p SETTINGS non_replicated_deduplication_window = 100"
+            .formatted(table, columns, way.replicated() ? replicated : storage));
+  }
+
+  private void view(Way way, String target, String storage, String from) throws IOException {
+    create(way, target, COLUMNS, storage);
+    run("CREATE MATERIALIZED VIEW to_%1$s TO %1$s AS SELECT * FROM %2$s".formatted(target, from));
+  }
+
+  private void insert(Way way, String settings, String rows) throws IOException {
+    String sql =
+        "INSERT INTO t SETTINGS "
+            + settings
+            + (way.token() ? ", insert_deduplication_token = '" + rows + "'" : "")
+            + (way.route() == Route.ASYNC
+                ? ", async_insert = 1, async_insert_deduplicate = 1, async_insert_busy_timeout_max_ms = 1"
+                : "")
+            + " VALUES "
+            + rows;
+    if (way.route() != Route.TRANSACTION) {
+      run(sql);
+      return;
+    }
+    run("BEGIN TRANSACTION");
+    try {
+      run(sql);
+    } catch (RuntimeException e) {
+      run("ROLLBACK");
+      throw e;
+    }
+    run("COMMIT");
+  }
+
+  static Stream<Arguments> foldings() {
+    List<Arguments> all = new ArrayList<>();
+    for (String kind :
+        List.of(
+            "SummingMergeTree()", "CollapsingMergeTree(s)", "VersionedCollapsingMergeTree(s, p)")) {
+      ways().forEach(way -> BOTH.forEach(folds -> all.add(Arguments.of(way, kind, folds))));
+    }
+    return sample(all);
+  }
+
+  @ParameterizedTest
+  @MethodSource("foldings")
+  void viewsCountRowsOnceHoweverTheyAreFolded(Way way, String kind, boolean foldsFirst)
+      throws IOException {
+    create(way, "t", COLUMNS, kind + " PARTITION BY p");
+    view(way, "joined", "MergeTree()", "t");
+    view(way, "divided", "MergeTree() PARTITION BY p", "t");
+    view(way, "whole", "MergeTree()", "t LIMIT 99");
+    view(way, "middle", kind + " PARTITION BY p", "t");
+    view(way, "behind", "MergeTree()", "middle");
+    List<String> targets = new ArrayList<>(List.of("joined", "divided", "whole", "behind"));
+    if (way.route() != Route.TRANSACTION) {
+      run(
+          "CREATE MATERIALIZED VIEW passed ENGINE = Null AS SELECT * FROM t",
+          "CREATE MATERIALIZED VIEW memory ENGINE = Memory AS SELECT * FROM passed",
+          "CREATE VIEW stored AS SELECT * FROM t");
+      view(way, "late", "MergeTree()", "t WHERE p NOT IN (SELECT -p FROM stored)");
+      targets.addAll(List.of("memory", "late"));
+    }
+    List<String> blocks =
+        List.of(
+            ZERO.formatted(1),
+            ZERO.formatted(2) + ", (3, 1, 1)",
+            ZERO.formatted(4) + ", " + ZERO.formatted(5));
+    for (int load = 1; load <= 2; load++) {
+      for (boolean folds : List.of(foldsFirst, !foldsFirst, foldsFirst)) {
+        for (String rows : blocks) {
+          insert(way, "optimize_on_insert = " + folds, rows);
+        }
+        assertThat(count("t")).isEqualTo(foldsFirst ? 1 : 9);
+        for (String target : targets) {
+          assertThat(count(target)).as(target).isEqualTo(9 * load);
+        }
+      }
+      run("TRUNCATE TABLE t");
+    }
+  }
+}
