@@ -263,6 +263,11 @@ public abstract class FeedingInsert implements StorageInsert {
   /** Notes that the targets of a view know a block of several partitions only as a whole. */
   public void noteWhole(long block) {}
 
+  /** The partitions of the parts that were written. */
+  public Set<String> partitions() {
+    return Set.of();
+  }
+
   /** The ids of the last parts that were written. */
   public List<PartIds> lastIds(int partCount) {
     return List.of();

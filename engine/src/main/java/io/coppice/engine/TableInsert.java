@@ -40,6 +40,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -127,6 +128,15 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     /** Looks for the ids of some parts, and commits nothing. */
     default EarlierAttempts earlier(List<PartIds> parts) {
       return EarlierAttempts.UNKNOWN;
+    }
+
+    /**
+     * Whether the table has some parts of a block that views need whole, and has forgotten others.
+     * A plain table commits them together, so it has had all.
+     */
+    default boolean hasForgottenSome(List<WrittenPart> written, List<PartIds> parts)
+        throws IOException {
+      return parts.stream().map(part -> earlier(List.of(part)).hasRows()).distinct().count() > 1;
     }
 
     /** Notes that the rows of a token are one block, which is gathered and skips {@link #run}. */
@@ -483,6 +493,12 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
 
   @Internal
   @Override
+  public Set<String> partitions() {
+    return builder.identities().stream().map(PartIdentity::partition).collect(Collectors.toSet());
+  }
+
+  @Internal
+  @Override
   public List<PartIds> lastIds(int partCount) {
     List<PartIds> all = ids(builder.identities());
     return all.subList(all.size() - partCount, all.size());
@@ -549,6 +565,9 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     // A single part is stored or dropped whole, so it needs no question beforehand.
     EarlierAttempts earlier =
         ids.size() > 1 && mayConflict() ? requireNoConflict(ids, false) : EarlierAttempts.UNKNOWN;
+    if (earlier.hasRows() || !earlier.isCertain()) {
+      requireWholeBlocks(written, ids);
+    }
     boolean joined =
         earlier.isCertain() && !earlier.hasRows() && !commit.plain() && !wholeBlocks.isEmpty();
     if (joined) {
@@ -584,6 +603,20 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
       }
     }
     return result;
+  }
+
+  /** A target knows a whole block by all of its parts, so one new part makes it another block. */
+  private void requireWholeBlocks(List<WrittenPart> written, List<PartIds> ids) throws IOException {
+    for (long block : wholeBlocks) {
+      List<Integer> places = places(block, Optional.empty()).boxed().toList();
+      if (views().orElseThrow().repeatsWhole(block)
+          && commit.hasForgottenSome(
+              places.stream().map(written::get).toList(), places.stream().map(ids::get).toList())) {
+        throw new EngineException(
+            ErrorCode.DUPLICATE_DATA_PART,
+            "the table knows only some partitions of the block, because others were dropped or an earlier attempt had other partitions, and a materialized view that needs whole blocks would count them again. Insert only the missing rows, skip this check in a synchronous insert with deduplicate_insert_select = 'enable_even_for_bad_queries', or store all rows again with deduplicate_insert = 'disable'");
+      }
+    }
   }
 
   private SplitClaim besideViews(SplitClaim claim) {
@@ -624,7 +657,7 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
     return IntStream.range(0, ids.size())
         .mapToObj(
             i ->
-                ids.get(i).note().filter(BlockNote::whole).isPresent()
+                ids.get(i).isOfWholeBlock()
                     ? ids.get(i).inGroup(parts.get(i).block().number())
                     : ids.get(i))
         .toList();
@@ -723,6 +756,8 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
         own = own.withNote(new BlockNote(partitionHashes.get(block), whole));
       } else if (part.ofRows().isPresent() && (whole || partsOfBlocks.get(block) > 1)) {
         own = own.withNote(new BlockNote(part.block().whole().values().low() + block, whole));
+      } else if (whole && commit.plain()) {
+        own = own.withNote(new BlockNote(block, true));
       }
       all.add(
           sourceHolders.isEmpty()

@@ -1,6 +1,7 @@
 package io.coppice.query.insert;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.TimeSource;
@@ -124,6 +125,46 @@ class RetryCombinationsTest {
       throw e;
     }
     run("COMMIT");
+  }
+
+  static Stream<Arguments> schemes() {
+    List<Arguments> all = new ArrayList<>();
+    for (String scheme :
+        List.of("auto", "old_separate_hashes", "new_unified_hash", "compatible_double_hashes")) {
+      ways().stream()
+          .filter(way -> way.replicated() || scheme.equals("auto"))
+          .forEach(
+              way -> all.add(Arguments.of(way, "insert_deduplication_version = '" + scheme + "'")));
+    }
+    return sample(all);
+  }
+
+  @ParameterizedTest
+  @MethodSource("schemes")
+  void aPartlyDroppedBlockIsRefusedWhereAViewWouldCountItAgain(Way way, String scheme)
+      throws IOException {
+    String rows = "(1, 2, 1), (2, 1, 1)";
+    String drop = "ALTER TABLE t DROP PARTITION 1";
+    run("SET coppice_allow_partial_transactions = 1");
+    create(way, "t", COLUMNS, "MergeTree() PARTITION BY p");
+    view(way, "alike", "MergeTree() PARTITION BY p", "t LIMIT 99");
+    insert(way, scheme, rows);
+    run(drop, "ALTER TABLE alike DROP PARTITION 1");
+    insert(way, scheme, rows);
+    assertThat(List.of(count("t"), count("alike"))).containsExactly(2, 2);
+
+    view(way, "whole", "MergeTree() PARTITION BY v", "t LIMIT 99");
+    run("TRUNCATE TABLE t");
+    insert(way, scheme, rows);
+    run(drop);
+    assertThatThrownBy(() -> insert(way, scheme, rows))
+        .hasMessageContaining("only some partitions");
+    assertThat(List.of(count("t"), count("whole"))).containsExactly(1, 2);
+    insert(
+        new Way(way.replicated(), way.token(), Route.SYNC),
+        scheme + ", deduplicate_insert_select = 'enable_even_for_bad_queries'",
+        rows);
+    assertThat(count("t")).isEqualTo(2);
   }
 
   static Stream<Arguments> foldings() {

@@ -375,6 +375,36 @@ public final class DedupIds {
     return id.startsWith(TablePaths.CLAIMS + "/") || ClaimZnodes.isSizes(id);
   }
 
+  /**
+   * Whether the table knows only some parts of a block, and has removed ids since it took these.
+   * Without a removal, an attempt was interrupted. Usually 1 RTT.
+   */
+  public static boolean hasForgottenSome(Tenure tenure, List<Ids> parts) {
+    Map<String, Znode> known =
+        DroppedIds.readLive(
+            tenure,
+            parts.stream()
+                .flatMap(ids -> ids.all().stream())
+                .filter(id -> !isClaim(id))
+                .distinct()
+                .toList());
+    if (known.isEmpty()
+        || parts.stream().allMatch(ids -> ids.all().stream().anyMatch(known::containsKey))) {
+      return false;
+    }
+    // Parts without this note commit one by one, so the moving window says nothing about them.
+    boolean together =
+        known.values().stream()
+            .flatMap(id -> BlockNote.in(id.text()).stream())
+            .anyMatch(BlockNote::whole);
+    String changed =
+        together || tenure.replica().settings().classic()
+            ? tenure.paths().blocks()
+            : tenure.paths().of("alter_partition_version");
+    long removal = tenure.session().get(changed).map(Znode::modifiedZxid).orElse(0L);
+    return known.values().stream().anyMatch(id -> id.createdZxid() < removal);
+  }
+
   /** Whether a part of an id's group is lost. */
   static boolean isOfPartlyLostGroup(Znode id) {
     return id.version() > 1;

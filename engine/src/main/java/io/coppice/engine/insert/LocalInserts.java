@@ -232,7 +232,8 @@ public final class LocalInserts {
       // As ClickHouse, which finds a duplicate with a number in its hand.
       table.nextBlocks(written.size() - sifted.fresh().size());
       List<PartIds> fresh = sifted.ofFresh(ids);
-      if (fresh.stream().anyMatch(part -> part.group().isPresent())) {
+      boolean whole = fresh.stream().anyMatch(PartIds::isOfWholeBlock);
+      if (whole || fresh.stream().anyMatch(part -> part.group().isPresent())) {
         jointCommits.records().requireNoneAbandoned();
       }
       PlainCommit commit = plan(temporary, sifted.ofFresh(written), begun);
@@ -241,7 +242,7 @@ public final class LocalInserts {
               deduplication,
               idsLock,
               sifted.entries(commit.written(), claims),
-              !PartIds.groups(fresh).isEmpty()));
+              whole || !PartIds.groups(fresh).isEmpty()));
       return sifted.named(commit(commit).parts());
     } finally {
       idsLock.unlock();

@@ -109,6 +109,11 @@ public record PartIds(
         extra);
   }
 
+  /** Whether a view has got the part's block whole. */
+  public boolean isOfWholeBlock() {
+    return note.filter(BlockNote::whole).isPresent();
+  }
+
   public PartIds withNote(BlockNote other) {
     return new PartIds(kind, former, current, moving, others, group, Optional.of(other), extra);
   }

@@ -88,11 +88,18 @@ public final class ReplicaIds {
       return part.written();
     }
     if (part.kind() == PartIds.Kind.CLIENT) {
-      return List.of(part.former());
+      // The old id of a view's rows has all parts of its source, so it changes if one is refilled.
+      return hasOnlyOldScheme() && part.former().separate().isPresent()
+          ? Stream.concat(Stream.of(part.former()), part.current().stream()).toList()
+          : List.of(part.former());
     }
     return part.kind() == PartIds.Kind.VIEW && !allKnow
         ? Stream.concat(Stream.of(part.former()), part.current().stream()).toList()
         : part.current();
+  }
+
+  private boolean hasOnlyOldScheme() {
+    return version == DedupIds.Version.OLD_SEPARATE_HASHES || replica.settings().classic();
   }
 
   private DedupIds.Ids of(PartIds.Id id, Optional<String> ofFiles) {

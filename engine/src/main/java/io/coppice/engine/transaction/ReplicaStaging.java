@@ -81,6 +81,12 @@ public final class ReplicaStaging implements TableInsert.Commit {
   }
 
   @Override
+  public boolean hasForgottenSome(List<WrittenPart> written, List<PartIds> parts)
+      throws IOException {
+    return alone.hasForgottenSome(written, parts);
+  }
+
+  @Override
   public boolean besideFormerIds() {
     return alone.besideFormerIds();
   }

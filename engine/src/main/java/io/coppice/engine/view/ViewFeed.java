@@ -6,6 +6,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.distributed.insert.InsertOptions;
 import io.coppice.distributed.send.SendErrors;
+import io.coppice.engine.DistributedTable;
 import io.coppice.engine.FeedingInsert;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
@@ -26,6 +27,8 @@ import io.coppice.language.parse.TableReferences;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.sent.Variation;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.GatheredBlock;
 import io.coppice.parts.write.PassedRows;
 import io.coppice.parts.write.Workers;
@@ -727,6 +730,61 @@ public final class ViewFeed implements GatheredBlock.Observer {
           parts.replaceAll((partition, part) -> feed.origins.apply(part));
           return parts;
         });
+  }
+
+  /**
+   * Whether a target would count a whole block again if the source took only some of its parts
+   * anew. False if the statement skips such checks.
+   */
+  public boolean repeatsWhole(long block) {
+    return options.checksBlocks()
+        && (deliveries.stream().filter(one -> one.block() == block).anyMatch(this::repeatsWhole)
+            || held.stream()
+                .filter(one -> one.number() == block)
+                .anyMatch(this::repeatsWholeLater));
+  }
+
+  /** A target that shares the source's partitions knows each of them by its own part. */
+  private boolean repeatsWhole(Delivery delivery) {
+    Branch branch = delivery.branch();
+    if (branch.failed || !delivery.input().partitions().isEmpty()) {
+      return false;
+    }
+    Optional<ViewFeed> next = delivery.insert().views();
+    InsertRoute target = storing(branch);
+    if (target.table() instanceof NullStorage || target.table() instanceof DistributedTable) {
+      return next.isPresent();
+    }
+    Set<String> derived =
+        VaryingResults.of(
+            branch.links().query(), partitionColumns(table.definition()), any -> false);
+    return Collections.disjoint(derived, partitionColumns(target.definition()))
+        || !source.partitions().containsAll(delivery.insert().partitions())
+        || next.filter(feed -> delivery.insert().partitions().size() > 1 && feed.repeatsWhole(0))
+            .isPresent();
+  }
+
+  private boolean repeatsWholeLater(Block block) {
+    return branches.stream()
+        .filter(branch -> branch.late && block.inputs().get(branch).get(0).partitions().isEmpty())
+        .anyMatch(
+            branch ->
+                !storing(branch)
+                    .definition()
+                    .partitionKey()
+                    .equals(table.definition().partitionKey()));
+  }
+
+  private static InsertRoute storing(Branch branch) {
+    InsertRoute target = branch.view;
+    while (target.version().target().isPresent()) {
+      target = target.target();
+    }
+    return target;
+  }
+
+  private static Set<String> partitionColumns(TableDefinition table) {
+    return Variation.of(table, any -> false, table.partitionKey()).columns();
   }
 
   /** Tells the insert of one of this feed's deliveries where its rows have come from. */
