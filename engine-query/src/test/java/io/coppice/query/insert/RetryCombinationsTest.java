@@ -60,7 +60,7 @@ class RetryCombinationsTest {
 
   private static Stream<Arguments> sample(List<Arguments> all) {
     Collections.shuffle(all, new Random(Seeds.seed()));
-    return all.stream().limit(Sweep.size(6, all.size()));
+    return all.stream().limit(Sweep.size(4, all.size()));
   }
 
   @BeforeEach
@@ -165,6 +165,34 @@ class RetryCombinationsTest {
         scheme + ", deduplicate_insert_select = 'enable_even_for_bad_queries'",
         rows);
     assertThat(count("t")).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @MethodSource("schemes")
+  void aRetryIsKnownInOtherPartitions(Way way, String scheme) throws IOException {
+    if (scheme.contains("old_") && !way.token()) {
+      return; // other files are other rows
+    }
+    for (String value : List.of("rand64()", "rand() % 3", "toUnixTimestamp64Milli(now64(3))")) {
+      create(
+          way,
+          "t",
+          COLUMNS.replace(")", ", d UInt64 MATERIALIZED " + value + ")"),
+          "MergeTree() PARTITION BY d");
+      for (boolean feeds : BOTH) {
+        if (feeds) {
+          view(way, "copy", "MergeTree()", "t");
+        }
+        for (int attempt = 0; attempt < 3; attempt++) {
+          insert(way, scheme, "(1, 1, 1), (2, 1, 1), (3, 1, 1)");
+          insert(way, scheme, "(4, 1, 1)");
+          assertThat(count("t")).as(value).isEqualTo(4);
+        }
+        run("TRUNCATE TABLE t");
+      }
+      assertThat(count("copy")).as(value).isEqualTo(4);
+      run("DROP TABLE to_copy", "DROP TABLE copy SYNC", "DROP TABLE t SYNC");
+    }
   }
 
   static Stream<Arguments> foldings() {

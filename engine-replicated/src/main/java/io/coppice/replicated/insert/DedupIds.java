@@ -326,7 +326,8 @@ public final class DedupIds {
   }
 
   private static List<Op> marks(
-      TablePaths table, Map<String, Znode> ids, List<MovedParts.Origin> lost) {
+      TablePaths table, Map<String, Znode> all, List<MovedParts.Origin> lost) {
+    Map<String, Znode> ids = CompanionIds.ofGroups(all);
     Set<Group> struck = new HashSet<>();
     Map<Group, String> survivors = new LinkedHashMap<>();
     ids.forEach(
@@ -481,6 +482,13 @@ public final class DedupIds {
         .toList();
   }
 
+  /** The paths of the ids that name a part. */
+  static List<String> naming(Tenure tenure, PartName part) {
+    return findIds(tenure.session(), origins(tenure, List.of(part))).changes().stream()
+        .map(Op::path)
+        .toList();
+  }
+
   /** Whether an id still names one of these parts. */
   static boolean anyLeft(Coordinator session, List<MovedParts.Origin> origins) {
     return !findIds(session, origins).changes().isEmpty();
@@ -541,7 +549,10 @@ public final class DedupIds {
     List<Op> dropping() {
       Map<String, Znode> grouped = new TreeMap<>(nodes);
       // ATTACH PARTITION FROM also commits parts together, but these may come back alone.
-      grouped.keySet().removeIf(id -> isClaim(id) || !id.startsWith(unified("")));
+      grouped
+          .keySet()
+          .removeIf(
+              id -> isClaim(id) || !(id.startsWith(unified("")) || CompanionIds.isCompanion(id)));
       List<Op> ops = new ArrayList<>(marks(table, grouped, parts));
       Set<String> claims = claimsOfEmptiedPartitions();
       ops.addAll(handingOver(claims));

@@ -75,10 +75,11 @@ public final class DroppedIds {
     paths.addAll(ids);
     while (!ids.isEmpty()) {
       Map<String, Znode> found = Znodes.data(tenure.session(), tenure.paths().root(), paths);
-      if (!found.containsKey(NODE)) {
+      if (found.containsKey(NODE)) {
+        delete(tenure.session(), tenure.paths());
+      } else if (!CompanionIds.forgetOrphan(tenure, found)) {
         return found;
       }
-      delete(tenure.session(), tenure.paths());
     }
     return Map.of();
   }

@@ -239,7 +239,10 @@ public final class InsertCommit {
     for (List<Integer> group : together) {
       if (group.stream().anyMatch(i -> found.get(i).isEmpty())
           && group.stream()
-              .anyMatch(i -> parts.get(i).written().stream().anyMatch(found.get(i)::containsKey))) {
+              .anyMatch(
+                  i ->
+                      CompanionIds.ofGroup(parts.get(i).written()).stream()
+                          .anyMatch(found.get(i)::containsKey))) {
         refuseIfPartlyLost();
       }
     }
@@ -308,7 +311,9 @@ public final class InsertCommit {
   /** Only a written id stands for its whole group: earlier releases commit part by part. */
   private void shareKnown(List<PartCommit> group) {
     group.stream()
-        .filter(slice -> slice.part.ids().stream().anyMatch(slice.known::containsKey))
+        .filter(
+            slice ->
+                CompanionIds.ofGroup(slice.part.ids()).stream().anyMatch(slice.known::containsKey))
         .findFirst()
         .ifPresent(
             found -> {
@@ -437,6 +442,12 @@ public final class InsertCommit {
       DroppedIds.delete(tenure.session(), replica.paths());
       return readKnown(tenure, idsOfParts);
     }
+    Iterator<Optional<Znode>> next = nodes.listIterator(first);
+    Map<String, Znode> there = new LinkedHashMap<>();
+    idsOfParts.forEach(ids -> ids.forEach(id -> next.next().ifPresent(one -> there.put(id, one))));
+    if (CompanionIds.forgetOrphan(tenure, there)) {
+      return readKnown(tenure, idsOfParts);
+    }
     Set<String> waiting = new HashSet<>(Znodes.names(nodes.get(2)));
     nodes.get(1).ifPresent(status -> waiting.add(QuorumEntry.parse(status.text()).part().text()));
     Set<String> failed = Set.copyOf(Znodes.names(nodes.get(first - 1)));
@@ -449,12 +460,12 @@ public final class InsertCommit {
             .anyMatch(id -> id.createdZxid() < losses.orElseThrow().modifiedZxid())) {
       partlyLost = true;
     }
-    Iterator<Optional<Znode>> next = nodes.listIterator(first);
+
     List<Map<String, String>> found = new ArrayList<>();
     for (List<String> ids : idsOfParts) {
       Map<String, String> texts = new LinkedHashMap<>();
       for (String id : ids) {
-        Optional<Znode> node = next.next();
+        Optional<Znode> node = Optional.ofNullable(there.get(id));
         node.ifPresent(one -> texts.put(id, one.text()));
         node.filter(DedupIds::isOfPartlyLost).ifPresent(this::notePartlyLost);
       }

@@ -1,6 +1,7 @@
 package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.coordination.Coordinator;
@@ -200,6 +201,35 @@ class PartitionDedupStoriesTest extends TwoReplicas {
     }
     assertThat(a.sql("SELECT count() FROM copy")).containsExactly("2");
     assertThat(a.sql("SELECT count() FROM kept")).containsExactly("2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "SETTINGS insert_deduplication_token = 'a' "})
+  void besideAnEarlierReleaseARetryIsKnownInOtherPartitionsUntilADrop(String token) {
+    addEarlierRelease();
+    world.everywhere(
+        table("t")
+            .replace("v Int32", "v Int32, d UInt32 DEFAULT toUInt32(now()) + x * 1000")
+            .replace("PARTITION BY p", "PARTITION BY d"));
+    seconds(1);
+    String rows = "(x) " + token + "VALUES (1), (2)";
+    for (boolean own : List.of(true, false)) {
+      assertThat(stored(a, rows)).isEqualTo(2);
+      seconds(2);
+      assertThat(stored(b, rows)).isZero();
+      List<String> partitions = a.sql("SELECT d FROM t ORDER BY d");
+      for (String partition : partitions) {
+        if (own) {
+          a.sql("ALTER TABLE t DROP PARTITION " + partition);
+        } else {
+          deleteIdsOf(partition);
+        }
+        if (partition.equals(partitions.get(0))) {
+          assertThatThrownBy(() -> stored(b, rows)).hasMessageContaining("could lose or double");
+        }
+      }
+    }
+    assertThat(stored(b, rows)).isEqualTo(2);
   }
 
   @Test

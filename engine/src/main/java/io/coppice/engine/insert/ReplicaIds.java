@@ -5,6 +5,7 @@ import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.insert.BlockNote;
 import io.coppice.replicated.insert.ClaimZnodes;
+import io.coppice.replicated.insert.CompanionIds;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.DroppedIds;
 import io.coppice.replicated.replica.Replica;
@@ -65,7 +66,29 @@ public final class ReplicaIds {
         created.addAll(own.written());
       }
     }
+    if (hasCompanions(part)) {
+      (byIdentity ? sought : created).addAll(companions(part.moving()));
+    }
     return new DedupIds.Ids(created, sought);
+  }
+
+  /** The old scheme knows rows by their files, so rows with other defaults are other rows. */
+  private boolean hasCompanions(PartIds part) {
+    return part.moving().stream().anyMatch(id -> CompanionIds.of(id.unified()).isPresent())
+        && (gathered || !hasOnlyOldScheme() || part.former().separate().isPresent());
+  }
+
+  /** Only gathered inserts need one in both schemes, because their old one has a longer window. */
+  private List<String> companions(List<PartIds.Id> ids) {
+    return ids.stream()
+        .flatMap(id -> CompanionIds.of(id.unified()).stream())
+        .map(
+            name ->
+                gathered || hasOnlyOldScheme()
+                    ? DedupIds.of(replica.settings(), version, gathered, name, name)
+                    : List.of(DedupIds.unified(name)))
+        .flatMap(List::stream)
+        .toList();
   }
 
   /** The znodes of a part that has its own files. Those of empty parts tell no rows apart. */
@@ -117,15 +140,22 @@ public final class ReplicaIds {
   /** The places of the parts that are committed together. */
   public List<List<Integer>> groups(List<PartIds> parts) {
     return PartIds.groups(parts).stream()
-        .filter(group -> byIdentity || parts.get(group.get(0)).moving().isEmpty())
+        .filter(
+            group ->
+                byIdentity
+                    || parts.get(group.get(0)).moving().isEmpty()
+                    || hasCompanions(parts.get(group.get(0))))
         .toList();
   }
 
   /** The part that one of the known znodes names for an id. */
   public static Optional<String> find(PartIds.Id id, Map<String, String> known) {
-    return Stream.concat(
+    return Stream.of(
             Stream.concat(Stream.of(id.unified()), id.byRows().stream()).map(DedupIds::unified),
-            id.separate().map("blocks/"::concat).stream())
+            id.separate().map("blocks/"::concat).stream(),
+            CompanionIds.of(id.unified()).stream()
+                .flatMap(name -> Stream.of(DedupIds.unified(name), "blocks/" + name)))
+        .flatMap(paths -> paths)
         .map(known::get)
         .filter(Objects::nonNull)
         .findFirst();
@@ -145,7 +175,9 @@ public final class ReplicaIds {
             .toList();
     Map<String, String> known = new HashMap<>(staged);
     DroppedIds.readLive(tenure, paths).forEach((path, node) -> known.put(path, node.text()));
-    boolean former = parts.stream().anyMatch(part -> find(part.former(), known).isPresent());
+    boolean former =
+        parts.stream().anyMatch(part -> find(part.former(), known).isPresent())
+            || known.keySet().stream().anyMatch(CompanionIds::isCompanion);
     // The ids that come from files were not asked for.
     boolean certain = byIdentity && !replica.shard().hasOldIds();
     return new EarlierAttempts(

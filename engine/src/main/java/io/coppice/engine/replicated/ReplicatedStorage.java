@@ -59,6 +59,7 @@ import io.coppice.parts.write.SyncedFiles;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.insert.ClaimZnodes;
+import io.coppice.replicated.insert.CompanionIds;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.LoadIds;
@@ -651,6 +652,13 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     return outcome
         .part()
         .map(PartName::text)
+        // Only a companion names the same part wherever the retry has put its rows.
+        .or(
+            () ->
+                outcome.holders().keySet().stream()
+                    .filter(CompanionIds::isCompanion)
+                    .findFirst()
+                    .map(outcome.holders()::get))
         .or(() -> Optional.ofNullable(outcome.holders().get(DedupIds.unified(unified))))
         .or(() -> outcome.holders().values().stream().findFirst())
         .orElse("");

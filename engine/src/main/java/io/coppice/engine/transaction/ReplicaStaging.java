@@ -21,6 +21,7 @@ import io.coppice.parts.sent.BlockSizes;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
 import io.coppice.replicated.insert.ClaimZnodes;
+import io.coppice.replicated.insert.CompanionIds;
 import io.coppice.replicated.insert.DedupIds;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.ReplicatedInsert;
@@ -261,7 +262,10 @@ public final class ReplicaStaging implements TableInsert.Commit {
   private static void share(
       List<Integer> group, List<DedupIds.Ids> ids, List<Map<String, String>> known) {
     group.stream()
-        .filter(i -> ids.get(i).written().stream().anyMatch(known.get(i)::containsKey))
+        .filter(
+            i ->
+                CompanionIds.ofGroup(ids.get(i).written()).stream()
+                    .anyMatch(known.get(i)::containsKey))
         .findFirst()
         .map(known::get)
         .ifPresent(
