@@ -249,7 +249,9 @@ public abstract class FeedingInsert implements StorageInsert {
   /** The {@link #keys} for a {@link FormerOrigin}. */
   public List<String> formerKeys(
       long block, Optional<String> partition, String name, UnaryOperator<String> origins) {
-    return ofBlock(formerOrigin.map(FormerOrigin::keys).orElse(sourceKeys), name, block);
+    return formerOrigin
+        .map(origin -> ofBlock(origin.keys(), origin.token(name), block))
+        .orElseGet(() -> ofBlock(sourceKeys, name, block));
   }
 
   /** The {@link #holders} for a {@link FormerOrigin}. */

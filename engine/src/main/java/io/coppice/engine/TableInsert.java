@@ -686,23 +686,27 @@ public final class TableInsert extends FeedingInsert implements StorageInsert {
   }
 
   private List<PartIds> ids(List<PartIdentity> parts) {
-    List<PartIds> own = ids(parts, sourceKeys(), sourceHolders);
+    List<PartIds> own = ids(parts, token, sourceKeys(), sourceHolders);
     if (formerOrigin().isEmpty()) {
       return own;
     }
     FormerOrigin origin = formerOrigin().get();
-    List<PartIds> former = ids(parts, origin.keys(), origin.holders());
+    List<PartIds> former = ids(parts, token, origin.keys(), origin.holders());
+    List<PartIds> whole = ids(parts, token.map(origin::token), origin.keys(), origin.holders());
     return IntStream.range(0, own.size())
         .mapToObj(
             i ->
                 origin.written()
                     ? own.get(i).alsoWriting(former.get(i))
-                    : own.get(i).orKnownAs(former.get(i)))
+                    : own.get(i).orKnownAs(former.get(i)).orKnownAs(whole.get(i)))
         .toList();
   }
 
   private List<PartIds> ids(
-      List<PartIdentity> parts, List<String> sourceKeys, Map<String, String> sourceHolders) {
+      List<PartIdentity> parts,
+      Optional<String> token,
+      List<String> sourceKeys,
+      Map<String, String> sourceHolders) {
     InsertIds ids = commit.ids();
     List<PartIds> all = new ArrayList<>();
     Optional<InsertIds> aliasIds = alias.map(any -> commit.ids());

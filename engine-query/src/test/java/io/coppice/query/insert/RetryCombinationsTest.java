@@ -215,7 +215,9 @@ class RetryCombinationsTest {
     view(way, "whole", "MergeTree()", "t LIMIT 99");
     view(way, "middle", kind + " PARTITION BY p", "t");
     view(way, "behind", "MergeTree()", "middle");
-    List<String> targets = new ArrayList<>(List.of("joined", "divided", "whole", "behind"));
+    view(way, "grouped", "MergeTree()", "t GROUP BY p, v, s");
+    List<String> targets =
+        new ArrayList<>(List.of("joined", "divided", "whole", "behind", "grouped"));
     if (way.route() != Route.TRANSACTION) {
       run(
           "CREATE MATERIALIZED VIEW passed ENGINE = Null AS SELECT * FROM t",

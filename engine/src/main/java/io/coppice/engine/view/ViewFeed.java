@@ -813,7 +813,13 @@ public final class ViewFeed implements GatheredBlock.Observer {
     ViewFeed feed = delivery.feed();
     if (feed.source.hasEmptyParts()) {
       List<String> keys = feed.keys(delivery, false);
-      List<String> former = feed.keys(delivery, true);
+      ViewInputs.Input input = delivery.input();
+      List<String> former = input.wholeToken().isPresent() ? List.of() : feed.keys(delivery, true);
+      Optional<FormerOrigin.Whole> whole =
+          input
+              .wholeToken()
+              .map(token -> new FormerOrigin.Whole(input.token(), token))
+              .or(() -> feed.source.formerOrigin().flatMap(FormerOrigin::whole));
       // The key of folded rows must not drop the results of other partitions with them.
       delivery
           .insert()
@@ -821,7 +827,8 @@ public final class ViewFeed implements GatheredBlock.Observer {
               new FormerOrigin(
                   Collections.disjoint(keys, former) ? former : keys,
                   holders(feed, delivery.block(), true),
-                  feed.source.needsFormerOrigin()));
+                  whole.isEmpty() && feed.source.needsFormerOrigin(),
+                  whole));
     }
   }
 

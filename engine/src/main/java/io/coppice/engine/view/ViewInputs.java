@@ -46,7 +46,7 @@ final class ViewInputs {
 
   /** A whole block that no target is to know again. */
   static final Input UNKNOWN =
-      new Input(Optional.empty(), List.of(), "", Optional.empty(), "", Set.of());
+      new Input(Optional.empty(), List.of(), "", Optional.empty(), "", Set.of(), Optional.empty());
 
   private final FeedingInsert source;
   private final TableDefinition table;
@@ -86,6 +86,7 @@ final class ViewInputs {
    * @param identity what the shards prefer, if the token lacks the types of the rows
    * @param name the block's token or identity
    * @param varying the source's columns that may have other values in a retry
+   * @param wholeToken by which earlier releases know the block if a partition folds to nothing
    */
   record Input(
       Optional<int[]> rows,
@@ -93,10 +94,16 @@ final class ViewInputs {
       String token,
       Optional<String> identity,
       String name,
-      Set<String> varying) {
+      Set<String> varying,
+      Optional<String> wholeToken) {
     /** The same without its rows, which would take memory until the commit. */
     Input done() {
-      return new Input(rows.map(any -> new int[0]), partitions, token, identity, name, varying);
+      return new Input(
+          rows.map(any -> new int[0]), partitions, token, identity, name, varying, wholeToken);
+    }
+
+    Input orWhole(Optional<String> former) {
+      return new Input(rows, partitions, token, identity, name, varying, former);
     }
   }
 
@@ -152,33 +159,37 @@ final class ViewInputs {
     if (feeding == Feeding.JOINED) {
       return joined;
     }
+    Optional<String> former = Optional.empty();
     if (feeding != Feeding.DIVIDED) {
       if (source.besideEarlierRelease()) {
         return whole(token);
       }
       if (!multipliesForViews(view.routes(), reached)
           && mayJoin(division, view.routes(), reached)) {
+        if (source.hasEmptyParts() && !mayAlwaysDivide(division, reached)) {
+          former = Optional.of(wholeToken(token));
+        }
         if (!earlier().hasRows()) {
-          return joined;
+          return List.of(joined.get(0).orWhole(former));
         }
       } else if (!mayAlwaysDivide(division, reached)) {
-        // The holders tell equal values apart. The former hash changes with ADD COLUMN.
-        return whole(
-            source.token().isPresent() || keepsFormerToken()
-                ? token
-                : "values-"
-                    + origin().identity().whole().values().numberHex()
-                    + ":block-"
-                    + block.number());
+        return whole(wholeToken(token));
       }
     }
     List<Input> inputs = new ArrayList<>();
     for (Map.Entry<String, int[]> partition : partitions.entrySet()) {
       inputs.add(
-          input(
-              Optional.of(partition.getValue()), List.of(Optional.of(partition.getKey())), token));
+          input(Optional.of(partition.getValue()), List.of(Optional.of(partition.getKey())), token)
+              .orWhole(former));
     }
     return inputs;
+  }
+
+  /** The holders tell equal values apart. The former hash changes with ADD COLUMN. */
+  private String wholeToken(String token) throws IOException {
+    return source.token().isPresent() || keepsFormerToken()
+        ? token
+        : "values-" + origin().identity().whole().values().numberHex() + ":block-" + block.number();
   }
 
   private List<Input> whole(String token) throws IOException {
@@ -344,7 +355,8 @@ final class ViewInputs {
         token,
         identity.map(text -> text + ":block-" + block.number()),
         source.repeat() == FeedingInsert.Repeat.UNKNOWN ? identity.orElse(name()) : name(),
-        Variation.varyingColumns(table, origin().sent(), source.varying()));
+        Variation.varyingColumns(table, origin().sent(), source.varying()),
+        Optional.empty());
   }
 
   private String name() throws IOException {
