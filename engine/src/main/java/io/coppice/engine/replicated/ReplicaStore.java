@@ -208,7 +208,10 @@ final class ReplicaStore implements LocalTable {
 
   /** Notes that {@code detached/} is about to get parts of another table. */
   synchronized void expectForeignParts() throws IOException {
-    Map<String, String> files = StableColumns.beforeFetch(table);
+    storeFiles(StableColumns.beforeFetch(table));
+  }
+
+  private void storeFiles(Map<String, String> files) {
     if (!files.isEmpty()) {
       storage.storeDefinition(create(), files, List.of(), same -> table.become(same, history()));
     }
@@ -220,44 +223,9 @@ final class ReplicaStore implements LocalTable {
     if (history().version() != version) {
       return false;
     }
-    List<DetachedHistory.Arrival> arrivals = missedBy(parts);
-    if (!arrivals.isEmpty()) {
-      storage.storeDefinition(
-          create(),
-          DetachedHistory.arriving(table, arrivals),
-          List.of(),
-          same -> table.become(same, history()));
-    }
+    storeFiles(LateCopies.record(table, parts));
     placing.run(); // later ALTERs are recorded when they are followed
     return true;
-  }
-
-  private List<DetachedHistory.Arrival> missedBy(List<Leaving> parts) throws IOException {
-    ReplicaSchema shape = table.present().shape();
-    int version = shape.history().version();
-    List<DetachedHistory.Arrival> arrivals = new ArrayList<>();
-    for (Leaving one : parts) {
-      if (one.part().patch()) {
-        continue;
-      }
-      Disk files = directory().within(one.directory());
-      List<Command> commands =
-          new ArrayList<>(
-              shape.changes(
-                  one.directory().equals(one.part().text())
-                      ? parts().part(one.part()).flatMap(Part::loaded).orElseThrow()
-                      : parts().open(files, one.part())));
-      commands.addAll(
-          DetachedHistory.recomputing(
-              one.missed().stream()
-                  .filter(entry -> 0 <= entry.alterVersion() && entry.alterVersion() <= version)
-                  .flatMap(entry -> entry.parsedCommands().orElse(List.of()).stream())
-                  .toList()));
-      if (!commands.isEmpty()) {
-        arrivals.add(new DetachedHistory.Arrival(one.part(), files, commands));
-      }
-    }
-    return arrivals;
   }
 
   @Override
