@@ -31,7 +31,7 @@ class DeletionsTest {
       Receipts Rejoining ReplicaStore ReplicatedInsertBatch ReplicatedTable RestoreFile
       RestoreJob RestorePhase RestoreReceipts RestoreStaging RowSources S3Bucket S3Files S3Lock
       S3Object S3Objects S3Store SchemaFollower Scratch ScratchDirectories ShardIntake
-      LockFile ShardServers
+      DetachedNotes LockFile ShardServers
       SharedDrops SharedEngine SharedParts SharedUploads SpillFile SpilledRuns Spool SpoolRepair
       StagedLocalFile Staging SubDisk SyncedFiles TableCleaner TableInsert TableMerges
       TableMutations TableSnapshot TableState Temporary TlsStores UnfinishedMutations

@@ -14,6 +14,7 @@ import io.coppice.replicated.health.Watermark;
 import io.coppice.replicated.plan.Leader;
 import io.coppice.replicated.producer.HeldPositions;
 import io.coppice.replicated.queue.QueueInfo;
+import io.coppice.replicated.replica.DetachedNotes;
 import io.coppice.replicated.replica.LookupDigests;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.SetAsideParts;
@@ -178,7 +179,7 @@ final class Checkers {
     try {
       return copy.table().directory().list("").stream()
           .map(Disk.Entry::name)
-          .filter(name -> !expected.contains(name))
+          .filter(name -> !expected.contains(name) && !name.startsWith(DetachedNotes.PREFIX))
           .findFirst()
           .map(name -> "has the file " + name + " left");
     } catch (IOException e) {

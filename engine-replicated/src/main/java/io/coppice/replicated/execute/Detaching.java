@@ -14,6 +14,8 @@ import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.AttachedBlocks;
+import io.coppice.replicated.replica.DetachedNotes;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.LocalTable.Leaving;
 import io.coppice.replicated.replica.PartRegistry;
@@ -88,13 +90,15 @@ public final class Detaching {
     }
     long until =
         range.level() >= PartName.LEGACY_MAX_LEVEL ? range.maxBlock() : range.dataVersion();
-    while (!copyBetweenAlters(parts, until)) {
+    String origin = AttachedBlocks.origin(tenure, range);
+    while (!copyBetweenAlters(parts, until, origin)) {
       tenure.requireGoing();
     }
   }
 
   /** Returns false, and leaves no copy, if the replica has followed an ALTER meanwhile. */
-  private boolean copyBetweenAlters(List<PartName> parts, long until) throws IOException {
+  private boolean copyBetweenAlters(List<PartName> parts, long until, String origin)
+      throws IOException {
     int version = replica.local().history().version();
     List<Leaving> leaving = new ArrayList<>();
     try {
@@ -103,7 +107,7 @@ public final class Detaching {
           leaving.add(prepare(part, until));
         }
       }
-      return replica.local().detach(leaving, version, () -> place(leaving));
+      return replica.local().detach(leaving, version, () -> place(leaving, origin));
     } finally {
       leaving.stream()
           .filter(Detaching::isRewritten)
@@ -113,7 +117,7 @@ public final class Detaching {
 
   /**
    * Brings a part to what it was elsewhere at the DETACH, and no further: after an ATTACH, replicas
-   * know their copies by the checksum.
+   * delete only copies with its checksum, and ClickHouse records nothing else.
    *
    * @param until the block number of the last mutation that may be from before the DETACH
    */
@@ -199,7 +203,13 @@ public final class Detaching {
     return !one.directory().equals(one.part().text());
   }
 
-  private void place(List<Leaving> parts) throws IOException {
+  private void place(List<Leaving> parts, String origin) throws IOException {
+    replica
+        .registry()
+        .notes()
+        .edit(
+            parts.stream().map(one -> new DetachedNotes.Copy(one.part(), one.directory())).toList(),
+            old -> new DetachedNotes.Note(origin, ""));
     Disk disk = replica.local().directory();
     for (Leaving one : parts) {
       if (isRewritten(one)) {

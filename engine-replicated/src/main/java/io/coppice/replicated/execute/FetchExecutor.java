@@ -106,6 +106,7 @@ final class FetchExecutor {
     }
     if (twin.isPresent() && (attached || hasRowsOf(part))) {
       replica.parts().dropDetached(twin.get());
+      replica.registry().notes().prune(List.of(part.partition()));
     }
     if (entry.action() instanceof Action.AttachPart && replica.shared().isPresent()) {
       replica.holds().mirrorDetached(tenure);

@@ -11,6 +11,7 @@ import io.coppice.replicated.insert.MovedParts;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.replica.AttachedBlocks;
 import io.coppice.replicated.replica.CoordinatorClock;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
@@ -189,10 +190,11 @@ public final class Cleanup {
   }
 
   /** Returns when the next id or record of a move will be old. */
-  private OptionalLong trimIds() {
+  private OptionalLong trimIds() throws IOException {
     List<Read> reads = new ArrayList<>();
     windows.forEach(ids -> reads.add(Read.data(ids.path())));
     reads.add(Read.data(paths.movedParts()));
+    reads.add(Read.data(paths.of(AttachedBlocks.NODE)));
     List<Integer> counts =
         tenure.session().read(reads).stream()
             .map(node -> node.map(Znode::childCount).orElse(0))
@@ -208,6 +210,9 @@ public final class Cleanup {
       MovedParts.trim(tenure, clock).ifPresent(waits::add);
     }
     replica.shard().lookForOldIds(tenure);
+    if (counts.get(windows.size() + 1) > 0) {
+      AttachedBlocks.trim(tenure);
+    }
     long now = replica.time().monotonicNanos();
     return waits.stream().sorted().mapToLong(wait -> now + wait.toNanos()).findFirst();
   }

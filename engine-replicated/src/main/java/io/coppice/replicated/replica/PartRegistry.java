@@ -53,6 +53,7 @@ public final class PartRegistry {
   private static final String REWRITING = "rewriting_";
 
   private final LocalTable local;
+  private final DetachedNotes notes;
   private final Optional<SharedParts> shared;
   private final Optional<SharedHolds> holds;
   private final NavigableSet<PartName> registered = new ConcurrentSkipListSet<>();
@@ -66,6 +67,7 @@ public final class PartRegistry {
 
   PartRegistry(LocalTable local, Scheduler scheduler) {
     this.local = local;
+    this.notes = new DetachedNotes(local);
     this.shared = local.uploads().map(uploads -> new SharedParts(local, uploads));
     this.holds =
         shared.map(parts -> new SharedHolds(parts, new Turn(scheduler, "list detached parts")));
@@ -110,6 +112,11 @@ public final class PartRegistry {
 
   Optional<SharedParts> shared() {
     return shared;
+  }
+
+  /** What is known of the parts in {@code detached/}. */
+  public DetachedNotes notes() {
+    return notes;
   }
 
   Optional<SharedHolds> holds() {

@@ -235,12 +235,16 @@ public final class Restoration {
       throw e;
     }
     if (phase == RestorePhase.REQUESTED) {
+      MissedAlters.note(replica, session, saved.copies());
       replica.registry().noteRestore();
     }
     // Again if it is SAVED already: a write that failed may not be durable.
     enter(RestorePhase.SAVED);
     if (!Znodes.text(session.get(replica.own().host())).isEmpty()) {
       return; // it has been active since it joined, and may have followed ALTERs
+    }
+    if (MissedAlters.sharesHistory(replica, session)) {
+      return; // it follows the later ALTERs like any replica that was away
     }
     Optional<TableSchema> other = otherSchema(session);
     replica
@@ -325,6 +329,7 @@ public final class Restoration {
     List<Op> ops =
         new ArrayList<>(
             RestoreClaim.taking(replica.paths(), earlier, replica.name(), schemaVersion));
+    ops.addAll(MissedAlters.telling(replica, session));
     boolean takesPart = replica.transactions().filter(Member::takesPart).isPresent();
     boolean passedOn = earlier.filter(RestoreClaim::finished).isPresent();
     if (passedOn && phase == RestorePhase.REQUESTED && !hasRows()) {

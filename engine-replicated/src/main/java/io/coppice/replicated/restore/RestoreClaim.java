@@ -31,7 +31,7 @@ import java.util.TreeMap;
  * @param nodeVersion of the znode as it was read
  */
 record RestoreClaim(String replica, int schemaVersion, boolean finished, int nodeVersion) {
-  private static final String NODE = "temp/coppice_restore";
+  static final String NODE = "temp/coppice_restore";
   private static final String PARTS = NODE + "/parts";
   private static final String MEMBERS = NODE + "/members";
 

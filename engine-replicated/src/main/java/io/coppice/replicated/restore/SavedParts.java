@@ -14,6 +14,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.MutationList;
+import io.coppice.replicated.replica.DetachedNotes;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.Replacement;
 import io.coppice.replicated.replica.Replica;
@@ -34,7 +35,7 @@ import java.util.TreeSet;
  * Confined to one thread.
  */
 final class SavedParts {
-  private static final String DIRECTORY = "restore_replica";
+  private static final String DIRECTORY = DetachedNotes.SAVED;
   private static final String DETACHED = "detached";
 
   private final Replica replica;
@@ -191,6 +192,13 @@ final class SavedParts {
       saved.add(new Saved(name, PartHeader.of(disk.within(path(name)))));
     }
     return saved;
+  }
+
+  /** Where the saved parts lie. */
+  List<DetachedNotes.Copy> copies() throws IOException {
+    return Replica.partNames(disk.list(DIRECTORY).stream().map(Disk.Entry::name).toList()).stream()
+        .map(part -> new DetachedNotes.Copy(part, path(part)))
+        .toList();
   }
 
   /** Whether a saved part is Compact. */

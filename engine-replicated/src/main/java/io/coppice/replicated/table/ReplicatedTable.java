@@ -715,6 +715,7 @@ public final class ReplicatedTable {
                 true,
                 restarter::requireOpen));
       }
+      replica.registry().notes().prune(); // of parts that were deleted by hand
       disk.createDirectories("detached");
       for (Downloads.Received part : received) {
         disk.rename(part.directory(), "detached/" + part.part());

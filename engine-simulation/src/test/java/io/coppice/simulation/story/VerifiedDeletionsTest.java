@@ -43,7 +43,7 @@ class VerifiedDeletionsTest extends TwoReplicas {
     b.start();
     b.call(Duration.ofMinutes(5), engine -> replica(b).dropReplica("a", true));
     endsWith(2);
-    b.sql("ALTER TABLE t ATTACH PARTITION 0");
+    b.sql("ALTER TABLE t ATTACH PARTITION 0 SETTINGS coppice_allow_row_loss = 1");
     endsWith(1, 2);
   }
 

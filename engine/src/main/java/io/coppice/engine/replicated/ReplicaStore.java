@@ -801,6 +801,7 @@ final class ReplicaStore implements LocalTable {
           .partitions()
           .attach(
               () -> detached,
+              /* named= */ false,
               Map.of(ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.name(), Literal.IntegerLiteral.of(1)));
     }
   }

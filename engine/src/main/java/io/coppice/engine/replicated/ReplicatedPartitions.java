@@ -59,6 +59,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** The commands on partitions and parts of a replicated table. Thread-safe. */
 public final class ReplicatedPartitions {
@@ -197,13 +198,15 @@ public final class ReplicatedPartitions {
   }
 
   /** Commits directories of detached/ as an insert would; each goes when it is known to be in. */
-  void attach(ReplicaHooks.Listing listing, Map<String, Literal> settings) {
+  void attach(ReplicaHooks.Listing listing, boolean named, Map<String, Literal> settings) {
     attaching.take(
         () -> {
           try {
             protocol.partitions().awaitAttached();
             replica.shared().ifPresent(shared -> listSharedDetached());
-            attachEach(listing.directories(), settings);
+            AttachOnce once = new AttachOnce(table, protocol, named, settings);
+            attachEach(once.choose(listing), once, settings);
+            once.requireNoneRefused();
             return listing;
           } catch (IOException e) {
             throw replica.typed(e);
@@ -267,7 +270,7 @@ public final class ReplicatedPartitions {
                 new NewPart(directory, like, part.compact(), part.header(), List.of(id), false)));
   }
 
-  private void attachEach(List<String> directories, Map<String, Literal> settings)
+  private void attachEach(List<String> directories, AttachOnce once, Map<String, Literal> settings)
       throws IOException {
     for (String detached : directories) {
       if (replica.shared().isPresent()
@@ -307,14 +310,31 @@ public final class ReplicatedPartitions {
         }
       }
       for (int i = 0; i < parts.size(); i++) {
-        InsertCommit commit = store.commitOf(begun, ReplicatedInsert.DEFAULT, check);
-        original(directories.get(i), parts.get(i)).ifPresent(commit::attaching);
-        commit.run(List.of(parts.get(i)));
-        dropAttached(directories.get(i));
+        if (once.commit(
+            directories.get(i),
+            parts.get(i),
+            commits(begun, check, original(directories.get(i), parts.get(i))))) {
+          dropAttached(directories.get(i));
+        }
       }
     } finally {
       deleteUnused(copies);
+      pruneNotes();
     }
+  }
+
+  private Supplier<InsertCommit> commits(
+      TableState.Present begun, Runnable check, Optional<DetachedOriginal> original) {
+    return () -> {
+      InsertCommit commit = store.commitOf(begun, ReplicatedInsert.DEFAULT, check);
+      original.ifPresent(commit::attaching);
+      return commit;
+    };
+  }
+
+  /** Equal files that a user puts into detached/ later are no copy of a DETACH. */
+  void pruneNotes() {
+    Cleanup.run("delete the notes of detached parts", replica.registry().notes()::prune);
   }
 
   /** Empty if a shared table lists the detached part, or if that has no checksums. */

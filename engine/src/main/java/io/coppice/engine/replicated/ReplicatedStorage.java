@@ -308,6 +308,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
   }
 
   @Override
+  public void droppedDetached() {
+    partitions.pruneNotes();
+  }
+
+  @Override
   public boolean dropDetached(ReplicaHooks.Listing listing) {
     replica.shared().ifPresent(shared -> partitions.dropSharedDetached(listing));
     return replica.shared().isPresent();
@@ -1076,7 +1081,10 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     } else if (command instanceof Alter.DetachPartition detach) {
       partitions.drop(detach.partition(), true, forced, awaited);
     } else if (command instanceof Alter.AttachPartition attach) {
-      partitions.attach(() -> partitionCommands.attachable(table, attach.partition()), settings);
+      partitions.attach(
+          () -> partitionCommands.attachable(table, attach.partition()),
+          attach.partition() instanceof PartitionId.Part,
+          settings);
     } else if (command instanceof Alter.ReplacePartition replace) {
       AbstractMergeTreeStorage from =
           AbstractMergeTreeStorage.of(context.tables().storage(replace.from()));

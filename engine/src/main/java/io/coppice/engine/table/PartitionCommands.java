@@ -777,6 +777,7 @@ public final class PartitionCommands {
                 "delete a detached part",
                 new Directory(table, "detached/deleting_" + directory)::delete);
           }
+          table.hooks().droppedDetached();
         });
   }
 

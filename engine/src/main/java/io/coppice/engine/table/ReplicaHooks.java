@@ -42,6 +42,9 @@ public interface ReplicaHooks {
     return false;
   }
 
+  /** Hears that DROP DETACHED has deleted directories of this replica. */
+  default void droppedDetached() {}
+
   /** Reports a part that looks damaged. */
   default void damaged(PartName part) {}
 }

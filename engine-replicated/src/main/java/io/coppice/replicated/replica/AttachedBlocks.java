@@ -1,0 +1,164 @@
+package io.coppice.replicated.replica;
+
+import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.queue.Activity;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * The blocks of one DETACH that have been attached again, on any replica. ClickHouse and earlier
+ * releases do not read these znodes, and delete them with the table.
+ *
+ * <pre>
+ *   temp/coppice_v1_attached/ORIGIN
+ *     part-N          the part's new name, a space and its detached name; created by its commit
+ *     done-REPLICA    the replica has no copy from this DETACH, and will make none
+ * </pre>
+ *
+ * <p>A commit creates the next N, so it is refused unless it has seen all earlier ones. The znodes
+ * are deleted when all replicas are done. Confined to one thread.
+ */
+public final class AttachedBlocks {
+  /** The parent of all origins, below the table's path. */
+  public static final String NODE = "temp/coppice_v1_attached";
+
+  private static final String PART = "part-";
+  private static final String DONE = "done-";
+
+  private final String directory;
+  private final List<PartName> attached = new ArrayList<>();
+  private int next;
+  private boolean lostSince;
+
+  /** Reads those of an origin, and creates its znode. */
+  public AttachedBlocks(Tenure tenure, String origin) {
+    directory = NODE + "/" + origin;
+    Coordinator session = tenure.session();
+    String path = tenure.paths().of(directory);
+    Znodes.each(session, List.of(Op.create(tenure.paths().of(NODE), ""), Op.create(path, "")));
+    Optional<Znode> losses = session.read(List.of(LostPartCount.total(tenure.paths()))).get(0);
+    for (Map.Entry<String, Znode> child : Znodes.data(session, path).entrySet()) {
+      if (child.getKey().startsWith(PART)) {
+        Znode node = child.getValue();
+        attached.add(PartName.parse(node.text().substring(node.text().indexOf(' ') + 1)));
+        next = Math.max(next, Integer.parseInt(child.getKey().substring(PART.length())) + 1);
+        lostSince |=
+            Znodes.number(losses) > 0 && losses.orElseThrow().modifiedZxid() > node.createdZxid();
+      }
+    }
+  }
+
+  /**
+   * Names a DETACH alike on all replicas. Block numbers begin anew after a restore, so the name has
+   * the time at which their counter was created.
+   */
+  public static String origin(Tenure tenure, PartName range) {
+    return range
+        + "."
+        + tenure
+            .session()
+            .get(tenure.paths().blockNumbers(range.partition()))
+            .map(Znode::createdMillis)
+            .orElse(0L);
+  }
+
+  /** The detached names of the attached parts that share blocks with a copy, by first block. */
+  public List<PartName> overlapping(PartName copy) {
+    return attached.stream()
+        .filter(one -> !one.disjoint(copy))
+        .sorted(Comparator.comparingLong(PartName::minBlock))
+        .toList();
+  }
+
+  /** Whether every block of a copy was attached. A gap may be a part that a replica lacked. */
+  public boolean cover(PartName copy) {
+    long missing = copy.minBlock();
+    for (PartName one : overlapping(copy)) {
+      if (one.minBlock() <= missing) {
+        missing = Math.max(missing, one.maxBlock() + 1);
+      }
+    }
+    return missing > copy.maxBlock();
+  }
+
+  /** Whether the table has lost a part since one of these was attached. */
+  public boolean mayBeLost() {
+    return lostSince;
+  }
+
+  /** The id that the commit of a copy must create, and the text after the part's new name. */
+  public Map<String, String> recording(PartName copy) {
+    return Map.of(directory + "/" + PART + next, " " + copy);
+  }
+
+  /** Notes that such a commit has succeeded. */
+  public void recorded(PartName copy) {
+    attached.add(copy);
+    next++;
+  }
+
+  /** Says which origins this replica is done with, and deletes those that all are done with. */
+  public static void trim(Tenure tenure) throws IOException {
+    Coordinator session = tenure.session();
+    Replica replica = tenure.replica();
+    if (replica.stopped().contains(Activity.PULLING_REPLICATION_LOG)) {
+      return;
+    }
+    String root = tenure.paths().of(NODE);
+    List<String> origins = session.children(root);
+    tenure.log().pull(); // it has their DETACHes afterwards
+    if (!tenure
+        .log()
+        .isThrough(entry -> entry.action() instanceof Action.DropRange drop && drop.detach())) {
+      return;
+    }
+    Set<String> held = replica.registry().notes().prune();
+    List<String> paths =
+        origins.stream().filter(one -> !held.contains(one)).map(one -> root + "/" + one).toList();
+    // Releases up to 0.4 lack this line of the mark. Like ClickHouse, they never say so.
+    List<String> awaited =
+        tenure.others().stream()
+            .filter(
+                peer -> peer.mark().filter(mark -> mark.droppedIds() && !mark.loader()).isPresent())
+            .map(peer -> DONE + peer.name())
+            .toList();
+    String own = DONE + replica.name();
+    Znodes.each(
+        session,
+        having(session, paths, names -> !names.contains(own)).stream()
+            .map(path -> Op.create(path + "/" + own, ""))
+            .toList());
+    for (String path : having(session, paths, names -> names.containsAll(awaited))) {
+      // The rest goes at once: a replica would not come back to say again that it is done.
+      Map<Boolean, List<Op>> ofParts =
+          Znodes.deletion(session, List.of(path)).stream()
+              .collect(Collectors.partitioningBy(op -> op.path().startsWith(path + "/" + PART)));
+      Znodes.each(session, ofParts.get(true));
+      if (!ofParts.get(false).isEmpty()) {
+        Znodes.answered(session.multi(ofParts.get(false)));
+      }
+    }
+  }
+
+  private static List<String> having(
+      Coordinator session, List<String> paths, Predicate<List<String>> children) {
+    List<Optional<Znode>> nodes = session.read(paths.stream().map(Read::children).toList());
+    return IntStream.range(0, paths.size())
+        .filter(i -> children.test(Znodes.names(nodes.get(i))))
+        .mapToObj(paths::get)
+        .toList();
+  }
+}

@@ -1,0 +1,169 @@
+package io.coppice.replicated.replica;
+
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.base.hash.FileHash;
+import io.coppice.parts.format.ChecksumsFile;
+import io.coppice.parts.name.DetachedName;
+import io.coppice.parts.name.PartName;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/**
+ * What a replica knows of its own parts in {@code detached/}. A part that was fetched or copied
+ * there has no note. Each partition with notes has a file {@code detached_notes_PARTITION.txt}.
+ *
+ * <pre>
+ *   format version: 1
+ *   part name TAB hash of its checksums.txt TAB origin TAB missed commands
+ * </pre>
+ *
+ * <p>A note is written before its part appears, and deleted after it. It holds under any prefix and
+ * suffix of the directory. Thread-safe.
+ */
+public final class DetachedNotes {
+  /** Begins the names of the files in the table's directory. */
+  public static final String PREFIX = "detached_notes_";
+
+  /** Where a restore keeps the parts that it may detach. */
+  public static final String SAVED = "restore_replica";
+
+  private static final String SUFFIX = ".txt";
+  private static final String HEAD = "format version: 1";
+  private static final int LIMIT_BYTES = 64 << 20;
+
+  private final LocalTable local;
+
+  /**
+   * A text is empty if there is nothing to say.
+   *
+   * @param origin the DETACH that has made the part, see {@link AttachedBlocks#origin}
+   * @param missed commands of ALTERs that a restore has found missing
+   */
+  public record Note(String origin, String missed) {
+    static final Note NONE = new Note("", "");
+  }
+
+  /** The files of a part, by their path in the table's directory. */
+  public record Copy(PartName part, String path) {}
+
+  DetachedNotes(LocalTable local) {
+    this.local = local;
+  }
+
+  /** The note of a copy. */
+  public synchronized Note of(Copy copy) throws IOException {
+    return read(copy.part().partition()).getOrDefault(key(copy), Note.NONE);
+  }
+
+  /** Changes the notes of some copies durably. */
+  public synchronized void edit(List<Copy> copies, UnaryOperator<Note> change) throws IOException {
+    for (List<Copy> group :
+        copies.stream().collect(Collectors.groupingBy(one -> one.part().partition())).values()) {
+      String partition = group.get(0).part().partition();
+      Map<String, Note> notes = read(partition);
+      for (Copy copy : group) {
+        notes.compute(key(copy), (key, old) -> change.apply(old == null ? Note.NONE : old));
+      }
+      write(partition, notes);
+    }
+  }
+
+  /** The parts in {@code detached/}. */
+  public List<Copy> detached() throws IOException {
+    return local.parts().detached().stream()
+        .flatMap(
+            name ->
+                DetachedName.tryParse(name).stream()
+                    .map(one -> new Copy(one.part(), "detached/" + name)))
+        .toList();
+  }
+
+  /** Deletes the notes of parts that have left, and returns the origins of the others. */
+  public Set<String> prune() throws IOException {
+    return prune(
+        local.directory().list("").stream()
+            .map(Disk.Entry::name)
+            .filter(name -> name.startsWith(PREFIX) && name.endsWith(SUFFIX))
+            .map(name -> name.substring(PREFIX.length(), name.length() - SUFFIX.length()))
+            .toList());
+  }
+
+  /** The same for some partitions. */
+  public synchronized Set<String> prune(List<String> partitions) throws IOException {
+    // In the order in which a part moves, so that one on its way is seen.
+    Set<String> present = new HashSet<>();
+    partitions.forEach(
+        one -> local.parts().activeIn(one).forEach(part -> present.add(part.name().text())));
+    boolean restoring = local.directory().exists(SAVED);
+    detached().forEach(copy -> present.add(copy.part().text()));
+    Set<String> origins = new HashSet<>();
+    for (String partition : partitions) {
+      Map<String, Note> notes = read(partition);
+      if (!restoring
+          && notes
+              .keySet()
+              .removeIf(key -> !present.contains(key.substring(0, key.indexOf('\t'))))) {
+        if (local.directory().exists("detached")) {
+          local.directory().syncDirectory("detached"); // no part returns without its note
+        }
+        write(partition, notes);
+      }
+      notes.values().forEach(note -> origins.add(note.origin()));
+    }
+    return origins;
+  }
+
+  private String key(Copy copy) throws IOException {
+    Disk disk = local.directory();
+    String sums = copy.path() + "/" + ChecksumsFile.NAME;
+    return copy.part()
+        + "\t"
+        + FileHash.of(
+            disk.exists(sums) ? disk.readAll(sums, ChecksumsFile.LIMIT_BYTES) : new byte[0]);
+  }
+
+  private Map<String, Note> read(String partition) throws IOException {
+    Disk disk = local.directory();
+    String file = PREFIX + partition + SUFFIX;
+    Map<String, Note> notes = new TreeMap<>();
+    if (!disk.exists(file)) {
+      return notes;
+    }
+    List<String> lines =
+        new String(disk.readAll(file, LIMIT_BYTES), StandardCharsets.UTF_8).lines().toList();
+    List<String[]> rows = lines.stream().skip(1).map(line -> line.split("\t", 4)).toList();
+    if (lines.indexOf(HEAD) != 0 || rows.stream().anyMatch(fields -> fields.length < 4)) {
+      throw EngineException.of(
+          ErrorCode.UNKNOWN_FORMAT_VERSION,
+          "%s is damaged or of a later release; if you delete it, attach its partition on one replica only",
+          disk.describe(file));
+    }
+    rows.forEach(fields -> notes.put(fields[0] + "\t" + fields[1], new Note(fields[2], fields[3])));
+    return notes;
+  }
+
+  private void write(String partition, Map<String, Note> notes) throws IOException {
+    Disk disk = local.directory();
+    String file = PREFIX + partition + SUFFIX;
+    if (notes.isEmpty()) {
+      disk.delete(file);
+      disk.syncDirectory("");
+      return;
+    }
+    StringBuilder text = new StringBuilder(HEAD).append('\n');
+    notes.forEach(
+        (key, note) ->
+            text.append(String.join("\t", key, note.origin(), note.missed())).append('\n'));
+    AtomicFile.write(disk, file, text.toString().getBytes(StandardCharsets.UTF_8));
+  }
+}
