@@ -117,6 +117,15 @@ enum ReplayDifference {
       ours.keySet().removeIf(path -> path.matches(".*/replicas/[^/]+/coppice"));
     }
   },
+
+  /** An ATTACH records its blocks, so that no other replica adds them again. */
+  ATTACHED_BLOCKS {
+    @Override
+    void allow(Map<String, String> golden, Map<String, String> ours) {
+      ours.keySet().removeIf(path -> path.contains("/temp/coppice_v1_attached"));
+    }
+  },
+
   /** The servers also keep an empty queue for ON CLUSTER, which is no part of a table. */
   QUEUE_OF_DDL {
     @Override
