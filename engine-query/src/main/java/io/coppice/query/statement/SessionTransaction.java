@@ -37,10 +37,7 @@ import java.util.Set;
 public final class SessionTransaction {
   private static final Set<ErrorCode> HARMLESS =
       Set.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          ErrorCode.SYNTAX_ERROR,
-          ErrorCode.BAD_QUERY_PARAMETER,
-          ErrorCode.UNKNOWN_QUERY_PARAMETER);
+          ErrorCode.SYNTAX_ERROR, ErrorCode.BAD_QUERY_PARAMETER, ErrorCode.UNKNOWN_QUERY_PARAMETER);
 
   private volatile Optional<Transaction> last = Optional.empty();
   private volatile boolean autoCommit = true;
@@ -79,7 +76,9 @@ public final class SessionTransaction {
    * what transactions do not support leave it usable.
    */
   public void noteFailure(Statement statement, Throwable cause, Transactions all) {
-    boolean harmless = cause instanceof EngineException known && HARMLESS.contains(known.code());
+    boolean harmless =
+        TransactionErrors.isUnsupported(cause)
+            || (cause instanceof EngineException known && HARMLESS.contains(known.code()));
     if (!harmless && role(statement) == Role.WRITE) {
       fail(cause, all);
     }

@@ -343,6 +343,15 @@ class TransactionsTest {
     assertThat(run(own, "SELECT sum(k) FROM m")).isEqualTo("5");
   }
 
+  /** Regression: any error 48 left it usable, so COMMIT stored the DELETE alone. */
+  @Test
+  void aWriteWithAnUnsupportedSettingFailsTheTransaction() throws IOException {
+    run(own, "SET standard_sql = 1; BEGIN; DELETE FROM t");
+    fails("INSERT INTO t SETTINGS join_use_nulls = 0 VALUES (4, 0)", ErrorCode.NOT_IMPLEMENTED);
+    fails("COMMIT", ErrorCode.INVALID_TRANSACTION);
+    assertThat(run(own, "SELECT count() FROM t")).isEqualTo("3");
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void manyInsertsBecomeFewParts(boolean reading) throws IOException {

@@ -36,6 +36,19 @@ public final class TransactionErrors {
 
   /** The refusal of something that a rollback could not undo. */
   public static EngineException unsupported(String what) {
-    return EngineException.of(ErrorCode.NOT_IMPLEMENTED, "a transaction does not support %s", what);
+    return new Unsupported(what);
+  }
+
+  /** Whether an error is {@link #unsupported}. */
+  public static boolean isUnsupported(Throwable error) {
+    return error instanceof Unsupported;
+  }
+
+  private static final class Unsupported extends EngineException {
+    private static final long serialVersionUID = 1L;
+
+    Unsupported(String what) {
+      super(ErrorCode.NOT_IMPLEMENTED, "a transaction does not support " + what);
+    }
   }
 }
