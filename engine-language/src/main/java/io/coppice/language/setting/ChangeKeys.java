@@ -139,7 +139,7 @@ public final class ChangeKeys {
       KEYS.flag(
               "coppice_allow_row_loss",
               false,
-              "A replica or a spool is dropped at once, even if it has the last copy of rows. A partition is"
+              "A replica or a spool is dropped at once, even if it has the last copy of rows. ATTACH takes a copy whose rows may be back. A partition is"
                   + " copied from a replica that lacks some of its rows. POPULATE and CREATE OR REPLACE from other servers ignore running inserts. TRUNCATE and ALTER ignore the asynchronous inserts of other replicas. Beside ClickHouse or an earlier release, a large drop deletes deduplication ids before its commit.")
           .with(SettingKey.Trait.OWN);
 
