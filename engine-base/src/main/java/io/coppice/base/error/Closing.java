@@ -15,9 +15,12 @@ public final class Closing {
   /** Closes all; throws the first failure, with the others suppressed in it. */
   public static void all(List<? extends AutoCloseable> owned) throws IOException {
     Exception first = null;
-    for (AutoCloseable one : owned) {
+    OutOfMemoryError fullHeap = null;
+    for (int i = 0; i < owned.size(); i++) { // an iterator would need memory
       try {
-        one.close();
+        owned.get(i).close();
+      } catch (OutOfMemoryError e) {
+        fullHeap = e;
       } catch (Exception e) {
         if (first == null) {
           first = e;
@@ -25,6 +28,9 @@ public final class Closing {
           first.addSuppressed(e);
         }
       }
+    }
+    if (fullHeap != null) {
+      throw fullHeap;
     }
     if (first instanceof IOException e) {
       throw e;

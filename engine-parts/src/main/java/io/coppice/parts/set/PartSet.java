@@ -299,6 +299,11 @@ public final class PartSet {
     stale = true;
   }
 
+  @Internal
+  public boolean isStale() {
+    return stale;
+  }
+
   /** Throws after {@link #markStale}. */
   @Internal
   public void requireNotStale() {

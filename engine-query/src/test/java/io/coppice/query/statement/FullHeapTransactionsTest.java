@@ -13,11 +13,19 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.ForkedJvm;
 import io.coppice.query.Session;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Transactions in a heap that stays full while they handle the error. */
 class FullHeapTransactionsTest {
+  private static final List<String> FLAGS =
+      List.of("-XX:-ExitOnOutOfMemoryError", "-XX:+UseG1GC", "-XX:TieredStopAtLevel=1");
+
   private static Engine open(FaultyDisk disk) {
     return Engine.open(EngineConfig.on(disk).withBackgroundThreads(0).withThreads(1));
   }
@@ -25,9 +33,78 @@ class FullHeapTransactionsTest {
   /** Regression: noting the failure needed memory, so COMMIT stored half an UPDATE. */
   @Test
   void aFailedWriteCannotBeCommitted() throws IOException, InterruptedException {
-    List<String> flags =
-        List.of("-XX:-ExitOnOutOfMemoryError", "-XX:+UseG1GC", "-XX:TieredStopAtLevel=1");
-    ForkedJvm.run(flags, Host.class, 96, 96);
+    ForkedJvm.run(FLAGS, Host.class, 96, 96);
+  }
+
+  /** Regression: its cleanup kept locks, and deleted parts that the journal had committed. */
+  @Test
+  @Tag("slow")
+  void aFailedCommitIsWholeAndBlocksNothing() throws IOException, InterruptedException {
+    ForkedJvm.run(FLAGS, CommittingHost.class, 48, 96);
+  }
+
+  /** A program that takes all of the heap during a COMMIT. */
+  static final class CommittingHost {
+    private static final int STRIDE = 4;
+    private static final String SUMS = "SELECT sum(v) FROM merge('^[tu]$')";
+
+    private CommittingHost() {}
+
+    public static void main(String[] arguments) throws Exception {
+      boolean reached = true;
+      for (int step = 0; reached; step += STRIDE) {
+        System.out.println("step " + step);
+        FaultyDisk disk = new FaultyDisk(new SimDisk(1));
+        Engine engine = open(disk);
+        Session session = new Session(engine);
+        for (String table : List.of("t", "u")) {
+          session.update(
+              "CREATE TABLE "
+                  + table
+                  + " (k Int32, v Int32) ORDER BY k SETTINGS non_replicated_deduplication_window = 9");
+          session.update("INSERT INTO " + table + " VALUES (1, 0)");
+        }
+        session.update("BEGIN");
+        session.update("UPDATE t SET v = 1 WHERE 1");
+        session.update("INSERT INTO u VALUES (2, 1)");
+        long at = disk.operationCount() + step;
+        disk.runAt(at, Host::fill);
+        Throwable failure = catchThrowable(() -> session.update("COMMIT"));
+        Host.taken = null;
+        reached = disk.operationCount() > at;
+        disk.runAt(Long.MAX_VALUE, () -> {});
+
+        FutureTask<Long> later = new FutureTask<>(() -> goOn(engine));
+        Thread other = new Thread(later); // the locks are reentrant
+        other.setDaemon(true);
+        other.start();
+        long added;
+        try {
+          added = later.get(2, TimeUnit.MINUTES);
+        } catch (TimeoutException e) {
+          throw new AssertionError(Arrays.toString(other.getStackTrace()), e);
+        }
+        try (Engine again = open(disk)) {
+          assertThat(new Session(again).query(Long.class, SUMS).get(0) - added)
+              .isIn(failure == null ? List.of(2L) : List.of(0L, 2L));
+        }
+      }
+    }
+
+    /** Writes to the same tables and closes the engine. Returns how much the sum has grown. */
+    private static long goOn(Engine engine) throws IOException {
+      try (engine) {
+        Session session = new Session(engine);
+        session.update("BEGIN");
+        session.update("UPDATE t SET v = v + 10 WHERE 1");
+        session.update("INSERT INTO u VALUES (3, 10)");
+        session.update("COMMIT");
+        return 20;
+      } catch (EngineException e) {
+        assertThat(e).hasMessageContaining("DETACH and ATTACH it");
+        return 0;
+      }
+    }
   }
 
   /** A program that takes all of the heap during a statement. */

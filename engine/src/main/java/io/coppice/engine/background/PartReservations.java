@@ -47,13 +47,23 @@ public final class PartReservations {
 
   /** Gives parts back that were taken. */
   public void free(Collection<PartName> taken) {
-    lock.lock();
-    try {
-      taken.forEach(name -> names.remove(unmutated(name)));
-      freed.signalAll();
-    } finally {
-      lock.unlock();
-    }
+    freeing(taken).run();
+  }
+
+  /** Prepares {@link #free}, so that it needs no memory when it runs. */
+  public Runnable freeing(Collection<PartName> taken) {
+    PartName[] plain = taken.stream().map(PartReservations::unmutated).toArray(PartName[]::new);
+    return () -> {
+      lock.lock();
+      try {
+        for (PartName name : plain) {
+          names.remove(name);
+        }
+        freed.signalAll();
+      } finally {
+        lock.unlock();
+      }
+    };
   }
 
   /** Whether a part is taken now. */

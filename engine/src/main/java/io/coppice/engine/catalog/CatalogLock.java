@@ -91,9 +91,13 @@ public final class CatalogLock {
   }
 
   private void unlock() {
-    List<Runnable> left = List.copyOf(afterwards);
-    afterwards.clear();
-    lock.unlock();
+    List<Runnable> left;
+    try {
+      left = List.copyOf(afterwards);
+      afterwards.clear();
+    } finally {
+      lock.unlock();
+    }
     List<RuntimeException> failures = new ArrayList<>();
     for (Runnable step : left) {
       try (Cancellation.Binding finishing = Cancellation.finishing()) {

@@ -36,7 +36,7 @@ final class CommitIds {
     return grouped;
   }
 
-  @SuppressWarnings("LockNotBeforeTry") // close releases it
+  @SuppressWarnings("LockNotBeforeTry") // unlock releases it
   void lock() {
     lock.lock();
   }
@@ -77,15 +77,14 @@ final class CommitIds {
     log.remember(numbered);
   }
 
-  /**
-   * Takes back what is recorded and not remembered, and releases the lock.
-   *
-   * @param open false if the table is closed. Its parts may still come, so the next start decides
-   */
-  void close(boolean open) {
-    if (recorded && open) {
+  /** Takes back what is recorded and not remembered. */
+  void abandon() {
+    if (recorded) {
       log.abandon(numbered);
     }
+  }
+
+  void unlock() {
     lock.unlock();
   }
 }

@@ -204,6 +204,20 @@ public final class PlainCommit implements AutoCloseable {
     }
     locked = false;
     try {
+      finish();
+    } catch (OutOfMemoryError e) {
+      table.partSet().markStale(); // no commit may follow one that is half undone
+      throw e;
+    } finally {
+      lock.unlock();
+      if (ids.isPresent()) {
+        ids.get().unlock();
+      }
+    }
+  }
+
+  private void finish() {
+    try {
       if (!decided) {
         takeBack();
       } else if (!active) {
@@ -216,9 +230,10 @@ public final class PlainCommit implements AutoCloseable {
     } finally {
       // A merge would reveal hidden rows.
       Runnable arrived = () -> table.arriving().remove(directories.keySet());
-      ids.ifPresent(own -> own.close(table.isOpen()));
+      if (table.isOpen()) { // otherwise its parts may still come, so the next start decides
+        ids.ifPresent(CommitIds::abandon);
+      }
       publication.ifPresentOrElse(joint -> joint.afterwards(arrived), arrived);
-      lock.unlock();
     }
   }
 

@@ -294,10 +294,13 @@ public final class PartitionCommands {
       then.run();
     } catch (EngineException e) {
       // The directories are renamed when the disk works again, and opening them sees that.
+      markStale(of);
       retire(of, "the disk failed");
       throw e;
-    } catch (OutOfMemoryError e) {
+    } catch (OutOfMemoryError | IllegalArgumentException e) {
+      // try-with-resources throws the second if the JVM throws one OutOfMemoryError twice.
       if (renamed || catalog.hasUnfinishedChange()) {
+        markStale(of); // first, because even a literal needs memory at its first use
         retire(of, "memory ran out");
       }
       throw e;
@@ -309,11 +312,17 @@ public final class PartitionCommands {
    * cannot commit any more.
    */
   public static void retire(List<TableState> tables, String cause) {
-    for (TableState table : tables) {
-      table.partSet().markStale();
-    }
+    markStale(tables);
     String why = "is closed, because " + cause + " in a change of its parts; DETACH and ATTACH it";
-    tables.stream().filter(TableState::isOpen).forEach(table -> table.retire(why, () -> {}));
+    tables.stream()
+        .filter(table -> !table.isRetired())
+        .forEach(table -> table.retire(why, () -> {}));
+  }
+
+  private static void markStale(List<TableState> tables) {
+    for (int i = 0; i < tables.size(); i++) { // an iterator would need memory
+      tables.get(i).partSet().markStale();
+    }
   }
 
   private interface Filling {

@@ -730,9 +730,13 @@ public final class TableState {
   }
 
   public boolean isOpen() {
+    return !parts.isStale() && !isRetired(); // a full heap can keep a stale table from retiring
+  }
+
+  boolean isRetired() {
     lock.lock();
     try {
-      return gone == null;
+      return gone != null;
     } finally {
       lock.unlock();
     }
@@ -768,6 +772,7 @@ public final class TableState {
     } finally {
       lock.unlock();
     }
+    parts.requireNotStale();
   }
 
   /** Counts a user of the table's files, who calls {@link #end}; not if it is gone. */

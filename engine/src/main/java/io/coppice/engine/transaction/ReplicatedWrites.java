@@ -67,6 +67,7 @@ final class ReplicatedWrites {
   }
 
   ReplicaWrites of(ReplicatedStorage storage) {
+    storage.state().partSet().requireNotStale(); // no conflict, because a retry cannot help
     if (!storage.state().isOpen()) {
       throw TransactionErrors.redefined(storage.name());
     }

@@ -44,7 +44,7 @@ final class TableCommit implements AutoCloseable {
   private final List<String> empty = new ArrayList<>();
 
   private final RunningInserts.Entry counted;
-  private List<PartName> reserved = List.of();
+  private Runnable freeReserved = () -> {};
   private boolean user;
 
   TableCommit(TableWrites writes) {
@@ -146,6 +146,7 @@ final class TableCommit implements AutoCloseable {
       writes.requireSameDefinition();
       Map<Part, List<Part>> holders = holders();
       List<PartName> names = holders.keySet().stream().map(Part::name).toList();
+      Runnable free = inUse.freeing(names);
       if (names.stream().anyMatch(this::awaitsMutation)) {
         writes.storage.mutating().finishAll();
       } else if (!inUse.take(names)) {
@@ -159,10 +160,10 @@ final class TableCommit implements AutoCloseable {
                     .collect(Collectors.toSet()));
         awaitFreed(inUse.among(names));
       } else if (holders.keySet().stream().allMatch(one -> one.state() == PartState.ACTIVE)) {
-        reserved = names;
+        freeReserved = free;
         return holders;
       } else {
-        inUse.free(names);
+        free.run();
       }
     }
   }
@@ -236,11 +237,14 @@ final class TableCommit implements AutoCloseable {
 
   @Override
   public void close() {
-    empty.forEach(table::deleteTemporary);
-    inUse.free(reserved);
-    counted.close();
-    if (user) {
-      table.end();
+    try {
+      empty.forEach(table::deleteTemporary);
+    } finally {
+      freeReserved.run();
+      counted.close();
+      if (user) {
+        table.end();
+      }
     }
     writes.storage.lookForWork();
   }

@@ -1,5 +1,6 @@
 package io.coppice.engine.transaction;
 
+import io.coppice.base.error.Closing;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
@@ -208,6 +209,7 @@ public final class WriteSet {
     if (!replicas.isEmpty()) {
       throw mixed();
     }
+    storage.state().partSet().requireNotStale(); // no conflict, because a retry cannot help
     if (!storage.state().isOpen()) {
       throw TransactionErrors.redefined(table.name());
     }
@@ -425,7 +427,7 @@ public final class WriteSet {
       }
       all.run();
     } finally {
-      commits.forEach(TableCommit::close);
+      Closing.all(commits);
     }
   }
 
