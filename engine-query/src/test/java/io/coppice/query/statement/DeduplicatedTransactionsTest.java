@@ -482,7 +482,34 @@ class DeduplicatedTransactionsTest {
     return new FutureTask<>(() -> Texts.tsv(new Session(engine), engine.allocator(), sql));
   }
 
-  /** An id moves from a dropped part to a new one, so it must be there whatever the outcome. */
+  @Test
+  void aDiskErrorLosesNoIdOfRowsThatAreFoldedToNothing() throws IOException {
+    LOG.setLevel(Level.OFF);
+    run("DROP TABLE w", "DROP TABLE t", SUMS.replace("ORDER", "PARTITION BY k ORDER"), COPIES);
+    SimDisk before = sim.reboot();
+    String insert = "INSERT INTO s VALUES (1, 0)";
+    boolean reached = true;
+    for (long step = 0; reached; step++) {
+      sim = before;
+      restart();
+      run("BEGIN", insert);
+      long failing = disk.operationCount() + step;
+      disk.failAt(failing);
+      try {
+        run("COMMIT");
+      } catch (EngineException e) {
+        assertThat(disk.operationCount()).as(e.toString()).isGreaterThan(failing);
+        continue;
+      }
+      reached = disk.operationCount() > failing;
+      disk.heal();
+      run("INSERT INTO s VALUES (2, 1)", "ALTER TABLE s DROP PARTITION 2"); // removes empty parts
+      restart();
+      run(insert);
+      assertThat(rows("copies")).as("seed %d, step %d", Seeds.seed(), step).isEqualTo("[1,2]");
+    }
+  }
+
   @Test
   void aPowerCutLosesNoIdOfRowsThatAreFoldedToNothing() throws IOException {
     LOG.setLevel(Level.OFF);
@@ -527,6 +554,7 @@ class DeduplicatedTransactionsTest {
     }
   }
 
+  /** An id moves from a dropped part to a new one, so it must be there whatever the outcome. */
   @Test
   void aPowerCutInAReloadLosesNoId() throws IOException {
     LOG.setLevel(Level.OFF);

@@ -30,6 +30,9 @@ public final class CancelledParts {
   /** Those of drops that may still fail. */
   private final Set<PartName> leaving = new HashSet<>();
 
+  /** Whether a failed write may have left some without a file. */
+  private boolean unsaved;
+
   private final AtomicLong drops = new AtomicLong();
 
   /** Takes the directory that has the table's log. */
@@ -82,14 +85,25 @@ public final class CancelledParts {
 
   private void add(Map<PartName, Long> more) throws IOException {
     parts.putAll(more); // a failure may leave the files
+    Set<PartName> due = (unsaved ? parts : more).keySet();
+    unsaved = true;
     table.createDirectories(DIRECTORY);
-    for (PartName part : more.keySet()) {
+    for (PartName part : due) {
       if (!table.exists(path(part))) {
         table.create(path(part)).close();
       }
     }
     table.syncDirectory(DIRECTORY);
     table.syncDirectory("");
+    unsaved = false;
+  }
+
+  /** Repeats a write that has failed, and returns whether all are durable. */
+  public synchronized boolean trySave() {
+    if (unsaved) {
+      Cleanup.run("keep the ids of cancelled parts", () -> add(Map.of()));
+    }
+    return !unsaved;
   }
 
   /**

@@ -170,6 +170,10 @@ public final class TableCleaner {
     }
     table.commits().readLock().lock();
     try {
+      if (!table.cancelled().trySave()) {
+        seenRevision = -1;
+        return; // a start would keep their ids only because of these parts
+      }
       for (Part part : parts.emptyParts()) {
         if (!parts.coversAny(part.name())) {
           removeUnlessInUse(part.name());
