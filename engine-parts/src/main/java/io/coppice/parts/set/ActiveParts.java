@@ -1,5 +1,6 @@
 package io.coppice.parts.set;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.parts.format.FormatVersionFile;
 import io.coppice.parts.name.PartName;
@@ -12,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 
 /**
  * Which directories of a table's directory are parts that count, told by their names alone, as
@@ -57,6 +59,15 @@ public record ActiveParts(List<String> active, List<LeftOut> leftOut, List<Strin
    *     the other: which rows count cannot be told
    */
   public static ActiveParts of(Collection<String> directories, Optional<FormatVersionFile> format) {
+    return of(directories, format, PartDirectory::intersection);
+  }
+
+  /** The same, with the caller's error for two parts that intersect. */
+  @Internal
+  public static ActiveParts of(
+      Collection<String> directories,
+      Optional<FormatVersionFile> format,
+      BiFunction<PartName, PartName, EngineException> refusal) {
     Map<PartName, String> parts = new TreeMap<>();
     List<LeftOut> leftOut = new ArrayList<>();
     List<String> others = new ArrayList<>();
@@ -68,7 +79,7 @@ public record ActiveParts(List<String> active, List<LeftOut> leftOut, List<Strin
         others.add(directory);
       }
     }
-    List<PartName> uncovered = PartDirectory.uncovered(new TreeSet<>(parts.keySet()));
+    List<PartName> uncovered = PartDirectory.uncovered(new TreeSet<>(parts.keySet()), refusal);
     List<String> active = uncovered.stream().map(parts::get).toList();
     Set<PartName> counted = new HashSet<>(uncovered);
     for (Map.Entry<PartName, String> part : parts.entrySet()) {

@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
@@ -327,6 +328,16 @@ final class PartDirectory {
     return first;
   }
 
+  static EngineException intersection(PartName one, PartName other) {
+    return EngineException.of(
+        ErrorCode.LOGICAL_ERROR,
+        "parts %s and %s have blocks in common and neither covers the other; move the one that"
+            + " does not belong here to %s/",
+        one,
+        other,
+        Detached.DIRECTORY);
+  }
+
   /**
    * The parts that no other covers, in order.
    *
@@ -334,6 +345,11 @@ final class PartDirectory {
    *     other: which rows count cannot be told
    */
   static List<PartName> uncovered(TreeSet<PartName> names) {
+    return uncovered(names, PartDirectory::intersection);
+  }
+
+  static List<PartName> uncovered(
+      TreeSet<PartName> names, BiFunction<PartName, PartName, EngineException> refusal) {
     List<PartName> inOrder = new ArrayList<>(names);
     // A part that covers another comes before it.
     inOrder.sort(
@@ -351,13 +367,7 @@ final class PartDirectory {
       if (open.isEmpty()) {
         top.add(name);
       } else if (!open.peek().covers(name)) {
-        throw EngineException.of(
-            ErrorCode.LOGICAL_ERROR,
-            "parts %s and %s have blocks in common and neither covers the other; move the one that"
-                + " does not belong here to %s/",
-            open.peek(),
-            name,
-            Detached.DIRECTORY);
+        throw refusal.apply(open.peek(), name);
       }
       open.push(name);
     }

@@ -18,6 +18,7 @@ import io.coppice.replicated.producer.ProducerZnodes;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
+import io.coppice.replicated.replica.AttachedBlocks;
 import io.coppice.replicated.replica.LostPartCount;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
@@ -86,6 +87,7 @@ final class FetchExecutor {
           detached(
               original
                   .map(DetachedOriginal::part)
+                  .or(() -> AttachedBlocks.detachedName(tenure, part))
                   .orElseGet(
                       () -> new PartName(part.partition(), 0, Long.MAX_VALUE, PartName.MAX_LEVEL)),
               checksum);

@@ -288,15 +288,23 @@ public final class Partitions {
 
   /** Waits for what other replicas have attached: its copies leave this one's detached/ then. */
   public void awaitAttached() {
+    awaitAttached(part -> false);
+  }
+
+  /** Also waits for the fetches of some parts: the formats of 18.16 log an ATTACH as an insert. */
+  public void awaitAttached(Predicate<PartName> fetched) {
+    Predicate<QueueEntry> awaited =
+        entry ->
+            entry.action() instanceof Action.AttachPart
+                || (entry.action() instanceof Action.GetPart
+                    && fetched.test(entry.produces().get(0)));
     tenures.during(
         tenure -> {
           tenure.session().sync();
           return tenure.log().pull();
         });
     if (!tenures.await(
-        replica.progress(),
-        Awaited.DEFAULT.limit(),
-        tenure -> tenure.log().isThrough(entry -> entry.action() instanceof Action.AttachPart))) {
+        replica.progress(), Awaited.DEFAULT.limit(), tenure -> tenure.log().isThrough(awaited))) {
       throw replica.error(
           ErrorCode.TIMEOUT_EXCEEDED,
           "nothing was attached: another replica has attached parts, which may be the same, and they are still in system.replication_queue");

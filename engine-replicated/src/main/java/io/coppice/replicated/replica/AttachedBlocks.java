@@ -40,8 +40,9 @@ public final class AttachedBlocks {
 
   private final String directory;
   private final List<PartName> attached = new ArrayList<>();
+  private final List<PartName> newNames = new ArrayList<>();
   private int next;
-  private boolean lostSince;
+  private long firstZxid = Long.MAX_VALUE;
 
   /** Reads those of an origin, and creates its znode. */
   public AttachedBlocks(Tenure tenure, String origin) {
@@ -49,14 +50,14 @@ public final class AttachedBlocks {
     Coordinator session = tenure.session();
     String path = tenure.paths().of(directory);
     Znodes.each(session, List.of(Op.create(tenure.paths().of(NODE), ""), Op.create(path, "")));
-    Optional<Znode> losses = session.read(List.of(LostPartCount.total(tenure.paths()))).get(0);
     for (Map.Entry<String, Znode> child : Znodes.data(session, path).entrySet()) {
       if (child.getKey().startsWith(PART)) {
         Znode node = child.getValue();
-        attached.add(PartName.parse(node.text().substring(node.text().indexOf(' ') + 1)));
+        String[] names = node.text().split(" ", 2);
+        newNames.add(PartName.parse(names[0]));
+        attached.add(PartName.parse(names[1]));
         next = Math.max(next, Integer.parseInt(child.getKey().substring(PART.length())) + 1);
-        lostSince |=
-            Znodes.number(losses) > 0 && losses.orElseThrow().modifiedZxid() > node.createdZxid();
+        firstZxid = Math.min(firstZxid, node.createdZxid());
       }
     }
   }
@@ -73,6 +74,19 @@ public final class AttachedBlocks {
             .get(tenure.paths().blockNumbers(range.partition()))
             .map(Znode::createdMillis)
             .orElse(0L);
+  }
+
+  /** Reads the detached name of an attached part; empty if none is recorded. */
+  public static Optional<PartName> detachedName(Tenure tenure, PartName part) {
+    String root = tenure.paths().of(NODE);
+    String prefix = part.text() + " ";
+    return Znodes.names(tenure.session().read(List.of(Read.children(root))).get(0)).stream()
+        .filter(origin -> origin.startsWith(part.partition() + "_"))
+        .flatMap(origin -> Znodes.data(tenure.session(), root + "/" + origin).values().stream())
+        .map(Znode::text)
+        .filter(text -> text.startsWith(prefix))
+        .findFirst()
+        .map(text -> PartName.parse(text.substring(prefix.length())));
   }
 
   /** The detached names of the attached parts that share blocks with a copy, by first block. */
@@ -94,9 +108,16 @@ public final class AttachedBlocks {
     return missing > copy.maxBlock();
   }
 
-  /** Whether the table has lost a part since one of these was attached. */
-  public boolean mayBeLost() {
-    return lostSince;
+  /** Whether a part of the table has rows that an earlier statement has attached. */
+  public boolean areIn(PartName part) {
+    return newNames.stream().anyMatch(one -> !one.disjoint(part));
+  }
+
+  /** Reads whether the table has lost a part since one of these was attached. */
+  public boolean mayBeLost(Tenure tenure) {
+    Optional<Znode> losses =
+        tenure.session().read(List.of(LostPartCount.total(tenure.paths()))).get(0);
+    return Znodes.number(losses) > 0 && losses.orElseThrow().modifiedZxid() > firstZxid;
   }
 
   /** The id that the commit of a copy must create, and the text after the part's new name. */

@@ -43,6 +43,9 @@ public final class DetachedNotes {
 
   private final LocalTable local;
 
+  /** The origins that the running ATTACH relies on, although the queue may delete their copies. */
+  private final Set<String> held = new HashSet<>();
+
   /**
    * A text is empty if there is nothing to say.
    *
@@ -60,9 +63,16 @@ public final class DetachedNotes {
     this.local = local;
   }
 
-  /** The note of a copy. */
-  public synchronized Note of(Copy copy) throws IOException {
-    return read(copy.part().partition()).getOrDefault(key(copy), Note.NONE);
+  /** Returns the note of a copy. Its origin stays in use until {@link #release}. */
+  public synchronized Note hold(Copy copy) throws IOException {
+    Note note = read(copy.part().partition()).getOrDefault(key(copy), Note.NONE);
+    held.add(note.origin());
+    return note;
+  }
+
+  /** Ends an ATTACH. A replica runs one at a time. */
+  public synchronized void release() {
+    held.clear();
   }
 
   /** Changes the notes of some copies durably. */
@@ -88,7 +98,7 @@ public final class DetachedNotes {
         .toList();
   }
 
-  /** Deletes the notes of parts that have left, and returns the origins of the others. */
+  /** Deletes the notes of parts that have left, and returns the origins in use. */
   public Set<String> prune() throws IOException {
     return prune(
         local.directory().list("").stream()
@@ -106,7 +116,7 @@ public final class DetachedNotes {
         one -> local.parts().activeIn(one).forEach(part -> present.add(part.name().text())));
     boolean restoring = local.directory().exists(SAVED);
     detached().forEach(copy -> present.add(copy.part().text()));
-    Set<String> origins = new HashSet<>();
+    Set<String> origins = new HashSet<>(held);
     for (String partition : partitions) {
       Map<String, Note> notes = read(partition);
       if (!restoring

@@ -22,10 +22,12 @@ class AttachOnceTest extends TwoReplicas {
   private static final String ATTACH = "ALTER TABLE t ATTACH PARTITION 0";
   private static final String FORCED = " SETTINGS coppice_allow_row_loss = 1";
   private static final String RESTORE = "SYSTEM RESTORE REPLICA t";
+  private static final String CLASSIC =
+      "index_granularity_bytes = 0, replicated_format_version = 4";
 
   /** Leaves 0_0_1_1 in detached/ of a, and its sources in that of b. */
-  private void detachAfterOtherMerges() {
-    create();
+  private void detachAfterOtherMerges(String... settings) {
+    create(settings);
     b.sql("SYSTEM STOP MERGES t");
     insert(a, 1);
     insert(a, 2);
@@ -112,6 +114,95 @@ class AttachOnceTest extends TwoReplicas {
     b.sql(ATTACH + FORCED);
 
     endsWith(1, 2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theCopyOfAPartThatIsLostMeanwhileIsNotSkipped(boolean classic) {
+    detachAfterOtherMerges(classic ? new String[] {CLASSIC} : new String[0]);
+    b.sql("SYSTEM STOP FETCHES t");
+    b.ensemble()
+        .beforeNext(
+            COMMIT,
+            () -> {
+              a.sql(ATTACH);
+              world.begin(
+                  () -> {
+                    seconds(10);
+                    ruin(a, a.parts("t").get(0));
+                    return b.sql("SYSTEM START FETCHES t");
+                  });
+            });
+
+    assertThat(refused(ErrorCode.DUPLICATE_DATA_PART, () -> b.sql(ATTACH))).contains("lost");
+    b.sql(ATTACH + FORCED);
+
+    endsWith(1, 2);
+  }
+
+  @Test
+  void aCopyStaysUntilTheAttachedRowsHaveArrived() {
+    detachAfterOtherMerges(CLASSIC);
+    b.stop();
+    a.sql(ATTACH);
+    a.stop();
+    b.start();
+
+    refused(ErrorCode.TIMEOUT_EXCEEDED, () -> b.sql(ATTACH));
+    a.start();
+    b.sql(ATTACH);
+
+    endsWith(1, 2);
+  }
+
+  @Test
+  void theRecordOutlastsASlowAttach() {
+    create();
+    insert(a, 1);
+    world.settle();
+    a.sql(DETACH + " SETTINGS alter_sync = 2");
+    b.ensemble()
+        .beforeNext(
+            COMMIT,
+            () -> {
+              a.sql(ATTACH);
+              seconds(400);
+            });
+    b.sql(ATTACH);
+    endsWith(1);
+  }
+
+  @Test
+  void intersectingPartsAreAttachedByName() {
+    create("max_replicated_merges_in_queue = 0");
+    List.of(1, 2, 3).forEach(x -> insert(a, x));
+    a.sql("ALTER TABLE t DETACH PART '0_1_1_0'");
+    copy(a, "detached/0_1_1_0", "detached/0_1_1_5");
+    a.sql("OPTIMIZE TABLE t FINAL");
+    a.sql(DETACH);
+    a.sql("ALTER TABLE t DROP DETACHED PART '0_1_1_0' SETTINGS allow_drop_detached = 1");
+
+    assertThat(refused(ErrorCode.BAD_DATA_PART_NAME, () -> a.sql(ATTACH)))
+        .contains("0_0_2_1 and 0_1_1_5", "ATTACH PART");
+    a.sql("ALTER TABLE t ATTACH PART '0_1_1_5'");
+    a.sql(ATTACH);
+
+    endsWith(1, 2, 3);
+  }
+
+  @Test
+  void equalPartsAreToldApartIfTheLogNamesNone() {
+    create(
+        "max_replicated_merges_in_queue = 0",
+        "replicated_deduplication_window = 0",
+        "replicated_format_version = 6");
+    insert(a, 1);
+    insert(a, 1);
+    world.settle();
+    a.sql(DETACH + " SETTINGS alter_sync = 2");
+    a.sql("ALTER TABLE t ATTACH PART '0_1_1_0'");
+    b.sql(ATTACH);
+    endsWith(1, 1);
   }
 
   @Test

@@ -166,10 +166,7 @@ class DetachSimulationTest {
         machine.sql(statement);
         return true;
       } catch (EngineException e) {
-        if (e.code() == ErrorCode.LOGICAL_ERROR) {
-          // A part from the gap of a merged one may have to be attached by its name.
-          assertThat(e).hasMessageContaining("have blocks in common");
-        }
+        assertThat(e.code()).as(e.getMessage()).isNotEqualTo(ErrorCode.LOGICAL_ERROR);
         return false;
       }
     }

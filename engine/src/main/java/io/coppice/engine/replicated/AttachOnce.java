@@ -71,7 +71,7 @@ final class AttachOnce {
             replica
                 .registry()
                 .notes()
-                .of(new DetachedNotes.Copy(part(detached), "detached/" + detached)));
+                .hold(new DetachedNotes.Copy(part(detached), "detached/" + detached)));
         if (origin(detached).isEmpty() || admit(detached)) {
           chosen.add(detached);
         }
@@ -138,7 +138,13 @@ final class AttachOnce {
     if (overlapping.isEmpty()) {
       return true;
     }
-    if (!named && blocks.cover(part) && !blocks.mayBeLost() && setAside(detached)) {
+    boolean spare = !named && blocks.cover(part);
+    if (spare) {
+      // The queue deletes an equal copy, or finds that the attached rows are lost.
+      protocol.partitions().awaitAttached(blocks::areIn);
+    }
+    boolean lost = protocol.tenures().during(blocks::mayBeLost);
+    if (spare && !lost && setAside(detached)) {
       return false;
     }
     if (ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(settings)) {
@@ -151,13 +157,12 @@ final class AttachOnce {
                 blocks.cover(part) ? "all" : "some",
                 detached,
                 overlapping,
-                blocks.mayBeLost() ? ", but the table has lost a part since" : ""));
+                lost ? ", but the table has lost a part since" : ""));
     return false;
   }
 
   /** False if that was done before, so that a user has put these files here. */
   private boolean setAside(String detached) throws IOException {
-    protocol.partitions().awaitAttached(); // the queue deletes an equal copy
     Disk disk = table.directory();
     String aside = "detached/" + new DetachedName(Optional.of("inactive"), part(detached), 0);
     if (disk.exists(aside)) {

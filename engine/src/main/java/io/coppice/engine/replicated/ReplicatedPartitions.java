@@ -210,6 +210,8 @@ public final class ReplicatedPartitions {
             return listing;
           } catch (IOException e) {
             throw replica.typed(e);
+          } finally {
+            replica.registry().notes().release();
           }
         });
   }

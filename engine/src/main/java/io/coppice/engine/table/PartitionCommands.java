@@ -659,9 +659,21 @@ public final class PartitionCommands {
             directory);
       }
     }
-    return partition instanceof PartitionId.Part
-        ? found
-        : ActiveParts.of(found, Optional.empty()).active();
+    return partition instanceof PartitionId.Part ? found : uncovered(found);
+  }
+
+  /** A merge passes over the blocks of a detached part, so detached parts may intersect. */
+  private static List<String> uncovered(List<String> detached) {
+    return ActiveParts.of(
+            detached,
+            Optional.empty(),
+            (one, other) ->
+                EngineException.of(
+                    ErrorCode.BAD_DATA_PART_NAME,
+                    "the detached parts %s and %s have blocks in common, so they may have the same rows; use ATTACH PART or DROP DETACHED PART for one of them, then repeat the statement",
+                    one,
+                    other))
+        .active();
   }
 
   /** The part that a directory of detached/ is named after. */
