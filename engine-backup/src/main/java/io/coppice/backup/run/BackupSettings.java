@@ -60,6 +60,9 @@ public final class BackupSettings {
   /** Lets a table keep the ids of rows that it has yet to delete. */
   public static final String ALLOW_LAGGING = "coppice_allow_lagging_tables";
 
+  /** Lets a resumed RESTORE add parts again that were removed from a table in use. */
+  public static final String ALLOW_REMOVED_PARTS = "coppice_allow_removed_parts";
+
   /** Accepts a pending CLEAR of a column that the table of the backup lacks. */
   public static final String SKIP_UNKNOWN_CLEARS = "coppice_skip_unknown_clears";
 
@@ -105,6 +108,7 @@ public final class BackupSettings {
           "shard_num_in_backup",
           "replica_num_in_backup",
           ALLOW_LAGGING,
+          ALLOW_REMOVED_PARTS,
           SKIP_UNKNOWN_CLEARS,
           ALLOW_SEPARATE,
           "coppice_keep_replica_path",
@@ -338,6 +342,10 @@ public final class BackupSettings {
 
   boolean allowLagging() {
     return flag(ALLOW_LAGGING, false);
+  }
+
+  boolean allowRemovedParts() {
+    return flag(ALLOW_REMOVED_PARTS, false);
   }
 
   boolean skipUnknownClears() {

@@ -160,6 +160,9 @@ final class RestorePlan {
         Optional<String> replicaOf = target.check(one.table(), coming);
         if (!one.parts().isEmpty()) {
           target.checkUniqueKey(one.table());
+          if (!settings.allowRemovedParts()) {
+            target.checkRemovedParts(one.table(), one.partNames());
+          }
         }
         tables.add(
             new TablePlan(one.source(), one.table(), replicaOf, one.parts(), one.producers()));

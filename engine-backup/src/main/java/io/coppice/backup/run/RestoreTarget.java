@@ -180,6 +180,14 @@ public interface RestoreTarget {
   /** Throws if parts could give a table with a unique key two rows with one key. */
   default void checkUniqueKey(Wanted table) {}
 
+  /**
+   * Refuses to add parts again that were removed from a table in use, while it keeps others of the
+   * same run. That could undo half of a DELETE, or put old rows beside those that replaced them.
+   *
+   * @param parts their names in the backup
+   */
+  default void checkRemovedParts(Wanted table, Set<String> parts) throws IOException {}
+
   /** Throws if the pending commands of a part clear a column whose present name is unknown. */
   default void checkClears(CreateTable stored, List<Alter.Command> pending) {}
 

@@ -99,6 +99,33 @@ class UniqueKeyTest {
   }
 
   @Test
+  void holdsWhenATableWasInUseBetweenTwoRunsOfARestore() throws IOException {
+    String backup = "File('" + directory.resolve("backup").toString().replace('\\', '/') + "')";
+    standard.update("CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, v INT) PARTITION BY v");
+    plain.update("INSERT INTO t VALUES (1, 1), (2, 2)");
+    plain.update("CREATE TABLE z ORDER BY k AS SELECT 1 AS k, 1 AS v");
+    plain.update("SYSTEM STOP MERGES z");
+    plain.update(
+        "ALTER TABLE z UPDATE v = throwIf(k = 1, 'halt') WHERE 1 SETTINGS mutations_sync = 0");
+    plain.update("BACKUP TABLE t, TABLE z TO " + backup);
+    plain.update("DROP TABLE t");
+    plain.update("DROP TABLE z");
+    String restore = "RESTORE TABLE t, TABLE z FROM " + backup;
+    assertThatThrownBy(() -> plain.update(restore)).hasMessageContaining("halt");
+    plain.update("RESTORE TABLE t FROM " + backup);
+    try (Transaction transaction = standard.begin()) {
+      standard.update("DELETE FROM t WHERE id = 2");
+      standard.update("INSERT INTO t VALUES (2, 3)");
+      transaction.commit();
+    }
+    String again = restore + " SETTINGS coppice_skip_mutations = 1";
+    assertThatThrownBy(() -> plain.update(again)).hasMessageContaining("removed since");
+    plain.update("INSERT INTO t VALUES (3, 3)");
+    assertDuplicate(() -> plain.update(again + ", coppice_allow_removed_parts = 1"));
+    assertThat(ids()).containsExactly(1, 2, 3);
+  }
+
+  @Test
   void aTokenCountsOnlyOnceItsRowsAreStored() throws IOException {
     String insert = "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (1, 1), (2, 2)";
     standard.update("ALTER TABLE t MODIFY SETTING non_replicated_deduplication_window = 10");

@@ -250,6 +250,19 @@ class UnfinishedRestoreTest {
     requireEnded("6\t7\t6");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"DROP PARTITION 1", "DELETE WHERE k = 1 SETTINGS mutations_sync = 1"})
+  void rowsThatWereRemovedFromATableInUseComeBackOnlyByForce(String removal) {
+    first.sql(RESTORE + " SETTINGS structure_only = 1");
+    String adding = RESTORE + " SETTINGS allow_non_empty_tables = 1";
+    interrupt(adding, UnfinishedRestoreTest::addsThirdPart);
+    first.sql("ALTER TABLE d.b " + removal);
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, adding)).contains("removed since");
+    assertThat(first.sql(COUNTS)).containsExactly("6\t2\t0");
+    first.sql(adding + ", coppice_allow_removed_parts = 1");
+    requireEnded("6\t6\t6");
+  }
+
   @Test
   void itIsGivenUpForATableOrForAll() throws IOException {
     interrupt();

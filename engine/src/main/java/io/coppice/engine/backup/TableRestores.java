@@ -241,6 +241,28 @@ record TableRestores(
     }
   }
 
+  @Override
+  public void checkRemovedParts(Wanted wanted, Set<String> parts) throws IOException {
+    Optional<AbstractMergeTreeStorage> table = existing(wanted).map(Table::storage);
+    if (table.isEmpty()) {
+      return;
+    }
+    RestoredParts earlier = table.get().restored(wanted.key());
+    Optional<String> removed =
+        earlier.removed().stream().filter(parts::contains).sorted().findFirst();
+    if (removed.isPresent()
+        && !earlier.added().isEmpty()
+        && table.get().state().restores().current().stream()
+            .noneMatch(one -> one.key().equals(wanted.key()) && one.closed())) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "table %s got part %s from an earlier RESTORE of this backup, and its rows were removed since. Leave the table out, restore AS another table, or bring them back with %s = 1",
+          table.get().name().text(),
+          removed.get(),
+          BackupSettings.ALLOW_REMOVED_PARTS);
+    }
+  }
+
   private static List<String> checks(CreateTable table) {
     return table.constraints().stream()
         .filter(one -> !one.assume())

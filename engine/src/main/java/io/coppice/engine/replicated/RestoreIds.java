@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -105,6 +106,16 @@ public record RestoreIds(
     Map<String, PartName> added = new TreeMap<>();
     recorded().forEach((part, name) -> name.ifPresent(one -> added.put(part, one)));
     return added;
+  }
+
+  @Override
+  public Set<String> removed() {
+    if (ReplicaWaits.ask(protocol, session -> session.children(directory())).isEmpty()) {
+      return Set.of();
+    }
+    Map<String, Optional<PartName>> recorded = recorded();
+    recorded.values().removeIf(Optional::isPresent);
+    return recorded.keySet();
   }
 
   @Override

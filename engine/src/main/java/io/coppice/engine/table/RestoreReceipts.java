@@ -9,6 +9,7 @@ import io.coppice.language.text.ByteText;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,18 @@ public record RestoreReceipts(TableState table, PartitionCommands commands, Stri
 
   @Override
   public Map<String, PartName> added() throws IOException {
+    return recorded(true);
+  }
+
+  @Override
+  public Set<String> removed() throws IOException {
+    Set<String> removed = new HashSet<>(recorded(false).keySet());
+    removed.removeAll(added().keySet());
+    return removed;
+  }
+
+  /** The receipts of the parts that the table has, or of those that it lacks. */
+  private Map<String, PartName> recorded(boolean held) throws IOException {
     Map<String, PartName> added = new HashMap<>();
     for (String file : files(table, PREFIX + key)) {
       List<String> lines =
@@ -52,7 +65,7 @@ public record RestoreReceipts(TableState table, PartitionCommands commands, Stri
       lines.stream()
           .skip(1)
           .map(line -> line.split(" ", 2))
-          .filter(names -> present.test(names[1]))
+          .filter(names -> present.test(names[1]) == held)
           .forEach(names -> added.put(names[0], PartName.parse(names[1])));
     }
     return added;
@@ -67,9 +80,22 @@ public record RestoreReceipts(TableState table, PartitionCommands commands, Stri
           Map<PartName, String> missing = new LinkedHashMap<>(parts);
           missing.keySet().removeIf(part -> added.contains(part.text()));
           if (!missing.isEmpty()) {
+            if (!added.isEmpty() && UniqueKey.holds(table.create())) {
+              checkKeys(missing);
+            }
             commands.adopt(table, missing, this::receipt);
           }
         });
+  }
+
+  /** The table may have taken inserts between two runs. */
+  private void checkKeys(Map<PartName, String> parts) throws IOException {
+    Map<PartName, String> numbered = new LinkedHashMap<>();
+    for (Map.Entry<PartName, String> part : parts.entrySet()) {
+      long block = table.nextBlock();
+      numbered.put(new PartName(part.getKey().partition(), block, block, 0), part.getValue());
+    }
+    UniqueKey.checkNow(table, numbered, Map.of(), Set.of());
   }
 
   private Map<String, String> receipt(Map<PartName, PartName> names) {

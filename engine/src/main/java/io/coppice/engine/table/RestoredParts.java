@@ -5,6 +5,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.replicated.queue.VirtualParts;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -22,6 +23,11 @@ public interface RestoredParts {
    * The parts of earlier runs that the table has: the names that they got, by those in the backup.
    */
   Map<String, PartName> added() throws IOException;
+
+  /** The parts of earlier runs that the table no longer has, by their names in the backup. */
+  default Set<String> removed() throws IOException {
+    return Set.of();
+  }
 
   /**
    * Adds the parts that no earlier run has added.
