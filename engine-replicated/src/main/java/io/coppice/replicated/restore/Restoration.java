@@ -378,7 +378,7 @@ public final class Restoration {
     if (!left.isEmpty()) {
       throw replica.error(
           ErrorCode.PART_IS_TEMPORARILY_LOCKED,
-          "the restore waits for a query that reads part %s",
+          "the restore waits for a query or transaction that reads part %s",
           left.get(0));
     }
   }
