@@ -43,6 +43,52 @@ class FullHeapTransactionsTest {
     ForkedJvm.run(FLAGS, CommittingHost.class, 48, 96);
   }
 
+  /** Regression: committed rows stayed hidden until a restart, so a careful retry doubled them. */
+  @Test
+  @Tag("slow")
+  void aFailedInsertWithAViewHidesNoCommittedRows() throws IOException, InterruptedException {
+    ForkedJvm.run(FLAGS, InsertingHost.class, 48, 96);
+  }
+
+  /** A program that takes all of the heap after the renames of an INSERT. */
+  static final class InsertingHost {
+    private static final int LAST_STEPS = 5;
+
+    private InsertingHost() {}
+
+    public static void main(String[] arguments) throws IOException {
+      for (int left = 1; left <= LAST_STEPS; left++) {
+        FaultyDisk disk = new FaultyDisk(new SimDisk(1));
+        List<Long> shown = List.of();
+        try (Engine engine = open(disk)) {
+          Session session = new Session(engine);
+          session.update("CREATE TABLE t (v Int32) ORDER BY v");
+          session.update("CREATE TABLE u AS t");
+          session.update("CREATE MATERIALIZED VIEW m TO u AS SELECT v FROM t");
+          String insert = "INSERT INTO t VALUES (1)";
+          session.update(insert);
+          long before = disk.operationCount();
+          session.update(insert);
+          long steps = disk.operationCount() - before;
+          disk.runAt(disk.operationCount() + steps - left, Host::fill);
+          Throwable unused = catchThrowable(() -> session.update(insert));
+          Host.taken = null;
+          disk.runAt(Long.MAX_VALUE, () -> {});
+          try {
+            shown = new Session(engine).query(Long.class, CommittingHost.SUMS);
+          } catch (EngineException e) {
+            assertThat(e).hasMessageContaining("DETACH and ATTACH it");
+          }
+        }
+        try (Engine again = open(disk)) {
+          List<Long> stored = new Session(again).query(Long.class, CommittingHost.SUMS);
+          assertThat(stored).as("%d steps before the end", left).isSubsetOf(4L, 6L);
+          assertThat(shown).as("%d steps before the end", left).isSubsetOf(stored);
+        }
+      }
+    }
+  }
+
   /** A program that takes all of the heap during a COMMIT. */
   static final class CommittingHost {
     private static final int STRIDE = 4;
@@ -52,7 +98,8 @@ class FullHeapTransactionsTest {
 
     public static void main(String[] arguments) throws Exception {
       boolean reached = true;
-      for (int step = 0; reached; step += STRIDE) {
+      // The first round has no fault: a class whose initializer meets a full heap stays unusable.
+      for (int step = -STRIDE; reached; step += STRIDE) {
         System.out.println("step " + step);
         FaultyDisk disk = new FaultyDisk(new SimDisk(1));
         Engine engine = open(disk);
@@ -68,7 +115,7 @@ class FullHeapTransactionsTest {
         session.update("UPDATE t SET v = 1 WHERE 1");
         session.update("INSERT INTO u VALUES (2, 1)");
         long at = disk.operationCount() + step;
-        disk.runAt(at, Host::fill);
+        disk.runAt(step < 0 ? Long.MAX_VALUE : at, Host::fill);
         Throwable failure = catchThrowable(() -> session.update("COMMIT"));
         Host.taken = null;
         reached = disk.operationCount() > at;

@@ -170,6 +170,7 @@ public final class PlainCommit implements AutoCloseable {
   /** Makes all parts active at once. */
   void activate() {
     if (publication.isPresent()) {
+      publication.get().ifLeftHidden(table.partSet()::markStale);
       hidden = List.copyOf(directories.keySet());
       table.publisher().hide(hidden);
     }

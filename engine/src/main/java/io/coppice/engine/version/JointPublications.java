@@ -42,6 +42,7 @@ public final class JointPublications {
     private final Set<UUID> tables = ConcurrentHashMap.newKeySet();
     private final Queue<Runnable> revealing = new ConcurrentLinkedQueue<>();
     private final Deque<Runnable> afterwards = new ArrayDeque<>();
+    private final Deque<Runnable> ifHidden = new ArrayDeque<>();
     private volatile boolean awaited;
     private int depth;
 
@@ -54,6 +55,11 @@ public final class JointPublications {
     public void add(UUID table, Runnable reveal) {
       tables.add(table);
       revealing.add(reveal);
+    }
+
+    /** Adds a step that runs if a full heap keeps the rows hidden. It must need no memory. */
+    public void ifLeftHidden(Runnable step) {
+      ifHidden.add(step);
     }
 
     /** Adds a step that runs when all rows are visible. */
@@ -79,8 +85,12 @@ public final class JointPublications {
       bound.remove();
       try {
         reveal();
+        ifHidden.clear();
         afterwards.forEach(Runnable::run);
       } finally {
+        while (!ifHidden.isEmpty()) {
+          ifHidden.remove().run();
+        }
         open.remove(this);
         if (awaited) {
           ended.raise();
