@@ -226,8 +226,8 @@ final class CommitAttempt implements AutoCloseable {
     try {
       return send(attempts, tenures, ops, starts);
     } catch (OutOfMemoryError e) {
-      for (Tenure tenure : tenures) {
-        tenure.endForMemory();
+      for (int i = 0; i < tenures.size(); i++) { // an iterator would need memory
+        tenures.get(i).endForMemory();
       }
       throw e;
     }

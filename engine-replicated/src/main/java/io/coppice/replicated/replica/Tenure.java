@@ -43,6 +43,7 @@ import java.util.stream.Stream;
 public final class Tenure {
   private static final Backoff DUTY_BACKOFF =
       new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
+  private static final Optional<String> FULL_HEAP = Optional.of("memory ran out in a commit");
 
   private final Replica replica;
   private final Coordinator session;
@@ -199,15 +200,19 @@ public final class Tenure {
 
   /** Ends it: nothing more begins, and what runs stops soon. Does not wait. */
   public void end(String why) {
+    endWith(Optional.of(why));
+  }
+
+  private void endWith(Optional<String> why) {
     boolean empty;
     synchronized (this) {
       if (end.isPresent()) {
         return;
       }
-      end = Optional.of(why);
+      end = why;
       empty = users == 0;
     }
-    replica.log(Level.DEBUG, "the replica's epoch ends: %s", why);
+    replica.log(Level.DEBUG, "the replica's epoch ends: %s", why.orElseThrow());
     changed();
     replica.news().raise();
     if (empty) {
@@ -261,7 +266,11 @@ public final class Tenure {
 
   /** Ends it as a lost reply does, so that the next one finds out what was committed. */
   public void endForMemory() {
-    end("memory ran out in a commit");
+    try {
+      endWith(FULL_HEAP);
+    } catch (OutOfMemoryError e) {
+      // It has ended, which needs no memory. The last user to leave starts the next one.
+    }
   }
 
   /**

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.sim.Fault;
+import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.simulation.EarlierRelease;
 import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
@@ -124,6 +125,46 @@ class TransactionStoriesTest extends TwoReplicas {
     }
     commit(b, both(5));
     allShow(5, 5);
+  }
+
+  /** Regression: the handler stopped half way, and the last table never got its committed part. */
+  @Test
+  void aHeapThatStaysFullAfterTheMultiLosesNoRows() {
+    withView();
+    boolean[] full = {false};
+    for (String table : List.of("t", "u", "totals")) {
+      a.call(
+          Duration.ofMinutes(1),
+          engine ->
+              ReplicatedStorage.from(a.table(table).storage())
+                  .orElseThrow()
+                  .protocol()
+                  .tenures()
+                  .during(
+                      tenure -> {
+                        boolean[] failed = {false};
+                        tenure.onChange(
+                            () -> {
+                              if (full[0] && !failed[0]) {
+                                failed[0] = true;
+                                throw new OutOfMemoryError("Java heap space");
+                              }
+                            });
+                        return tenure;
+                      }));
+    }
+    a.ensemble()
+        .afterNext(
+            COMMIT,
+            () -> {
+              full[0] = true;
+              throw new OutOfMemoryError("Java heap space");
+            });
+    refused(ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, () -> commit(a, both(5)));
+    full[0] = false;
+    commit(b, both(5));
+    allShow(5, 5);
+    totalIs(5);
   }
 
   @Test
@@ -445,6 +486,7 @@ class TransactionStoriesTest extends TwoReplicas {
           .contains("replica c");
       client.sql("BEGIN");
       refused(ErrorCode.NOT_IMPLEMENTED, () -> client.sql(both(5)[1]));
+      client.sql("COMMIT"); // the refusal has left it usable
     }
     a.sql("SYSTEM DROP REPLICA 'c' FROM TABLE u");
     shows(a, 0, 0);

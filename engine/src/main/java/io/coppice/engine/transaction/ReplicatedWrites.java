@@ -52,7 +52,13 @@ final class ReplicatedWrites {
     for (ReplicatedStorage one : more) {
       requireSameShard(one, more.get(0));
       tables.values().forEach(written -> requireSameShard(one, written.storage));
-      ReplicaWaits.during(one.protocol(), tenure -> tenure.guards().checks());
+      try {
+        ReplicaWaits.during(one.protocol(), tenure -> tenure.guards().checks());
+      } catch (EngineException e) {
+        throw e.code() == ErrorCode.NOT_IMPLEMENTED
+            ? TransactionErrors.unsupported("this insert: " + e.getMessage())
+            : e;
+      }
     }
   }
 
