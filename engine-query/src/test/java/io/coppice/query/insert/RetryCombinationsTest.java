@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Walks engines, routes, settings and views. A retry adds no row to any table, and a reload loses
  * none. The quick sweep takes a few combinations, which the seed chooses.
  */
+@Tag("sweep")
 class RetryCombinationsTest {
   private static final List<Boolean> BOTH = List.of(false, true);
   private static final String COLUMNS = "(p Int32, v Int32, s Int8)";
