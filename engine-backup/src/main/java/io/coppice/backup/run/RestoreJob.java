@@ -433,6 +433,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       List<RestoreTarget.StagedPart> parts = new ArrayList<>();
       staged.put(table.source(), parts);
       Set<String> added = target.added(table.table());
+      refuseRemovedParts(table); // afterwards, so that it sees each removal that the set shows
       for (RestorePlan.Part part : table.parts()) {
         if (added.contains(part.name().text())) {
           continue;
@@ -486,6 +487,16 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       store.syncNames();
     }
     return staged;
+  }
+
+  private void refuseRemovedParts(RestorePlan.TablePlan table) throws IOException {
+    try {
+      if (!operation.settings().allowRemovedParts()) {
+        target.checkRemovedParts(table.table(), table.partNames());
+      }
+    } catch (EngineException e) {
+      throw e.within(RestorePlan.nothingRestored(table.source()));
+    }
   }
 
   private RestoreTarget.Staging.Place place(

@@ -160,9 +160,6 @@ final class RestorePlan {
         Optional<String> replicaOf = target.check(one.table(), coming);
         if (!one.parts().isEmpty()) {
           target.checkUniqueKey(one.table());
-          if (!settings.allowRemovedParts()) {
-            target.checkRemovedParts(one.table(), one.partNames());
-          }
         }
         tables.add(
             new TablePlan(one.source(), one.table(), replicaOf, one.parts(), one.producers()));

@@ -181,8 +181,8 @@ public interface RestoreTarget {
   default void checkUniqueKey(Wanted table) {}
 
   /**
-   * Refuses to add parts again that were removed from a table in use, while it keeps others of the
-   * same run. That could undo half of a DELETE, or put old rows beside those that replaced them.
+   * Refuses to add parts again that were removed from a table in use, unless it was emptied. That
+   * could undo half of a DELETE, or put old rows beside those that replaced them.
    *
    * @param parts their names in the backup
    */

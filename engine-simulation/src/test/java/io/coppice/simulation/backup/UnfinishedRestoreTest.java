@@ -11,6 +11,7 @@ import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.engine.Table;
 import io.coppice.query.status.FindingKind;
 import io.coppice.query.status.ServerStatus;
+import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
 import java.io.IOException;
 import java.time.Duration;
@@ -260,6 +261,79 @@ class UnfinishedRestoreTest {
     assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, adding)).contains("removed since");
     assertThat(first.sql(COUNTS)).containsExactly("6\t2\t0");
     first.sql(adding + ", coppice_allow_removed_parts = 1");
+    requireEnded("6\t6\t6");
+  }
+
+  /** Interrupts a RESTORE of the table d.s, and returns its statement. */
+  private String interruptAfterItsOnlyPart(String engine, String... meanwhile) {
+    first.sql("CREATE DATABASE d");
+    first.sql("CREATE TABLE d.s (k Int64, v Int64) ENGINE = " + engine + " ORDER BY k");
+    first.sql("CREATE TABLE d.z ORDER BY k AS SELECT 1 AS k");
+    first.sql("SYSTEM STOP MERGES d.z");
+    first.sql("ALTER TABLE d.z DELETE WHERE throwIf(k = 1) SETTINGS mutations_sync = 0");
+    first.sql("INSERT INTO d.s VALUES (1, 5)");
+    first.sql("BACKUP DATABASE d TO Disk('b', 'two')");
+    first.sql("DROP TABLE d.z");
+    first.sql("TRUNCATE TABLE d.s");
+    String adding = "RESTORE DATABASE d FROM Disk('b', 'two') SETTINGS allow_non_empty_tables = 1";
+    refused(ErrorCode.FUNCTION_THROW_IF_VALUE_IS_NON_ZERO, first, adding);
+    try (SimClient client = first.connect()) {
+      Stream.of(meanwhile).forEach(client::sql);
+    }
+    return adding + ", coppice_skip_mutations = 1";
+  }
+
+  @Test
+  void rowsThatATransactionHasReplacedDoNotComeBack() {
+    String again =
+        interruptAfterItsOnlyPart(
+            "MergeTree",
+            "BEGIN",
+            "DELETE FROM d.s WHERE k = 1",
+            "INSERT INTO d.s VALUES (1, 6)",
+            "COMMIT");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, again)).contains("removed since");
+    assertThat(first.sql("SELECT v FROM d.s")).containsExactly("6");
+    first.sql("TRUNCATE TABLE d.s");
+    first.sql(again);
+    assertThat(first.sql("SELECT v FROM d.s")).containsExactly("5");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"SummingMergeTree", "ReplicatedSummingMergeTree('/s', '{replica}')"})
+  void rowsThatOthersHaveCancelledDoNotCountTwice(String engine) {
+    String again =
+        interruptAfterItsOnlyPart(
+            engine, "INSERT INTO d.s VALUES (1, -5)", "OPTIMIZE TABLE d.s FINAL");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, again)).contains("removed since");
+    assertThat(first.sql("SELECT v FROM d.s")).isEmpty();
+  }
+
+  @Test
+  void rowsThatAreRemovedAfterTheChecksOfARunDoNotComeBack() {
+    first.sql(BackupWorld.RESTORE + " SETTINGS structure_only = 1");
+    String adding = BackupWorld.RESTORE + " SETTINGS allow_non_empty_tables = 1";
+    interrupt(adding, UnfinishedRestoreTest::addsThirdPart);
+    first
+        .ensemble()
+        .beforeNext(
+            SimEnsemble.touching("checking tables"),
+            () -> last.sql("ALTER TABLE d.b DROP PARTITION 1 SETTINGS alter_sync = 2"));
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, adding)).contains("removed since");
+    assertThat(first.sql("SELECT k FROM d.b ORDER BY k")).containsExactly("0", "2");
+  }
+
+  @Test
+  void aTransactionThatReloadsAnEmptyTableConflictsWithIt() {
+    first.sql(RESTORE + " SETTINGS structure_only = 1");
+    try (SimClient client = first.connect()) {
+      client.sql("BEGIN");
+      client.sql("TRUNCATE TABLE d.a");
+      client.sql("INSERT INTO d.a SELECT * FROM numbers(6)");
+      first.sql(RESTORE);
+      assertThat(Assertions.assertThrows(EngineException.class, () -> client.sql("COMMIT")))
+          .hasMessageContaining("may have replaced partition");
+    }
     requireEnded("6\t6\t6");
   }
 

@@ -251,16 +251,21 @@ record TableRestores(
     Optional<String> removed =
         earlier.removed().stream().filter(parts::contains).sorted().findFirst();
     if (removed.isPresent()
-        && !earlier.added().isEmpty()
+        && !(earlier.added().isEmpty() && wasEmptied(table.get(), wanted))
         && table.get().state().restores().current().stream()
             .noneMatch(one -> one.key().equals(wanted.key()) && one.closed())) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "table %s got part %s from an earlier RESTORE of this backup, and its rows were removed since. Leave the table out, restore AS another table, or bring them back with %s = 1",
+          "table %s got part %s from an earlier RESTORE of this backup, and its rows were removed since, or other rows have cancelled them. Leave the table out, restore AS another table, or bring them back with %s = 1",
           table.get().name().text(),
           removed.get(),
           BackupSettings.ALLOW_REMOVED_PARTS);
     }
+  }
+
+  /** A table may also be empty because its other rows have cancelled the restored ones. */
+  private boolean wasEmptied(AbstractMergeTreeStorage table, Wanted wanted) {
+    return !hasRows(wanted) && (wanted.mustBeEmpty() || !table.state().cancelsRows());
   }
 
   private static List<String> checks(CreateTable table) {

@@ -9,15 +9,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /**
- * The partitions of a plain table that one commit has dropped and filled again. A transaction that
- * does the same changes no common part if the partition was empty, but it must conflict. Nothing is
- * stored, because no transaction outlasts its table's closing. Thread-safe.
+ * The partitions of a plain table that one commit has restored, or dropped and filled again. A
+ * transaction that reloads one changes no common part if the partition was empty, but it must
+ * conflict. Nothing is stored, because no transaction outlasts its table's closing. Thread-safe.
  */
 public final class Refills {
   /** By partition. The commit that took a block may have failed. */
   private final Map<String, Long> lastBlocks = new ConcurrentHashMap<>();
 
-  /** Notes a part with which a commit fills a partition that it drops. */
+  /** Notes a part with which a commit fills a partition that it drops or restores. */
   public void note(PartName part) {
     lastBlocks.merge(part.partition(), part.maxBlock(), Math::max);
   }

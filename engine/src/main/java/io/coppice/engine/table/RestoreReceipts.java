@@ -83,7 +83,14 @@ public record RestoreReceipts(TableState table, PartitionCommands commands, Stri
             if (!added.isEmpty() && UniqueKey.holds(table.create())) {
               checkKeys(missing);
             }
-            commands.adopt(table, missing, this::receipt);
+            commands.adopt(
+                table,
+                missing,
+                names -> {
+                  // The rows of a transaction that reloads these partitions would stay beside them.
+                  names.values().forEach(table.refills()::note);
+                  return receipt(names);
+                });
           }
         });
   }
