@@ -61,6 +61,14 @@ public interface LocalTable {
     adopt(change, SchemaHistory.NONE);
   }
 
+  /** Keeps a copy of the {@link RestoresZnode}. */
+  default void copyRestores(String text) {}
+
+  /** The text of the {@link RestoresZnode} for a table that has lost all other znodes. */
+  default String copiedRestores() {
+    return "";
+  }
+
   /** Where the parts are. */
   Disk directory();
 

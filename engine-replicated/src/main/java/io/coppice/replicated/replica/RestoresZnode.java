@@ -1,5 +1,6 @@
 package io.coppice.replicated.replica;
 
+import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.MultiResult;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
@@ -32,7 +33,24 @@ public final class RestoresZnode {
     int version = node.map(Znode::version).orElse(-1);
     if (seen.filter(last -> last.tenure().equals(tenure) && last.version() > version).isEmpty()) {
       seen = Optional.of(new Seen(tenure, version, Znodes.text(node)));
+      tenure.replica().local().copyRestores(Znodes.text(node));
     }
+  }
+
+  /** The operations that write it from a replica's copy, when the table's znodes are restored. */
+  public static List<Op> restoring(Replica replica, Coordinator session) {
+    String text = replica.local().copiedRestores();
+    if (text.isEmpty()) {
+      return List.of();
+    }
+    String path = replica.paths().of(NAME);
+    Optional<Znode> node = session.get(path);
+    return Znodes.text(node).isEmpty() ? List.of(writing(path, node, text)) : List.of();
+  }
+
+  private static Op writing(String path, Optional<Znode> node, String text) {
+    return node.map(old -> Op.set(path, text, old.version()))
+        .orElseGet(() -> Op.create(path, text));
   }
 
   /** Applies an idempotent edit to the current text, and returns the result. */
@@ -46,9 +64,7 @@ public final class RestoresZnode {
       if (text.equals(Znodes.text(node))) {
         return text;
       }
-      Op write =
-          node.map(old -> Op.set(path, text, old.version())).orElseGet(() -> Op.create(path, text));
-      if (tenure.multi(List.of(write)) instanceof MultiResult.Committed) {
+      if (tenure.multi(List.of(writing(path, node, text))) instanceof MultiResult.Committed) {
         update(tenure, tenure.session().get(path));
         return text;
       }

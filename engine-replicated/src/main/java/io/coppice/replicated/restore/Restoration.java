@@ -19,6 +19,7 @@ import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.RestoreReservation;
+import io.coppice.replicated.replica.RestoresZnode;
 import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
@@ -330,6 +331,7 @@ public final class Restoration {
         new ArrayList<>(
             RestoreClaim.taking(replica.paths(), earlier, replica.name(), schemaVersion));
     ops.addAll(MissedAlters.telling(replica, session));
+    ops.addAll(RestoresZnode.restoring(replica, session));
     boolean takesPart = replica.transactions().filter(Member::takesPart).isPresent();
     boolean passedOn = earlier.filter(RestoreClaim::finished).isPresent();
     if (passedOn && phase == RestorePhase.REQUESTED && !hasRows()) {

@@ -113,6 +113,43 @@ class UnfinishedRestoreTest {
     refused(ErrorCode.CANNOT_RESTORE_TABLE, first, RESTORE);
   }
 
+  /** The half-filled table looked whole, and a second run added its rows again. */
+  @ParameterizedTest
+  @CsvSource({"false,false", "false,true", "true,false", "true,true"})
+  void itOutlastsTheZnodes(boolean adding, boolean fromLast) {
+    String add = " SETTINGS allow_non_empty_tables = 1";
+    String statement = RESTORE + (adding ? add : "");
+    last.sql(RESTORE + " SETTINGS structure_only = 1");
+    interrupt(statement, UnfinishedRestoreTest::addsThirdPart);
+    restoreZnodes(fromLast ? List.of(last, first) : List.of(first, last));
+    for (SimReplica machine : cluster.machines) {
+      assertThat(findings(machine)).isNotEmpty();
+      assertThat(machine.sql("BACKUP TABLE d.b TO Disk('b', '" + machine + "')").get(0))
+          .contains("RESTORE of table d.b is unfinished");
+    }
+    for (String again : List.of(RESTORE, RESTORE + add)) {
+      assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, again))
+          .contains("lost with its znodes");
+    }
+    assertThat(first.sql(COUNTS)).containsExactly("6\t3\t0");
+
+    first.sql("TRUNCATE TABLE d.b");
+    cluster.world.settle();
+    interrupt(statement, UnfinishedRestoreTest::addsThirdPart);
+    first.sql(statement);
+    cluster.world.run(Duration.ofSeconds(5));
+    cluster.world.settle();
+    restoreZnodes(List.of(last, first));
+    requireEnded("6\t6\t6");
+  }
+
+  private void restoreZnodes(List<SimReplica> machines) {
+    cluster.world.loseZnodes();
+    cluster.world.run(Duration.ofMinutes(1));
+    machines.forEach(machine -> machine.sql("SYSTEM RESTORE REPLICA d.b"));
+    cluster.world.settle();
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void theStatusInsertsAndBackupsOfAllReplicasSeeIt(boolean onCluster) {

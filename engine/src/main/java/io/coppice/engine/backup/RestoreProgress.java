@@ -142,6 +142,9 @@ final class RestoreProgress implements RestoreTarget.Progress {
     if (table.isEmpty() || !statement.withData()) {
       return;
     }
+    if (share.filledHere() && !share.parts().isEmpty()) {
+      TableRestores.requireReceipts(table.get(), share.table());
+    }
     RestoreList own = table.get().state().restores();
     Set<String> operations = new HashSet<>();
     UnfinishedRestores.edit(

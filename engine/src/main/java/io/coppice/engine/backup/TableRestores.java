@@ -427,6 +427,7 @@ record TableRestores(
 
   /** Refuses a table with other rows, or whose parts of an earlier run were changed since. */
   static void requireFillable(AbstractMergeTreeStorage table, Wanted wanted) throws IOException {
+    requireReceipts(table, wanted);
     Collection<PartName> added = table.restored(wanted.key()).added().values();
     if (added.isEmpty() && wanted.mustBeEmpty()) {
       requireEmpty(table);
@@ -435,6 +436,20 @@ record TableRestores(
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
           "table %s has rows of an interrupted RESTORE of this backup, and was mutated since. TRUNCATE it, restore AS another table, or keep it as it is with SYSTEM ABANDON RESTORE %s",
+          table.name().text(),
+          table.name().text());
+    }
+  }
+
+  /** Refuses a table that cannot tell which of its rows an earlier run has added. */
+  static void requireReceipts(AbstractMergeTreeStorage table, Wanted wanted) throws IOException {
+    if (table.state().restores().current().stream()
+            .anyMatch(one -> one.key().equals(wanted.key()) && one.hasLostReceipts())
+        && table.restored(wanted.key()).added().isEmpty() // a replica fetches its parts for this
+        && table.reader().visibleRowCount() > 0) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "table %s may have rows of an interrupted RESTORE of this backup, whose record was lost with its znodes. TRUNCATE it, restore AS another table, or keep it as it is with SYSTEM ABANDON RESTORE %s",
           table.name().text(),
           table.name().text());
     }

@@ -218,6 +218,18 @@ final class ReplicaStore implements LocalTable {
   }
 
   @Override
+  public void copyRestores(String text) {
+    Cleanup.run(
+        "copy the list of unfinished restores",
+        () -> SharedRestoreList.copy(text, table.storedRestores()));
+  }
+
+  @Override
+  public String copiedRestores() {
+    return SharedRestoreList.copied(table.storedRestores());
+  }
+
+  @Override
   public synchronized boolean detach(List<Leaving> parts, int version, Tenure.Work placing)
       throws IOException {
     if (history().version() != version) {

@@ -4,6 +4,7 @@ import io.coppice.engine.store.RestoreList;
 import io.coppice.engine.store.UnfinishedRestore;
 import io.coppice.replicated.replica.RestoresZnode;
 import io.coppice.replicated.table.ReplicatedTable;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -11,6 +12,24 @@ import java.util.function.UnaryOperator;
 
 /** The unfinished restores of a replicated table, which all its replicas see. Thread-safe. */
 record SharedRestoreList(ReplicatedTable protocol) implements RestoreList {
+  /** Stores the znode's entries on a disk. Their receipts are only in ZooKeeper. */
+  static void copy(String text, RestoreList stored) throws IOException {
+    stored.edit(
+        entries -> {
+          entries.clear();
+          entries.addAll(withoutReceipts(UnfinishedRestore.parse(text)));
+        });
+  }
+
+  /** The text of a new znode. The stored entries may also be those of a converted plain table. */
+  static String copied(RestoreList stored) {
+    return UnfinishedRestore.text(withoutReceipts(stored.known()));
+  }
+
+  private static List<UnfinishedRestore> withoutReceipts(List<UnfinishedRestore> entries) {
+    return entries.stream().map(UnfinishedRestore::withoutReceipts).toList();
+  }
+
   private RestoresZnode znode() {
     return protocol.tenures().replica().shard().restores();
   }

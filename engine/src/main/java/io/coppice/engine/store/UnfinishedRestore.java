@@ -18,7 +18,8 @@ import java.util.stream.Stream;
  * @param replica the replica that has made the entry; empty text if the list is not shared
  * @param closed whether the table refuses other rows meanwhile
  * @param renamed whether the table has another name than in the backup
- * @param contents a digest of the table in the backup; empty text if another replica fills it
+ * @param contents a digest of the table in the backup; empty text if another replica fills it, and
+ *     {@code lost} if the receipts are
  */
 public record UnfinishedRestore(
     String operation,
@@ -34,6 +35,7 @@ public record UnfinishedRestore(
     String contents) {
   private static final String HEADER = "version: 1";
   private static final int FIELD_COUNT = 12;
+  private static final String LOST = "lost";
 
   /** Stands for a list that is damaged or of a later release, until it is abandoned. */
   private static final UnfinishedRestore UNREADABLE =
@@ -54,6 +56,15 @@ public record UnfinishedRestore(
     return new UnfinishedRestore(
         operation, key, table, uuid, replica, closed, renamed, started, location, statement,
         digest);
+  }
+
+  /** This entry for a table that does not have the receipts of its parts. */
+  public UnfinishedRestore withoutReceipts() {
+    return withContents(LOST);
+  }
+
+  public boolean hasLostReceipts() {
+    return contents.equals(LOST);
   }
 
   /** The text of a list; empty if it has no entries. */

@@ -553,6 +553,11 @@ public final class TableState {
     return hooks.sharedRestores().orElse(ownRestores);
   }
 
+  /** The list in the table's directory. That of a replica is a copy, which outlasts the znodes. */
+  public RestoreList storedRestores() {
+    return ownRestores;
+  }
+
   /** Whether the table takes only the rows of an unfinished RESTORE. */
   public boolean isClosedByRestore() {
     // An entry is in the table's list before it leaves that of the engine.
