@@ -82,6 +82,27 @@ class TransactionsTest {
     assertThat(run(own, ALL)).isEqualTo(BEFORE);
   }
 
+  /** Regression: the merge of its small parts failed the eighth INSERT, or else COMMIT. */
+  @ParameterizedTest
+  @ValueSource(ints = {7, 17})
+  void insertsNeedNoMemoryForTheirMerge(int count) throws IOException {
+    try (Engine small =
+        Engine.open(
+            EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0).withMemoryBytes(48 << 20))) {
+      Session session = new Session(small);
+      session.update("CREATE TABLE w (k UInt64, s String) ORDER BY k");
+      session.update("BEGIN");
+      for (int i = 0; i < count; i++) {
+        session.update(
+            "INSERT INTO w SELECT number * 20 + %d, repeat('x', 1000000) FROM numbers(6) SETTINGS max_block_size = 1"
+                .formatted(i));
+      }
+      session.update("COMMIT");
+      assertThat(session.query(Long.class, "SELECT count() FROM w")).containsExactly(6L * count);
+      assertThat(small.allocator().getAllocatedMemory()).isZero();
+    }
+  }
+
   /** Regression: COMMIT stored the DELETE without the rows that were to take its place. */
   @ParameterizedTest
   @ValueSource(

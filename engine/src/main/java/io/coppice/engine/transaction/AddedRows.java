@@ -1,6 +1,8 @@
 package io.coppice.engine.transaction;
 
 import io.coppice.base.duty.Cancellation;
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.InsertSettings;
 import io.coppice.engine.insert.PlainCommit;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
@@ -55,6 +57,9 @@ final class AddedRows {
 
   /** The parts that inserts have folded to nothing, and have written for their ids. */
   private final Set<PartName> cancelled = new HashSet<>();
+
+  /** The last parts of merges that lacked memory. Later merges begin after them. */
+  private final Set<PartName> unmerged = new HashSet<>();
 
   /** Null while no rows are gathered. */
   private PartBuilder gathered;
@@ -181,6 +186,7 @@ final class AddedRows {
     int first = partition.size();
     while (first > 0
         && partition.get(first - 1).name().level() <= maxLevel
+        && !unmerged.contains(partition.get(first - 1).name())
         && producerOf(partition.get(first - 1))
             .equals(producerOf(partition.get(partition.size() - 1)))
         && partition.get(first - 1).loaded().orElseThrow().sizeBytes() < MAX_MERGED_BYTES) {
@@ -192,12 +198,21 @@ final class AddedRows {
     }
     PartName end = last.get(last.size() - 1).name();
     long level = 1 + last.stream().mapToLong(part -> part.name().level()).max().orElseThrow();
-    Part merged =
-        files.merge(
-            last.stream().map(part -> part.loaded().orElseThrow()).toList(),
-            new PartName(end.partition(), last.get(0).name().minBlock(), end.maxBlock(), level),
-            settings(),
-            MergeOptions.Ttl.LEFT);
+    Part merged;
+    try {
+      merged =
+          files.merge(
+              last.stream().map(part -> part.loaded().orElseThrow()).toList(),
+              new PartName(end.partition(), last.get(0).name().minBlock(), end.maxBlock(), level),
+              settings(),
+              MergeOptions.Ttl.LEFT);
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.MEMORY_LIMIT_EXCEEDED) {
+        throw e;
+      }
+      unmerged.add(end); // small files can hold large values, and the commit needs no merge
+      return false;
+    }
     if (TableWrites.rows(merged) == 0 && schema.history().isEmpty()) {
       files.discard(merged); // the commit would leave it out, with its ids
       return false;
