@@ -593,7 +593,7 @@ public final class Session {
       throw shown;
     } catch (OutOfMemoryError e) {
       noteFailure(statement, e);
-      if (effect.changes()) {
+      if (effect.changes() || statement instanceof TransactionControl) {
         throw e; // a change may be half done
       }
       throw Failures.counted(statistics, Heap.exhausted(e), access, read);

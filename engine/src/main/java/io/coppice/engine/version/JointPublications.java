@@ -102,8 +102,8 @@ public final class JointPublications {
   /** Begins a publication on this thread, or joins the one that the thread has. */
   public Publication begin() {
     Publication publication = current().orElseGet(Publication::new);
+    open.add(publication); // first: a full heap must not leave the thread with one that never ends
     bound.set(publication);
-    open.add(publication);
     publication.depth++;
     return publication;
   }
