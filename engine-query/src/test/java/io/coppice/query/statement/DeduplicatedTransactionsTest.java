@@ -16,6 +16,7 @@ import io.coppice.engine.EngineConfig;
 import io.coppice.engine.Transaction;
 import io.coppice.engine.insert.LocalInserts;
 import io.coppice.engine.mergetree.MergeTreeStorage;
+import io.coppice.fixtures.Sweep;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
@@ -107,6 +108,12 @@ class DeduplicatedTransactionsTest {
 
   private void requireBoth(String expected) throws IOException {
     assertThat(List.of(rows("t"), rows("w"))).containsOnly(expected);
+  }
+
+  private void runBeside(String... statements) throws IOException {
+    for (String sql : statements) {
+      Texts.tsv(new Session(engine), engine.allocator(), sql);
+    }
   }
 
   private void fails(ErrorCode code, String... statements) {
@@ -416,6 +423,58 @@ class DeduplicatedTransactionsTest {
     restart();
     assertThat(run("SELECT sum(v) FROM s")).isEqualTo("0");
     assertThat(run(UP, "SELECT sum(v) FROM s")).isEqualTo("1");
+  }
+
+  /** Regression: the merged part kept the ids, so the reload was dropped. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aDropForgetsAnEmptyPartThatIsMergedMeanwhile(boolean restarts) throws IOException {
+    run(B, "ALTER TABLE t DELETE WHERE 1 SETTINGS mutations_sync = 1");
+    run("BEGIN", "TRUNCATE TABLE t", "TRUNCATE TABLE w");
+    runBeside("INSERT INTO t VALUES (6)", "OPTIMIZE TABLE t FINAL");
+    run("COMMIT");
+    if (restarts) {
+      restart();
+    }
+    run(B, "INSERT INTO t VALUES (6)");
+    requireBoth("[4,6]");
+  }
+
+  @Test
+  void aDropKeepsLaterIdsThatAreMergedWithAnEmptyPart() throws IOException {
+    run(SUMS, COPIES, "INSERT INTO s VALUES (7, 0)");
+    run("BEGIN", "TRUNCATE TABLE s", "TRUNCATE TABLE copies");
+    runBeside(UP, DOWN, MERGE);
+    run("COMMIT", UP, "INSERT INTO s VALUES (7, 0)");
+    assertThat(rows("copies")).isEqualTo("[0,0,7]");
+  }
+
+  /** Regression: they went before the commit, so a retry after a power cut counted twice. */
+  @Test
+  void cancelledIdsGoOnlyIfTheirDropCommits() throws IOException {
+    LOG.setLevel(Level.OFF);
+    run("DROP TABLE w", "DROP TABLE t", SUMS, COPIES, UP, DOWN, MERGE);
+    SimDisk before = sim.reboot();
+    boolean crashed = true;
+    for (long step = 0; crashed; step += Sweep.size(10, 1)) {
+      sim = before;
+      restart();
+      run("BEGIN", "TRUNCATE TABLE s", "TRUNCATE TABLE copies");
+      disk.runAt(disk.operationCount() + step, sim::crash);
+      try {
+        run("COMMIT");
+      } catch (EngineException e) {
+        assertThat(sim.crashed()).as(e.toString()).isTrue();
+      }
+      crashed = sim.crashed();
+      disk.heal();
+      restart();
+      String expected = rows("copies").equals("[]") ? "[0][0]" : "[][0,0]";
+      run(UP);
+      assertThat(rows("s") + rows("copies"))
+          .as("seed %d, step %d", Seeds.seed(), step)
+          .isEqualTo(expected);
+    }
   }
 
   @Test

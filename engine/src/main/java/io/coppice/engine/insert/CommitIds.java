@@ -5,10 +5,13 @@ import io.coppice.parts.name.PartName;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Predicate;
 
 /**
- * The deduplication ids that a table takes with the parts of one commit. Confined to one thread.
+ * The deduplication ids that a table takes or forgets with the parts of one commit. Confined to one
+ * thread.
  */
 final class CommitIds {
   private final DeduplicationLog log;
@@ -16,6 +19,8 @@ final class CommitIds {
   private final List<DeduplicationLog.Entry> written;
   private final boolean grouped;
   private List<DeduplicationLog.Entry> numbered = List.of();
+  private Optional<Predicate<PartName>> dropped = Optional.empty();
+  private List<DeduplicationLog.Entry> forgotten = List.of();
   private boolean recorded;
   private boolean inOwnFile;
 
@@ -36,6 +41,19 @@ final class CommitIds {
     return grouped;
   }
 
+  /** Makes the commit forget the ids of some parts. */
+  void drop(Predicate<PartName> parts) {
+    dropped = Optional.of(parts);
+  }
+
+  boolean drops() {
+    return dropped.isPresent();
+  }
+
+  private List<DeduplicationLog.Entry> ofDropped() {
+    return dropped.map(log::blocksOf).orElse(List.of());
+  }
+
   @SuppressWarnings("LockNotBeforeTry") // unlock releases it
   void lock() {
     lock.lock();
@@ -51,9 +69,10 @@ final class CommitIds {
     return numbered.stream().map(DeduplicationLog.Entry::part).anyMatch(part::equals);
   }
 
-  /** Whether the log has one of the ids still, for a part that the commit drops. */
-  boolean takesOver() {
-    return written.stream().anyMatch(entry -> log.find(entry.block()).isPresent());
+  /** Whether the commit forgets ids that the log has, or gives them to other parts. */
+  boolean changesKnown() {
+    return written.stream().anyMatch(entry -> log.find(entry.block()).isPresent())
+        || !ofDropped().isEmpty();
   }
 
   /** Adds the ids to the log. A start forgets them if their parts are missing. */
@@ -65,13 +84,16 @@ final class CommitIds {
   /** Instead of {@link #record}: the path and text of a file that the caller commits. */
   Map.Entry<String, String> asFile() throws IOException {
     inOwnFile = true;
-    return log.nextFile(numbered);
+    forgotten = ofDropped();
+    Map.Entry<String, String> file = log.nextFile(numbered);
+    return Map.entry(file.getKey(), DeduplicationLog.forgetting(forgotten) + file.getValue());
   }
 
   /** Says that the table has the parts. */
   void remember() {
     recorded = false;
     if (inOwnFile) {
+      log.noteForgotten(forgotten);
       log.noteNextFile(numbered);
     }
     log.remember(numbered);

@@ -94,7 +94,10 @@ public final class JointCommits {
     private Intent(List<PlainCommit> given) {
       commits =
           given.stream()
-              .filter(commit -> !commit.parts().isEmpty())
+              .filter(
+                  commit ->
+                      !commit.parts().isEmpty()
+                          || commit.ids().filter(CommitIds::drops).isPresent())
               .sorted(Comparator.comparing(commit -> commit.table().uuid()))
               .toList();
     }
@@ -109,9 +112,10 @@ public final class JointCommits {
 
     private boolean isOneNewPart() {
       PlainCommit first = commits.get(0);
-      return partCount() == 1
+      return commits.size() == 1
+          && partCount() == 1
           && first.parts().get(0).effect() == NewPart.Effect.ADDS
-          && first.ids().filter(CommitIds::takesOver).isEmpty();
+          && first.ids().filter(CommitIds::changesKnown).isEmpty();
     }
 
     /** Locks the tables and runs a step. After a failure this is closed. */
@@ -191,8 +195,8 @@ public final class JointCommits {
         String store = Layout.store(commit.table().uuid()) + "/";
         commit.stage().forEach((from, to) -> renames.put(store + from, store + to));
         Optional<CommitIds> ids = commit.ids();
-        if (ids.filter(CommitIds::takesOver).isPresent()) {
-          // If a start forgot these ids, the parts that have them now would lose them too.
+        if (ids.filter(CommitIds::changesKnown).isPresent()) {
+          // A start could not tell from the parts which ids they had before the commit.
           Map.Entry<String, String> file = ids.get().asFile();
           files.put(store + file.getKey(), file.getValue());
         } else if (ids.isPresent()) {

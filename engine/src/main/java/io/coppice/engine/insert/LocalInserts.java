@@ -174,6 +174,21 @@ public final class LocalInserts {
     return ids.isEmpty() ? commit : commit.with(new CommitIds(deduplication, idsLock, ids, true));
   }
 
+  /**
+   * Makes the commit of a transaction forget the ids of some parts. Its parts alone cannot do that,
+   * because rows that are folded to nothing have none, and a merge may have covered an empty part.
+   *
+   * @param dropped asked when no other writer can change the table
+   */
+  public void forgetWith(PlainCommit commit, Predicate<PartName> dropped) throws IOException {
+    if (table.cancelled().isNeeded()) {
+      CommitIds ids =
+          commit.ids().orElseGet(() -> new CommitIds(deduplication, idsLock, List.of(), true));
+      ids.drop(dropped);
+      commit.with(ids);
+    }
+  }
+
   /** Puts parts into the table, all or none. They may have been placed with those of others. */
   public TableInsert.Committed commit(PlainCommit commit) throws IOException {
     return committing(

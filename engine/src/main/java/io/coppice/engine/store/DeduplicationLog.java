@@ -337,16 +337,30 @@ public final class DeduplicationLog implements AutoCloseable {
    * memory, and durably so after {@link #save}.
    */
   public void forget(Predicate<PartName> gone) throws IOException {
-    List<Entry> entries =
-        Stream.concat(expired.values().stream(), records.values().stream())
-            .filter(entry -> gone.test(entry.part()))
-            .toList();
-    entries.forEach(entry -> remove(entry.block()));
+    List<Entry> entries = blocksOf(gone);
+    noteForgotten(entries);
     unsaved.addAll(entries);
     save();
     while (!unfinished.isEmpty()) {
       directory.deleteRecursively(unfinished.remove(0));
     }
+  }
+
+  /** The blocks that the files have of some parts. */
+  public List<Entry> blocksOf(Predicate<PartName> parts) {
+    return Stream.concat(expired.values().stream(), records.values().stream())
+        .filter(entry -> parts.test(entry.part()))
+        .toList();
+  }
+
+  /** The lines that forget blocks, for the start of a {@link #nextFile}. */
+  public static String forgetting(List<Entry> entries) {
+    return lines("2", entries);
+  }
+
+  /** Forgets blocks in memory. The caller makes that durable. */
+  public void noteForgotten(List<Entry> entries) {
+    entries.forEach(entry -> remove(entry.block()));
   }
 
   /**

@@ -73,19 +73,24 @@ final class TableCommit implements AutoCloseable {
               writes.files.forCommit(part), part.name(), this::numbered, NewPart.Effect.ADDS));
     }
     List<DeduplicationLog.Entry> ids = writes.ids.in(added);
-    return writes
-        .storage
-        .localInserts()
-        .planExclusive(
-            parts,
-            ids,
-            () -> {
-              requireNoConflict();
-              requireFirstRefill(added);
-              if (!ids.isEmpty()) {
-                writes.ids.requireNew();
-              }
-            });
+    PlainCommit commit =
+        writes
+            .storage
+            .localInserts()
+            .planExclusive(
+                parts,
+                ids,
+                () -> {
+                  requireNoConflict();
+                  requireFirstRefill(added);
+                  if (!ids.isEmpty()) {
+                    writes.ids.requireNew();
+                  }
+                });
+    if (writes.mayDrop()) {
+      writes.storage.localInserts().forgetWith(commit, part -> !writes.ids.counts(part));
+    }
+    return commit;
   }
 
   private PartName numbered(PartName written) {

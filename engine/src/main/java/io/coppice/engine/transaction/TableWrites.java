@@ -196,6 +196,11 @@ final class TableWrites {
     return changedOwn || !changed.isEmpty();
   }
 
+  /** Whether the commit may take parts or ids from the table. */
+  boolean mayDrop() {
+    return !changed.isEmpty() || ids.dropsPartitions();
+  }
+
   void drop(PartitionId partition) throws IOException {
     Predicate<PartName> meant = meant(partition);
     rewrite(meant, (part, settings) -> Optional.empty());

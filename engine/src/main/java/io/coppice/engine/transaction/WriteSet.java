@@ -14,7 +14,6 @@ import io.coppice.engine.insert.PositionStore;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
-import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.snapshot.LaterAccess;
@@ -419,13 +418,7 @@ public final class WriteSet {
         prepared.add(commit.prepare());
       }
       routes.values().forEach(context.ddl().gate()::noteCommit);
-      IoAction all =
-          () -> context.jointCommits().commitTransaction(prepared, this::requireSameDefinitions);
-      for (TableWrites writes : tables.values()) {
-        IoAction rest = all;
-        all = () -> writes.table.dropping(name -> !writes.ids.counts(name), rest);
-      }
-      all.run();
+      context.jointCommits().commitTransaction(prepared, this::requireSameDefinitions);
     } finally {
       Closing.all(commits);
     }
@@ -480,7 +473,7 @@ public final class WriteSet {
     replicas.close();
     for (TableWrites writes : tables.values()) {
       writes.close();
-      if ((!writes.changed.isEmpty() || writes.ids.dropsPartitions()) && writes.table.tryBegin()) {
+      if (writes.mayDrop() && writes.table.tryBegin()) {
         try {
           writes.storage.deleteDropped();
         } finally {
