@@ -74,7 +74,9 @@ public final class LocalInserts {
     if (!table.readOnly()) {
       table.cancelled().load();
       for (Part part : parts.emptyParts()) {
-        if (deduplication.names(part.name()) && !table.cancelled().covers(part.name())) {
+        if (deduplication.names(part.name())
+            && !table.cancelled().covers(part.name())
+            && !table.cancelled().isDropped(part.name())) {
           table.cancelled().add(part.name(), 0); // a crash has ended its insert
         }
       }
@@ -85,7 +87,7 @@ public final class LocalInserts {
               name ->
                   parts.activeIn(name.partition()).stream()
                       .anyMatch(part -> hasRows(part) && !part.name().disjoint(name)));
-      table.cancelled().all().forEach(name -> table.skipBlocksUpTo(name.maxBlock()));
+      table.skipBlocksUpTo(table.cancelled().lastBlock());
     }
   }
 
@@ -338,19 +340,20 @@ public final class LocalInserts {
     }
   }
 
+  /** Whether the rows of an inserted part were dropped or deleted. */
+  public boolean isGone(PartName inserted) {
+    return parts.covering(inserted).filter(LocalInserts::hasRows).isEmpty()
+        && !table.cancelled().covers(inserted);
+  }
+
   /** Rows of parts that are not there any more may come again. */
   public void forgetDropped() {
     idsLock.lock();
     try {
       long lastDrop = lastDrop();
-
       Cleanup.run(
           "write the deduplication log",
-          () ->
-              deduplication.forget(
-                  name ->
-                      parts.covering(name).filter(LocalInserts::hasRows).isEmpty()
-                          && !table.cancelled().covers(name)));
+          () -> table.cancelled().finishDrops(() -> deduplication.forget(this::isGone)));
       table.skipBlocksUpTo(deduplication.lastUnsavedBlock());
       followedDrop = lastDrop;
     } finally {

@@ -5,35 +5,52 @@ import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.runtime.IoAction;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The merged or inserted parts of a plain table whose rows have all cancelled each other. Nobody
  * has dropped them, so their blocks stay in the {@link DeduplicationLog}. Each is an empty file
- * with the part's name in {@code cancelled-1}, where 1 is the version. Thread-safe.
+ * with the part's name in {@code cancelled-1}, where 1 is the version. A drop commits a file {@code
+ * PART.dropped} there, which has a line for each of those that it takes. Thread-safe.
  */
 public final class CancelledParts {
   private static final String DIRECTORY = "cancelled-1";
+  private static final String DROPPED = ".dropped";
+  private static final int LIMIT_BYTES = 1 << 28;
 
   private final Disk table;
 
   /** Each with the last change of the table's parts that has brought rows of it. */
   private final Map<PartName, Long> parts = new HashMap<>();
 
-  /** Those of drops that may still fail. */
-  private final Set<PartName> leaving = new HashSet<>();
+  /** The drops whose files are not deleted yet. */
+  private final List<Drop> committed = new CopyOnWriteArrayList<>();
 
   /** Whether a failed write may have left some without a file. */
   private boolean unsaved;
 
   private final AtomicLong drops = new AtomicLong();
+
+  /**
+   * The cancelled parts that one drop takes.
+   *
+   * @param file the path of their list in the table's directory
+   */
+  public record Drop(String file, List<PartName> parts) {
+    public String text() {
+      return parts.stream().map(part -> part.text() + "\n").collect(Collectors.joining());
+    }
+  }
 
   /** Takes the directory that has the table's log. */
   public CancelledParts(Disk table) {
@@ -41,13 +58,18 @@ public final class CancelledParts {
   }
 
   public synchronized void load() throws IOException {
-    if (table.exists(DIRECTORY)) {
-      for (Disk.Entry file : table.list(DIRECTORY)) {
-        PartName.tryParse(file.name())
-            .or(() -> PartName.tryParseWithDays(file.name()))
-            .ifPresent(part -> parts.put(part, 0L));
+    if (!table.exists(DIRECTORY)) {
+      return;
+    }
+    for (Disk.Entry file : table.list(DIRECTORY)) {
+      parse(file.name()).ifPresent(part -> parts.put(part, 0L));
+      if (file.name().endsWith(DROPPED)) {
+        String path = DIRECTORY + "/" + file.name();
+        String text = new String(table.readAll(path, LIMIT_BYTES), StandardCharsets.UTF_8);
+        committed.add(new Drop(path, text.lines().flatMap(line -> parse(line).stream()).toList()));
       }
     }
+    committed.forEach(drop -> drop.parts().forEach(parts::remove));
   }
 
   /** Whether the table has ever remembered a block. */
@@ -57,6 +79,15 @@ public final class CancelledParts {
 
   public synchronized List<PartName> all() {
     return List.copyOf(parts.keySet());
+  }
+
+  /** The highest block number that the files name. */
+  public synchronized long lastBlock() {
+    return Stream.concat(
+            parts.keySet().stream(), committed.stream().flatMap(drop -> drop.parts().stream()))
+        .mapToLong(PartName::maxBlock)
+        .max()
+        .orElse(0);
   }
 
   /** Whether one of them has the rows of an inserted part. */
@@ -107,50 +138,61 @@ public final class CancelledParts {
   }
 
   /**
-   * Removes some before a drop, so that no crash keeps the dropped ids. They return if it fails.
-   *
-   * @param open whether the table is open; a drop that has closed it may still take effect
+   * Prepares a drop, while the table is taken exclusively. The caller commits its file with the
+   * parts, and then calls {@link #noteDropped}.
    */
-  public void drop(Predicate<PartName> which, IoAction drop, BooleanSupplier open)
-      throws IOException {
-    Map<PartName, Long> taken = new HashMap<>();
-    boolean done = false;
-    try {
-      synchronized (this) {
-        parts.keySet().stream().filter(which).forEach(part -> taken.put(part, parts.get(part)));
-        leaving.removeIf(which);
-        leaving.addAll(taken.keySet());
-        remove(taken::containsKey);
-      }
-      drop.run();
-      done = true;
-    } finally {
-      if (!taken.isEmpty()) {
-        settle(taken, done || !open.getAsBoolean());
-      }
+  public synchronized Optional<Drop> dropping(Predicate<PartName> which) throws IOException {
+    List<PartName> taken = parts.keySet().stream().filter(which).sorted().toList();
+    if (taken.isEmpty()) {
+      return Optional.empty();
     }
+    if (unsaved) {
+      table.createDirectories(DIRECTORY);
+      table.syncDirectory("");
+    }
+    return Optional.of(new Drop(path(taken.get(0)) + DROPPED, taken));
   }
 
-  private synchronized void settle(Map<PartName, Long> taken, boolean dropped) {
-    taken.keySet().retainAll(leaving);
-    leaving.removeAll(taken.keySet());
-    if (dropped) {
-      drops.incrementAndGet();
-    } else {
-      Cleanup.run("keep the ids of cancelled parts", () -> add(taken));
+  public synchronized void noteDropped(Drop drop) {
+    committed.add(drop);
+    drop.parts().forEach(parts::remove);
+    drops.incrementAndGet();
+  }
+
+  /** Whether a drop has taken a part whose ids the log may still have. */
+  public synchronized boolean isDropped(PartName part) {
+    return committed.stream().anyMatch(drop -> drop.parts().contains(part));
+  }
+
+  /** Runs a step that durably forgets dropped ids, and then deletes the files of those drops. */
+  public void finishDrops(IoAction forgetting) throws IOException {
+    List<Drop> due = List.copyOf(committed);
+    forgetting.run();
+    for (Drop drop : due) {
+      delete(drop.parts().stream().map(CancelledParts::path).toList());
+      delete(List.of(drop.file()));
+      committed.remove(drop);
     }
   }
 
   /** Durable when this returns. */
   public synchronized void remove(Predicate<PartName> which) throws IOException {
     List<PartName> gone = parts.keySet().stream().filter(which).toList();
-    if (!gone.isEmpty() && table.exists(DIRECTORY)) {
-      for (PartName part : gone) {
-        table.deleteRecursively(path(part));
+    delete(gone.stream().map(CancelledParts::path).toList());
+    gone.forEach(parts::remove);
+  }
+
+  private void delete(List<String> files) throws IOException {
+    if (!files.isEmpty() && table.exists(DIRECTORY)) {
+      for (String file : files) {
+        table.deleteRecursively(file);
       }
       table.syncDirectory(DIRECTORY);
     }
-    gone.forEach(parts::remove);
+  }
+
+  private static Optional<PartName> parse(String name) {
+    return PartName.tryParse(name).or(() -> PartName.tryParseWithDays(name));
   }
 
   private static String path(PartName part) {

@@ -42,7 +42,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -90,7 +89,8 @@ public final class PartitionCommands {
 
   /** Parts that are about to get their names. */
   private final class Change {
-    private UnaryOperator<IoAction> around = UnaryOperator.identity();
+    /** Tells the tables of what the commit has changed besides the staged parts. */
+    private final List<Runnable> notes = new ArrayList<>();
 
     private final Map<String, String> renames = new LinkedHashMap<>();
     private final Map<String, String> files = new LinkedHashMap<>();
@@ -193,24 +193,44 @@ public final class PartitionCommands {
       renames.put(path(table, clone.path()), path(table, clone.wanted()));
     }
 
-    void dropCancelled(TableState table, Predicate<PartName> which) {
-      around = commit -> () -> table.dropping(which, commit);
+    /** Drops parts with a few bytes for each, instead of a covering part. */
+    void dropByList(TableState table, List<PartName> names) {
+      DroppedParts list = DroppedParts.of(names);
+      files.put(path(table, list.file()), list.text());
+      notes.add(
+          () -> {
+            PartSet parts = table.partSet();
+            parts.replace(List.of(), names);
+            parts.parts().stream().map(Part::name).filter(list::has).forEach(parts::expire);
+            table.dropLists().add(list);
+          });
+    }
+
+    /** The ids of rows that have cancelled each other go with the parts, also after a crash. */
+    void dropCancelled(TableState table, Predicate<PartName> which) throws IOException {
+      table
+          .cancelled()
+          .dropping(which)
+          .ifPresent(
+              drop -> {
+                files.put(path(table, drop.file()), drop.text());
+                notes.add(() -> table.cancelled().noteDropped(drop));
+              });
     }
 
     void carryOut(List<TableState> of) throws IOException {
       boolean done = false;
       try {
-        IoAction commit =
-            () -> {
-              if (!renames.isEmpty()) {
-                commit(
-                    of,
-                    renames,
-                    files,
-                    () -> TablePublisher.together(staged.keySet(), this::activate));
-              }
-            };
-        around.apply(commit).run();
+        if (!renames.isEmpty() || !notes.isEmpty()) {
+          commit(
+              of,
+              renames,
+              files,
+              () -> {
+                notes.forEach(Runnable::run);
+                TablePublisher.together(staged.keySet(), this::activate);
+              });
+        }
         done = true;
       } finally {
         if (!done && of.stream().allMatch(TableState::isOpen)) {
@@ -363,43 +383,31 @@ public final class PartitionCommands {
 
   /** Takes all rows out of a table. */
   public void truncate(TableState table) throws IOException {
-    table.exclusively(
-        () ->
-            table.dropping(name -> true, () -> drop(table, withRows(table, name -> true), false)));
+    table.exclusively(() -> drop(table, withRows(table, name -> true), name -> true, false));
   }
 
-  private void drop(TableState table, List<Part> parts, boolean detach) throws IOException {
-    if (!detach
-        && !parts.isEmpty()
-        && (Threshold.COVERED_PARTS.isExceededBy(parts.size())
-            || !hasRoomToCover(table, parts.size()))) {
-      dropByList(table, parts.stream().map(Part::name).toList());
-      return;
-    }
+  private void drop(
+      TableState table, List<Part> parts, Predicate<PartName> cancelled, boolean detach)
+      throws IOException {
+    boolean listed =
+        !detach
+            && !parts.isEmpty()
+            && (Threshold.COVERED_PARTS.isExceededBy(parts.size())
+                || !hasRoomToCover(table, parts.size()));
     change(
         List.of(table),
         change -> {
+          change.dropCancelled(table, cancelled);
+          if (listed) {
+            change.dropByList(table, parts.stream().map(Part::name).toList());
+            return;
+          }
           for (Part part : parts) {
             if (detach) {
               change.detach(table, part);
             }
             change.drop(table, part);
           }
-        });
-  }
-
-  /** Drops parts with a few bytes for each, instead of a covering part. */
-  private void dropByList(TableState table, List<PartName> names) {
-    DroppedParts list = DroppedParts.of(names);
-    commit(
-        List.of(table),
-        Map.of(),
-        Map.of(Layout.store(table.uuid()) + "/" + list.file(), list.text()),
-        () -> {
-          PartSet parts = table.partSet();
-          parts.replace(List.of(), names);
-          parts.parts().stream().map(Part::name).filter(list::has).forEach(parts::expire);
-          table.dropLists().add(list);
         });
   }
 
@@ -593,9 +601,11 @@ public final class PartitionCommands {
                     ? Predicate.not(partName(table, named.name())::disjoint)
                     : meant(table, partition));
           }
-          table.dropping(
+          drop(
+              table,
+              List.copyOf(chosen),
               name -> taken.stream().anyMatch(one -> one.test(name)),
-              () -> drop(table, List.copyOf(chosen), detach));
+              detach);
         });
   }
 

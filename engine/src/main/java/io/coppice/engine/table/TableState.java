@@ -52,7 +52,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.arrow.memory.BufferAllocator;
 
@@ -438,11 +437,6 @@ public final class TableState {
 
   public CancelledParts cancelled() {
     return cancelled;
-  }
-
-  /** Runs a drop that also takes some of the {@link #cancelled} parts. */
-  public void dropping(Predicate<PartName> which, IoAction drop) throws IOException {
-    cancelled.drop(which, drop, this::isOpen);
   }
 
   /** Whether a merge may fold rows to nothing. */
