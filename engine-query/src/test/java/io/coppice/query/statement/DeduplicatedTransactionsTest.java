@@ -449,6 +449,52 @@ class DeduplicatedTransactionsTest {
     assertThat(rows("copies")).isEqualTo("[0,0,7]");
   }
 
+  /** Regression: they went before the parts, or came back with an empty part. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "TRUNCATE TABLE s",
+        "ALTER TABLE s DROP PARTITION tuple()",
+        "ALTER TABLE s DETACH PARTITION tuple()",
+        "ALTER TABLE s MOVE PARTITION tuple() TO TABLE other",
+        "ALTER TABLE s REPLACE PARTITION tuple() FROM other"
+      })
+  void cancelledIdsGoWithThePartsOutsideATransactionToo(String drop) throws IOException {
+    LOG.setLevel(Level.OFF);
+    String zero = "INSERT INTO s VALUES (7, 0)";
+    run("DROP TABLE w", "DROP TABLE t", SUMS, COPIES, "CREATE TABLE other AS s");
+    run("INSERT INTO other VALUES (9, 9)", UP, DOWN, MERGE, "INSERT INTO s VALUES (5, 5)", zero);
+    SimDisk before = sim.reboot();
+    boolean crashed = true;
+    for (long step = 0; crashed; step += Sweep.size(20, 1)) {
+      sim = before;
+      restart();
+      disk.runAt(disk.operationCount() + step, sim::crash);
+      try {
+        run(drop);
+      } catch (EngineException e) {
+        assertThat(sim.crashed()).as(e.toString()).isTrue();
+      }
+      crashed = sim.crashed();
+      disk.heal();
+      restart();
+      String expected = rows("s").contains("5") ? "[0,0,5,7]" : "[0,0,0,5,7,7]";
+      run(UP, zero);
+      assertThat(rows("copies")).as("seed %d, step %d", Seeds.seed(), step).isEqualTo(expected);
+    }
+  }
+
+  /** Regression: only the second insert was committed. */
+  @Test
+  void aRepeatedInsertWhoseRowsAreDroppedMeanwhileConflicts() throws IOException {
+    String second = "INSERT INTO t SETTINGS insert_deduplication_token = 'b' VALUES (4)";
+    run(NAMED, "BEGIN", NAMED);
+    runBeside("TRUNCATE TABLE t", "TRUNCATE TABLE w");
+    fails(ErrorCode.SERIALIZATION_ERROR, second, "COMMIT");
+    run("BEGIN", NAMED, second, "COMMIT");
+    requireBoth("[1,2,3,4]");
+  }
+
   /** Regression: they went before the commit, so a retry after a power cut counted twice. */
   @Test
   void cancelledIdsGoOnlyIfTheirDropCommits() throws IOException {

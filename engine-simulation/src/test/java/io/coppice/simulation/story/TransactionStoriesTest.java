@@ -95,6 +95,57 @@ class TransactionStoriesTest extends TwoReplicas {
     totalIs(5);
   }
 
+  private static String named(String table, int x, boolean producer) {
+    return "INSERT INTO %s SETTINGS %s VALUES (0, %d, 0)"
+        .formatted(
+            table,
+            producer
+                ? "coppice_producer = 'p', coppice_producer_sequence = 0"
+                : "insert_deduplication_token = 'a'",
+            x);
+  }
+
+  /** Regression: only the second insert was committed. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRepeatedInsertThatIsUndoneMeanwhileConflicts(boolean producer) {
+    String[] inserts = {named("t", 5, producer), named("u", 5, producer)};
+    commit(a, inserts);
+    world.settle();
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      client.sql(inserts[0]);
+      for (String table : List.of("t", "u")) {
+        a.sql("TRUNCATE TABLE " + table);
+        if (producer) {
+          a.sql("SYSTEM DROP PRODUCER 'p' FROM TABLE " + table);
+        }
+      }
+      client.sql(inserts[1]);
+      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("forgotten an insert");
+    }
+    commit(b, inserts);
+    allShow(5, 5);
+  }
+
+  @Test
+  void aRepeatedInsertMayLeaveTheWindowBeforeTheCommit() {
+    world.everywhere("ALTER TABLE t MODIFY SETTING replicated_deduplication_window = 1");
+    a.sql(named("t", 5, false));
+    world.settle();
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      client.sql(named("t", 5, false));
+      client.sql(named("u", 5, false));
+      IntStream.range(1, 9).forEach(v -> a.sql("INSERT INTO t VALUES (0, 0, " + v + ")"));
+      world.run(Duration.ofMinutes(4));
+      client.sql("COMMIT");
+    }
+    allShow(5, 5);
+    a.sql(named("t", 5, false));
+    allShow(10, 5);
+  }
+
   @Test
   void aRollbackLeavesNeitherRowsNorIds() {
     try (SimClient client = a.connect()) {

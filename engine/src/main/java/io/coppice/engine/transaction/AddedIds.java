@@ -51,6 +51,9 @@ final class AddedIds {
   /** Those of them that came before any removal, so that a retry would find them. */
   private final Set<String> early = new HashSet<>();
 
+  /** The table's parts that have the rows of repeated inserts. */
+  private final Set<PartName> repeated = new HashSet<>();
+
   private boolean deletes;
 
   /** A part of an insert, by the name that it had before any merge. */
@@ -191,6 +194,7 @@ final class AddedIds {
           if (!sifted.fresh().isEmpty()) {
             insert.noteRecorded();
           }
+          repeated.addAll(stored.parts(ids));
           repeats.note(insert, !stored.parts(ids).isEmpty(), !sifted.fresh().isEmpty());
           return sifted;
         });
@@ -245,6 +249,13 @@ final class AddedIds {
   void requireNew() {
     if (!table.withIds(this::counts, known -> added.stream().allMatch(one -> isNew(one, known)))) {
       throw overtaken();
+    }
+  }
+
+  /** Throws if the rest of the transaction would be committed without a repeated insert. */
+  void requireRepeatedRows() {
+    if (repeated.stream().anyMatch(table::isGone)) {
+      throw TransactionErrors.lostRepeat(writes.table.name());
     }
   }
 

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.SipHash;
 import io.coppice.coordination.Coordinator;
+import io.coppice.engine.replicated.ReplicaWaits;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.TableContents;
@@ -28,10 +29,12 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The rows, deduplication ids and positions that a transaction adds to one replicated table.
@@ -54,6 +57,9 @@ final class ReplicaWrites {
 
   /** The ids of parts that the table had already, by the quorum that their inserts waited for. */
   private final Map<ReplicatedInsert, List<DedupIds.Ids>> duplicates = new LinkedHashMap<>();
+
+  /** The parts that those ids name. */
+  private final Set<PartName> repeated = new HashSet<>();
 
   private ReplicatedInsert asked = ReplicatedInsert.DEFAULT;
   private long aliases;
@@ -146,6 +152,7 @@ final class ReplicaWrites {
   void noteDuplicate(DedupIds.Ids found, Collection<String> texts, ReplicatedInsert waited) {
     duplicates.computeIfAbsent(waited, any -> new ArrayList<>()).add(found);
     for (PartName part : Replica.partNames(texts.stream().map(BlockNote::partIn).toList())) {
+      repeated.add(part);
       if (held.storedParts().stream().map(Part::name).allMatch(part::disjoint)) {
         lacksRepeated = true;
       }
@@ -171,8 +178,7 @@ final class ReplicaWrites {
           (waited, found) -> {
             if (isBelowQuorum(waited)
                 && ReplicaStaging.find(storage, asked, found).stream().anyMatch(Map::isEmpty)) {
-              throw TransactionErrors.conflict(
-                  table.name(), "the table has forgotten an insert that the transaction repeats");
+              throw TransactionErrors.lostRepeat(table.name());
             }
           });
       positions.repeats().stream()
@@ -187,6 +193,27 @@ final class ReplicaWrites {
               e)
           : e;
     }
+  }
+
+  /** Throws if the rest of the transaction would be committed without a repeated insert. */
+  void requireRepeatedRows() {
+    if (positions.isAnyRepeatUndone() || hasDroppedRepeat()) {
+      throw TransactionErrors.lostRepeat(table.name());
+    }
+  }
+
+  /** An id also goes when the window moves. Running the transaction again would double its rows. */
+  private boolean hasDroppedRepeat() {
+    List<DedupIds.Ids> found = duplicates.values().stream().flatMap(List::stream).toList();
+    if (found.isEmpty()
+        || ReplicaStaging.find(storage, ReplicatedInsert.DEFAULT, found).stream()
+            .noneMatch(Map::isEmpty)) {
+      return false;
+    }
+    ReplicaWaits.sync(storage.protocol(), ReplicaWaits.FETCH_LIMIT);
+    List<PartName> active =
+        table.partSet().active().stream().filter(part -> !part.ofDrop()).map(Part::name).toList();
+    return repeated.stream().anyMatch(part -> active.stream().allMatch(part::disjoint));
   }
 
   private boolean isBelowQuorum(ReplicatedInsert waited) {

@@ -130,6 +130,9 @@ final class ReplicatedWrites {
         writes.awaitRepeated();
         writes.prepare().ifPresent(commits::add);
       }
+      if (!commits.isEmpty()) {
+        tables.values().forEach(ReplicaWrites::requireRepeatedRows);
+      }
       for (ReplicaWrites writes : tables.values()) {
         requireSameViews.run();
         counted.add(context.running().enter(writes.storage, routes));

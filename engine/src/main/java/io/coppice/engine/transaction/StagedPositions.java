@@ -47,6 +47,12 @@ final class StagedPositions implements PositionStore {
     return List.copyOf(repeats);
   }
 
+  /** Whether a position was set back after an insert had repeated the rows before it. */
+  boolean isAnyRepeatUndone() {
+    return repeats.stream()
+        .anyMatch(one -> stored.read(one.key()).map(Position::next).orElse(0L) < one.next());
+  }
+
   @Override
   public void awaitQuorum(String key, long next, InsertSettings settings) {
     PositionChange staged = changes.get(key);

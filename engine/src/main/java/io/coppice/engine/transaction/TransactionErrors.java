@@ -34,6 +34,10 @@ public final class TransactionErrors {
     }
   }
 
+  static EngineException lostRepeat(TableName table) {
+    return conflict(table, "the table has forgotten an insert that the transaction repeats");
+  }
+
   /** The refusal of something that a rollback could not undo. */
   public static EngineException unsupported(String what) {
     return new Unsupported(what);

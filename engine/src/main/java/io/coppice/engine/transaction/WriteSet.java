@@ -418,7 +418,14 @@ public final class WriteSet {
         prepared.add(commit.prepare());
       }
       routes.values().forEach(context.ddl().gate()::noteCommit);
-      context.jointCommits().commitTransaction(prepared, this::requireSameDefinitions);
+      context
+          .jointCommits()
+          .commitTransaction(
+              prepared,
+              () -> {
+                requireSameDefinitions();
+                tables.values().forEach(writes -> writes.ids.requireRepeatedRows());
+              });
     } finally {
       Closing.all(commits);
     }
