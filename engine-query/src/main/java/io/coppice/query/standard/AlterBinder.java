@@ -51,6 +51,9 @@ final class AlterBinder {
 
   private final ColumnBinder columns;
 
+  /** Whether an UPDATE is among the commands that are bound so far. */
+  private boolean updated;
+
   /**
    * @param local whether the statement runs only on this server
    */
@@ -172,8 +175,10 @@ final class AlterBinder {
   }
 
   private Alter.Command command(Alter.Command command) {
-    RowChanges rows = new RowChanges(binding);
+    RowChanges rows =
+        new RowChanges(binding, updated || binding.context().snapshot().transaction().isEmpty());
     if (command instanceof Alter.Update update) {
+      updated = true;
       return rows.update(table, update);
     } else if (command instanceof Alter.Delete delete) {
       return new Alter.Delete(delete.partition(), rows.condition(retyped, delete.where()));

@@ -41,8 +41,16 @@ import java.util.stream.Stream;
 final class RowChanges {
   private final Binding binding;
 
+  /** Whether rows may change between the subqueries of a WHERE and its UPDATE or DELETE. */
+  private final boolean rowsMayChange;
+
   RowChanges(Binding binding) {
+    this(binding, false);
+  }
+
+  RowChanges(Binding binding, boolean rowsMayChange) {
     this.binding = binding;
+    this.rowsMayChange = rowsMayChange;
   }
 
   Insert insert(Insert insert) {
@@ -197,6 +205,12 @@ final class RowChanges {
     if (!UniqueKey.holds(table.create())) {
       throw Refusals.unsupported(
           "a subquery that uses the changed row of a table without a unique key");
+    }
+    if (rowsMayChange) {
+      Refusals.unlessForced(
+          binding.context(),
+          Refusals.unsupported(
+              "a subquery that uses the changed row, ON CLUSTER, in an ALTER outside a transaction, or after another UPDATE of the same ALTER,"));
     }
     List<Expression> key = table.create().primaryKey().orElseThrow().keyElements();
     Select all = Select.of(key, new Select.Source.Table(table.name(), Optional.empty()));

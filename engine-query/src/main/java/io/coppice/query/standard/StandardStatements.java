@@ -235,7 +235,7 @@ public final class StandardStatements {
 
   private static Statement translated(Context context, Statement statement, boolean local) {
     Binding binding = new Binding(context);
-    RowChanges rows = new RowChanges(binding);
+    RowChanges rows = new RowChanges(binding, !local);
     if (statement instanceof Query query) {
       return new Query(
           Translations.of(context, query.body()),

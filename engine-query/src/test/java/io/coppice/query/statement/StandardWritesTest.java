@@ -96,6 +96,33 @@ class StandardWritesTest {
     assertFails("UPDATE pairs SET p = (0, 0)", "subcolumn");
   }
 
+  /** The keys were chosen by the rows' former values, so a row that did not match was deleted. */
+  @Test
+  void aCorrelatedSubqueryDoesNotMissAnEarlierUpdate() throws IOException {
+    String listed = " WHERE EXISTS (SELECT 1 FROM o WHERE o.v = t.v)";
+    String update = "ALTER TABLE t UPDATE v = 9 WHERE k = 1";
+    String refusal = "a subquery that uses the changed row";
+    run(
+        "CREATE TABLE t (k INT PRIMARY KEY, v INT)",
+        "CREATE TABLE o (v INT)",
+        "INSERT INTO t VALUES (1, 1), (2, 2), (3, 3)",
+        "INSERT INTO o VALUES (1), (3)",
+        "BEGIN");
+    assertFails(update + ", DELETE" + listed, refusal);
+    run("ROLLBACK", "BEGIN", update, "ALTER TABLE t DELETE" + listed + ", UPDATE v = 0 WHERE TRUE");
+    assertThat(numbers("SELECT k FROM t")).containsExactlyInAnyOrder(1, 2);
+    run("ROLLBACK", update + " SETTINGS mutations_sync = 0");
+    assertFails("ALTER TABLE t DELETE" + listed, refusal);
+    assertFails("ALTER TABLE t UPDATE v = 0" + listed, refusal);
+    run("DELETE FROM t" + listed);
+    assertThat(numbers("SELECT v FROM t")).containsExactlyInAnyOrder(9, 2);
+    run(
+        "INSERT INTO o VALUES (2)",
+        "SET coppice_allow_value_loss = 1",
+        "ALTER TABLE t DELETE" + listed);
+    assertThat(numbers("SELECT v FROM t")).containsExactly(9);
+  }
+
   @Test
   void aTypeStaysWhileATranslationDependsOnIt() throws IOException {
     run(
