@@ -25,6 +25,11 @@ public final class RestoresZnode {
     return seen.map(Seen::text).orElse("");
   }
 
+  /** False until the replica has first been active. */
+  public boolean wasRead() {
+    return seen.isPresent();
+  }
+
   static Read read(TablePaths paths) {
     return Read.data(paths.of(NAME));
   }

@@ -143,6 +143,37 @@ class UnfinishedRestoreTest {
     requireEnded("6\t6\t6");
   }
 
+  /** The replica knew no list until it was active, so its backup looked whole. */
+  @Test
+  void aReplicaThatStartsWithoutItsZnodesKnowsIt() {
+    last.sql(RESTORE + " SETTINGS structure_only = 1");
+    interrupt();
+    last.crash();
+    cluster.world.loseZnodes();
+    cluster.world.run(Duration.ofMinutes(1));
+    cluster.restart();
+    assertThat(findings(last)).containsExactly("warning");
+    String backup = "BACKUP TABLE d.b TO Disk('b', 'two') SETTINGS coppice_wait_for_rows = 0";
+    assertThat(last.sql(backup).get(0)).contains("RESTORE of table d.b is unfinished");
+  }
+
+  @Test
+  void cancelledRowsDoNotCountTwiceAfterTheZnodesAreLost() {
+    String again =
+        interruptAfterItsOnlyPart(
+            "ReplicatedSummingMergeTree('/s', '{replica}')",
+            "INSERT INTO d.s VALUES (1, -5)",
+            "OPTIMIZE TABLE d.s FINAL");
+    cluster.world.loseZnodes();
+    cluster.world.run(Duration.ofMinutes(1));
+    first.sql("SYSTEM RESTORE REPLICA d.s");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, again)).contains("cancelled");
+    assertThat(first.sql("SELECT v FROM d.s")).isEmpty();
+    first.sql("SYSTEM ABANDON RESTORE d.s");
+    first.sql(again);
+    assertThat(first.sql("SELECT v FROM d.s")).containsExactly("5");
+  }
+
   private void restoreZnodes(List<SimReplica> machines) {
     cluster.world.loseZnodes();
     cluster.world.run(Duration.ofMinutes(1));

@@ -29,6 +29,7 @@ import io.coppice.engine.replicated.RestoreIds;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.engine.store.PartitionIds;
+import io.coppice.engine.store.UnfinishedRestore;
 import io.coppice.engine.table.PartAdaptation;
 import io.coppice.engine.table.PartCopier;
 import io.coppice.engine.table.RestoredParts;
@@ -263,9 +264,13 @@ record TableRestores(
     }
   }
 
-  /** A table may also be empty because its other rows have cancelled the restored ones. */
   private boolean wasEmptied(AbstractMergeTreeStorage table, Wanted wanted) {
-    return !hasRows(wanted) && (wanted.mustBeEmpty() || !table.state().cancelsRows());
+    return !hasRows(wanted) && !mayHaveCancelled(table, wanted);
+  }
+
+  /** A table may also be empty because its other rows have cancelled the restored ones. */
+  private static boolean mayHaveCancelled(AbstractMergeTreeStorage table, Wanted wanted) {
+    return !wanted.mustBeEmpty() && table.state().cancelsRows();
   }
 
   private static List<String> checks(CreateTable table) {
@@ -443,13 +448,25 @@ record TableRestores(
 
   /** Refuses a table that cannot tell which of its rows an earlier run has added. */
   static void requireReceipts(AbstractMergeTreeStorage table, Wanted wanted) throws IOException {
-    if (table.state().restores().current().stream()
-            .anyMatch(one -> one.key().equals(wanted.key()) && one.hasLostReceipts())
-        && table.restored(wanted.key()).added().isEmpty() // a replica fetches its parts for this
-        && table.reader().visibleRowCount() > 0) {
+    List<UnfinishedRestore> lost =
+        table.state().restores().current().stream()
+            .filter(one -> one.key().equals(wanted.key()) && one.hasLostReceipts())
+            .toList();
+    // A replica fetches its parts to look at the receipts.
+    if (lost.isEmpty() || !table.restored(wanted.key()).added().isEmpty()) {
+      return;
+    }
+    if (table.reader().visibleRowCount() > 0) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
           "table %s may have rows of an interrupted RESTORE of this backup, whose record was lost with its znodes. TRUNCATE it, restore AS another table, or keep it as it is with SYSTEM ABANDON RESTORE %s",
+          table.name().text(),
+          table.name().text());
+    }
+    if (mayHaveCancelled(table, wanted) && lost.stream().noneMatch(UnfinishedRestore::closed)) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "other rows of table %s may have cancelled those of an interrupted RESTORE of this backup, whose record was lost with its znodes. Leave the table out, or run SYSTEM ABANDON RESTORE %s first to add all rows again",
           table.name().text(),
           table.name().text());
     }

@@ -294,7 +294,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
 
   @Override
   public Optional<RestoreList> sharedRestores() {
-    return Optional.of(new SharedRestoreList(protocol));
+    return Optional.of(new SharedRestoreList(protocol, state().storedRestores()));
   }
 
   @Override

@@ -10,8 +10,12 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/** The unfinished restores of a replicated table, which all its replicas see. Thread-safe. */
-record SharedRestoreList(ReplicatedTable protocol) implements RestoreList {
+/**
+ * The unfinished restores of a replicated table, which all its replicas see. Thread-safe.
+ *
+ * @param onDisk the replica's copy, which counts until the znode is read
+ */
+record SharedRestoreList(ReplicatedTable protocol, RestoreList onDisk) implements RestoreList {
   /** Stores the znode's entries on a disk. Their receipts are only in ZooKeeper. */
   static void copy(String text, RestoreList stored) throws IOException {
     stored.edit(
@@ -36,7 +40,7 @@ record SharedRestoreList(ReplicatedTable protocol) implements RestoreList {
 
   @Override
   public List<UnfinishedRestore> known() {
-    return UnfinishedRestore.parse(znode().text());
+    return znode().wasRead() ? UnfinishedRestore.parse(znode().text()) : onDisk.known();
   }
 
   @Override
