@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Recognizes a RESTORE that was interrupted while it deleted its receipts. Another run would skip
- * the tables that still have them, and double the rows of the others. Stateless.
+ * Recognizes a RESTORE that was interrupted while it deleted its receipts, or whose receipts came
+ * back with an older copy of ZooKeeper. Another run would skip the tables that have them, and
+ * double the rows of the others. Stateless.
  */
 final class EndedRun {
   private static final String WITH_RECEIPTS = "has receipts of an ended run";
@@ -23,18 +24,25 @@ final class EndedRun {
   /** What one host has found in the tables that it fills. */
   static String vote(
       RestoreTarget target,
+      String operation,
       List<RestorePlan.TablePlan> tables,
       Map<TableName, List<RestoreTarget.StagedPart>> staged,
       boolean onCluster)
       throws IOException {
     Map<String, String> found = new TreeMap<>();
     for (RestorePlan.TablePlan one : tables) {
-      if (!staged.containsKey(one.source())
-          || one.table().mustBeEmpty()
-          || !target.hasRowsWithoutRecord(one.table())) {
+      if (!staged.containsKey(one.source()) || one.table().mustBeEmpty()) {
         continue;
       }
       String name = FileNames.escape(one.table().create().name().text());
+      if (!target.hasRowsWithoutRecord(one.table())) {
+        // All tables get their records before any gets a part.
+        if (staged.get(one.source()).size() < one.parts().size()
+            && target.hasRecordOf(operation, one.table())) {
+          found.put(WITH_RECEIPTS, name);
+        }
+        continue;
+      }
       // Tables get and lose their receipts in this order. So if only the first ones have them,
       // release c3a5bef4 has left them, and its run can go on.
       if (!staged.get(one.source()).isEmpty()) {

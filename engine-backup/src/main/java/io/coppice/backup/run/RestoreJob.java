@@ -127,11 +127,11 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
             .filter(one -> one.parts().isEmpty() && one.producers().isPresent())
             .filter(one -> target.hasRecord(one.table()))
             .toList();
-    String vote = EndedRun.vote(target, plan.tables, staged, sync.isPresent());
+    RestoreTarget.Statement statement = recorded(backup, plan, staged.keySet(), sync.isPresent());
+    String vote = EndedRun.vote(target, statement.id(), plan.tables, staged, sync.isPresent());
     EndedRun.refuseRepeat(
         sync.map(hosts -> hosts.barrier("checking files", vote)).orElse(List.of(vote)));
     operation.cancellation().check();
-    RestoreTarget.Statement statement = recorded(backup, plan, staged.keySet(), sync.isPresent());
     try (Cancellation.Binding finishing = Cancellation.finishing();
         RestoreTarget.Progress progress = target.begin(statement)) {
       create(plan, statement, progress);

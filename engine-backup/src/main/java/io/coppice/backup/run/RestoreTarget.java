@@ -275,6 +275,11 @@ public interface RestoreTarget {
     return false;
   }
 
+  /** As {@link #hasRecord}, for one {@link Statement#id}. */
+  default boolean hasRecordOf(String operation, Wanted table) {
+    return false;
+  }
+
   /** Whether a table exists and shows rows here. */
   default boolean hasRows(Wanted table) {
     return false;

@@ -8,6 +8,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.coordination.tree.ZnodeTree;
 import io.coppice.engine.Table;
 import io.coppice.query.status.FindingKind;
 import io.coppice.query.status.ServerStatus;
@@ -15,6 +16,7 @@ import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -172,6 +174,31 @@ class UnfinishedRestoreTest {
     first.sql("SYSTEM ABANDON RESTORE d.s");
     first.sql(again);
     assertThat(first.sql("SELECT v FROM d.s")).containsExactly("5");
+  }
+
+  /** The plain tables had ended it, and got their rows again. */
+  @Test
+  void aRecordThatReturnsWithOlderZnodesLetsNoTableDouble() {
+    String statement = RESTORE + " SETTINGS allow_non_empty_tables = 1";
+    cluster.machines.forEach(machine -> machine.sql(RESTORE + " SETTINGS structure_only = 1"));
+    List<ZnodeTree> copies = new ArrayList<>();
+    first
+        .ensemble()
+        .afterNext(
+            ops -> ops.stream().anyMatch(op -> op.path().contains("/parts/5_")),
+            () -> {
+              last.sql("SYSTEM SYNC REPLICA d.b");
+              copies.add(cluster.world.keeper().copy());
+            });
+    first.sql(statement);
+    cluster.world.settle();
+    cluster.world.restoreZnodes(copies.get(0));
+    cluster.world.run(Duration.ofMinutes(2));
+
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, statement)).contains("would double");
+    first.sql("SYSTEM ABANDON RESTORE d.b");
+    assertThat(findings(first)).isEmpty();
+    assertThat(first.sql(COUNTS)).containsExactly("6\t6\t6");
   }
 
   private void restoreZnodes(List<SimReplica> machines) {

@@ -665,9 +665,18 @@ record TableRestores(
 
   @Override
   public boolean hasRecord(Wanted wanted) {
+    return records(wanted).findAny().isPresent();
+  }
+
+  @Override
+  public boolean hasRecordOf(String operation, Wanted wanted) {
+    return records(wanted).anyMatch(entry -> entry.operation().equals(operation));
+  }
+
+  private Stream<UnfinishedRestore> records(Wanted wanted) {
     return existing(wanted).stream()
         .flatMap(table -> table.storage().state().restores().current().stream())
-        .anyMatch(entry -> entry.key().equals(wanted.key()));
+        .filter(entry -> entry.key().equals(wanted.key()));
   }
 
   @Override
