@@ -178,6 +178,7 @@ public final class SqlViewQueries implements ViewQueries {
         .isPresent()) {
       snapshot.includeHidden();
     }
+    snapshot.noteKept();
     return snapshot;
   }
 

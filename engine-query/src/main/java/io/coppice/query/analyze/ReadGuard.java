@@ -7,6 +7,7 @@ import io.coppice.engine.access.Permissions;
 import io.coppice.engine.access.Restrictions;
 import io.coppice.engine.access.UserAccess;
 import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.snapshot.LaterAccess;
 import io.coppice.engine.view.DictionaryStorage;
 import io.coppice.engine.view.TableVersion;
@@ -111,6 +112,7 @@ public final class ReadGuard {
    * of the snapshot, while a dictionary or a system table has later rows.
    */
   public static void requireRightsApplyInTransaction(Context context, TableName name) {
+    requireRestored(context, name);
     Transaction open = context.snapshot().transaction().orElse(null);
     if (open == null) {
       // A DIRECT dictionary reads with its own rights, as a definer's view does.
@@ -161,6 +163,23 @@ public final class ReadGuard {
             .within()
             .forEach(view -> context.find(view).ifPresent(open::requireUnchanged));
       }
+    }
+  }
+
+  /**
+   * A filter that misses rows of its tables may show hidden ones, and a kept result stays wrong.
+   */
+  private static void requireRestored(Context context, TableName name) {
+    if (context.snapshot().isKept()
+        || (!context.scope().within().isEmpty()
+            && context
+                .user()
+                .map(UserAccess::permissions)
+                .filter(rights -> !rights.readsAll() && isBehindFilter(context, rights))
+                .isPresent())) {
+      EngineSnapshot snapshot = context.snapshot().get();
+      ExpectedTables.in(snapshot.catalog(), context, Query.of(Trees.all(name)))
+          .forEach(snapshot::requireRestored);
     }
   }
 
@@ -363,9 +382,13 @@ public final class ReadGuard {
           ? e
           : new EngineException(
               e.code(),
-              "a row policy on %s can't be applied (%s); try its condition in a WHERE"
+              "a row policy on %s can't be applied (%s); %s"
                   .formatted(
-                      Right.of(Privilege.SELECT, path.get(0), path.get(1)).target(), e.code()),
+                      Right.of(Privilege.SELECT, path.get(0), path.get(1)).target(),
+                      e.code(),
+                      e.code() == ErrorCode.CANNOT_RESTORE_TABLE
+                          ? "it needs a table whose RESTORE was unfinished"
+                          : "try its condition in a WHERE"),
               e);
     }
   }

@@ -33,6 +33,7 @@ public final class StatementSnapshot implements AutoCloseable {
   private volatile Optional<EngineSnapshot> taken = Optional.empty();
   private volatile Consumer<Routes> checking = tables -> {};
   private volatile boolean withHidden;
+  private volatile boolean kept;
   private volatile boolean closed;
   private volatile Optional<Transaction> transaction = Optional.empty();
 
@@ -88,6 +89,15 @@ public final class StatementSnapshot implements AutoCloseable {
   public void checkLast(Routes tables) {
     checking.accept(tables);
     checking = any -> {};
+  }
+
+  /** Says that the result is kept: the statement loads a dictionary, or refreshes a view. */
+  public void noteKept() {
+    kept = true;
+  }
+
+  public boolean isKept() {
+    return kept;
   }
 
   /** Begins a phase whose reads also see the rows of inserts that still commit to other tables. */

@@ -61,7 +61,7 @@ public interface LocalTable {
     adopt(change, SchemaHistory.NONE);
   }
 
-  /** Keeps a copy of the {@link RestoresZnode}. */
+  /** Keeps a copy of the {@link RestoresZnode}, before the replica goes by that text. */
   default void copyRestores(String text) {}
 
   /** The text of the {@link RestoresZnode} for a table that has lost all other znodes. */

@@ -37,8 +37,8 @@ public final class RestoresZnode {
   synchronized void update(Tenure tenure, Optional<Znode> node) {
     int version = node.map(Znode::version).orElse(-1);
     if (seen.filter(last -> last.tenure().equals(tenure) && last.version() > version).isEmpty()) {
-      seen = Optional.of(new Seen(tenure, version, Znodes.text(node)));
       tenure.replica().local().copyRestores(Znodes.text(node));
+      seen = Optional.of(new Seen(tenure, version, Znodes.text(node)));
     }
   }
 

@@ -138,10 +138,7 @@ public final class InsertPipeline {
   /** Throws if the table takes no inserts now. */
   public void admit(InsertSettings settings) {
     table.refuseIfReadOnly("insert into");
-    if (table.isClosedByRestore()) {
-      table.restores().current(); // the RESTORE may just have ended on another replica
-      table.refuseIfClosedByRestore(ErrorCode.TABLE_IS_READ_ONLY, "insert into");
-    }
+    table.refuseRowsIfClosedByRestore("insert into");
     table.resources().space().admit(table.name());
     TableProtection.requireFreeSpace(
         table, TableKeys.MIN_FREE_DISK_BYTES_TO_PERFORM_INSERT.in(table.create().settings()));

@@ -219,6 +219,7 @@ final class ReplicaStore implements LocalTable {
 
   @Override
   public void copyRestores(String text) {
+    table.noteRestoredRows();
     Cleanup.run(
         "copy the list of unfinished restores",
         () -> SharedRestoreList.copy(text, table.storedRestores()));

@@ -7,6 +7,7 @@ import io.coppice.engine.MemoryTable;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
 import io.coppice.engine.table.HeldTable;
+import io.coppice.engine.table.TableState;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.TableVersion;
@@ -240,6 +241,19 @@ public final class EngineSnapshot implements AutoCloseable {
   private void readQuorums(Table replica) {
     if (!confirmed.containsKey(replica)) {
       confirmed.putIfAbsent(replica, quorums.confirmed(replica, version));
+    }
+  }
+
+  /** Refuses a table that a RESTORE had not filled yet. The error does not name it. */
+  public void requireRestored(TableVersion table) {
+    if (table.present().isEmpty()) {
+      return;
+    }
+    TableState state = table.storage().table().orElseThrow().storage().state();
+    if (state.lacksRestoredRows(state.publisher().contentsIn(version))) {
+      throw new EngineException(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "a row policy, a definer's view, a dictionary or a refresh needs a table whose RESTORE was unfinished when the statement or its transaction began. Try again after the RESTORE, or after SYSTEM ABANDON RESTORE");
     }
   }
 

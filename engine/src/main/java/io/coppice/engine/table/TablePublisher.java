@@ -206,6 +206,10 @@ public final class TablePublisher {
     return store.pinned().stream().map(this::contentsIn).distinct().toList();
   }
 
+  long lastChange() {
+    return withholding.shown().change();
+  }
+
   public TableContents contentsIn(VersionStore.Version version) {
     return version.get(slot);
   }

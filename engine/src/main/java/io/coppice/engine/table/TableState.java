@@ -71,6 +71,10 @@ public final class TableState {
   private final LinkedFiles linkedFiles;
   private final Mutations mutations;
   private final RestoreList ownRestores;
+
+  /** The last change of the parts at which a RESTORE was seen to keep the table closed. */
+  private volatile long restoredChange;
+
   private final TablePublisher publisher;
   private final CommittingParts arriving = new CommittingParts();
   private final AtomicLong lastBlock = new AtomicLong();
@@ -562,6 +566,26 @@ public final class TableState {
     }
     List<UnfinishedRestore> own = restores().known();
     return !own.isEmpty() && own.stream().anyMatch(UnfinishedRestore::closed);
+  }
+
+  /** Call it before the list of restores changes, which may open the table. */
+  public void noteRestoredRows() {
+    if (isClosedByRestore()) {
+      restoredChange = publisher.lastChange();
+    }
+  }
+
+  /** Whether some contents may lack rows that a RESTORE has yet to add, or has added since. */
+  public boolean lacksRestoredRows(TableContents contents) {
+    return isClosedByRestore() || !contents.isNoOlderThan(restoredChange);
+  }
+
+  /** Refuses rows while the table is closed. A replica asks whether the RESTORE has just ended. */
+  public void refuseRowsIfClosedByRestore(String what) {
+    if (isClosedByRestore()) {
+      restores().current();
+      refuseIfClosedByRestore(ErrorCode.TABLE_IS_READ_ONLY, what);
+    }
   }
 
   public void refuseIfClosedByRestore(ErrorCode code, String what) {

@@ -137,7 +137,7 @@ final class ReplicatedWrites {
         requireSameViews.run();
         counted.add(context.running().enter(writes.storage, routes));
         writes.requireSameDefinition();
-        writes.table.refuseIfClosedByRestore(ErrorCode.TABLE_IS_READ_ONLY, "commit to");
+        writes.table.refuseRowsIfClosedByRestore("commit to");
       }
       if (!commits.isEmpty()) {
         requireSameViews.run();

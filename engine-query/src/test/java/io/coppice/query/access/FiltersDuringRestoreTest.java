@@ -1,0 +1,86 @@
+package io.coppice.query.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.backup.BackupConfig;
+import io.coppice.backup.store.Destinations;
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
+import java.io.IOException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A RESTORE has filled a table, but not yet the list of its forbidden rows. */
+class FiltersDuringRestoreTest {
+  private static final String RESTORE = "RESTORE ALL FROM Disk('b', 'all')";
+
+  private final SimDisk backups = new SimDisk(0);
+  private Engine engine = open();
+
+  private Engine open() {
+    Engine opened = Engine.open(EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0));
+    opened
+        .backups()
+        .configure(BackupConfig.DEFAULT.withDestinations(Destinations.NONE.withDisk("b", backups)));
+    return opened;
+  }
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  private String run(Session session, String... statements) throws IOException {
+    String rows = "";
+    for (String sql : String.join("; ", statements).split("; ", -1)) {
+      rows = Texts.tsv(session, engine.allocator(), sql).strip();
+    }
+    return rows;
+  }
+
+  /** Regression: the filter read an empty list, and showed all rows. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CREATE ROW POLICY p ON t USING k NOT IN (SELECT k FROM default.z) TO ann",
+        "CREATE VIEW y AS SELECT k FROM z; CREATE ROW POLICY p ON t USING k NOT IN (SELECT k FROM default.y) TO ann",
+        "CREATE DICTIONARY y (k UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 'z')) LAYOUT(HASHED()) LIFETIME(0); CREATE ROW POLICY p ON t USING NOT dictHas('default.y', k) TO ann",
+        "DROP TABLE z; CREATE TABLE z (k UInt64, v UInt8) ENGINE = Join(ANY, LEFT, k); INSERT INTO z VALUES (3, 1); CREATE ROW POLICY p ON t USING joinGet('default.z', 'v', k) = 0 TO ann",
+        "CREATE USER bob; GRANT SELECT ON default.* TO bob; RENAME TABLE t TO s; CREATE VIEW t DEFINER = bob SQL SECURITY DEFINER AS SELECT k FROM s WHERE k NOT IN (SELECT k FROM z)"
+      })
+  void noFilterReadsATableThatIsNotFilledYet(String filter) throws IOException {
+    String query = "SELECT arraySort(groupArray(k)) FROM t";
+    run(
+        new Session(engine),
+        "CREATE TABLE t ORDER BY k AS SELECT number AS k FROM numbers(5)",
+        "CREATE TABLE u ORDER BY k AS SELECT 1 AS k",
+        "CREATE TABLE z ORDER BY k AS SELECT toUInt64(3) AS k",
+        "CREATE USER ann IDENTIFIED BY 'secret'",
+        filter,
+        "GRANT SELECT ON default.t TO ann",
+        "SYSTEM STOP MERGES u",
+        "ALTER TABLE u DELETE WHERE throwIf(k = 1) SETTINGS mutations_sync = 0",
+        "BACKUP ALL TO Disk('b', 'all')");
+    engine.close();
+    engine = open();
+    Session owner = new Session(engine);
+    assertThatThrownBy(() -> run(owner, RESTORE)).hasMessageContaining("pending mutations");
+    assertThat(run(owner, "SELECT count() FROM system.parts WHERE table = 'z'")).isEqualTo("0");
+
+    Session ann = Session.of(engine, "ann", "secret");
+    assertThatThrownBy(() -> run(ann, query)).hasMessageContaining("RESTORE was unfinished");
+    run(ann, "BEGIN");
+    run(owner, RESTORE + " SETTINGS coppice_skip_mutations = 1");
+    if (filter.contains("DICTIONARY")) {
+      assertThat(run(ann, query)).isEqualTo("[0,1,2,4]"); // a dictionary shows the present
+    } else {
+      assertThatThrownBy(() -> run(ann, query)).hasMessageContaining("RESTORE was unfinished");
+    }
+    assertThat(run(ann, "ROLLBACK", query)).isEqualTo("[0,1,2,4]");
+  }
+}
