@@ -449,6 +449,19 @@ class DeduplicatedTransactionsTest {
     assertThat(rows("copies")).isEqualTo("[0,0,7]");
   }
 
+  /** Regression: the block looked like a later one, so its id stayed and the reload was lost. */
+  @Test
+  void aDropForgetsACancelledBlockThatALaterMergeSpans() throws IOException {
+    String zero = "INSERT INTO s VALUES (7, 0)";
+    run(SUMS, COPIES, "INSERT INTO s VALUES (5, 5)", zero);
+    run("ALTER TABLE s DROP PARTITION ID 'none'"); // removes empty parts
+    run("ALTER TABLE s DELETE WHERE 1 SETTINGS mutations_sync = 1");
+    run("BEGIN", "TRUNCATE TABLE s");
+    runBeside("INSERT INTO s VALUES (6, 6)", MERGE);
+    run("COMMIT", zero);
+    assertThat(rows("copies")).isEqualTo("[5,6,7,7]");
+  }
+
   /** Regression: they went before the parts, or came back with an empty part. */
   @ParameterizedTest
   @ValueSource(

@@ -53,7 +53,12 @@ public final class TableContents {
    * them.
    */
   public boolean hasRowsOf(Part part) {
-    return isNoOlderThan(part.change()) && hidden.stream().allMatch(part.name()::disjoint);
+    return hasRowsOf(part.name(), part.change());
+  }
+
+  /** The same for a part that is known by its name and its {@link Part#change}. */
+  public boolean hasRowsOf(PartName part, long change) {
+    return isNoOlderThan(change) && hidden.stream().allMatch(part::disjoint);
   }
 
   /** Whether a replica's part is one of those shown here, or they have each of its blocks. */

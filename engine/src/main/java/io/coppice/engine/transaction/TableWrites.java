@@ -108,12 +108,12 @@ final class TableWrites {
 
   /** Whether the table has got the part of an insert after the snapshot. */
   boolean isLater(PartName inserted) {
-    return table
-            .partSet()
-            .covering(inserted)
-            .map(now -> !snapshot.hasRowsOf(now))
-            .orElseGet(() -> !snapshot.isNoOlderThan(table.cancelled().changeOf(inserted)))
-        && held.storedParts().stream().map(Part::name).allMatch(inserted::disjoint);
+    // A later merge may span a cancelled block that has no part any more.
+    boolean had =
+        table.cancelled().covers(inserted)
+            ? snapshot.hasRowsOf(inserted, table.cancelled().changeOf(inserted))
+            : table.partSet().covering(inserted).map(snapshot::hasRowsOf).orElse(true);
+    return !had && held.storedParts().stream().map(Part::name).allMatch(inserted::disjoint);
   }
 
   /** What the transaction sees in the place of a part of the snapshot. */
