@@ -462,6 +462,28 @@ class DeduplicatedTransactionsTest {
     assertThat(rows("copies")).isEqualTo("[5,6,7,7]");
   }
 
+  /** Regression: the commit repeated the merge, and took its empty result for a drop. */
+  @ParameterizedTest
+  @ValueSource(strings = {"UPDATE s SET v = 0 WHERE k = 5", "DELETE FROM s WHERE k = 5"})
+  void rowsThatCancelInTheCommitKeepTheirIds(String change) throws IOException {
+    run(SUMS, COPIES, "INSERT INTO s VALUES (5, 5)", UP, DOWN, "BEGIN", change);
+    runBeside(MERGE);
+    run("COMMIT", UP);
+    restart();
+    assertThat(run(UP, "SELECT sum(v) FROM s") + rows("copies")).isEqualTo("0[0,0,5]");
+  }
+
+  @Test
+  void aFailedCommitCancelsNoRows() throws IOException {
+    String five = "INSERT INTO s VALUES (5, 5)";
+    run(SUMS, five, UP, DOWN, "BEGIN", "DELETE FROM s WHERE k = 5", B);
+    runBeside(MERGE, B);
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    run("ALTER TABLE s DELETE WHERE 1 SETTINGS mutations_sync = 1");
+    run("ALTER TABLE s DROP PARTITION ID 'none'"); // removes empty parts
+    assertThat(run(five, "SELECT sum(v) FROM s")).isEqualTo("5");
+  }
+
   /** Regression: they went before the parts, or came back with an empty part. */
   @ParameterizedTest
   @ValueSource(

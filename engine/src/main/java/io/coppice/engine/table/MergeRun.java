@@ -81,13 +81,13 @@ final class MergeRun implements BackgroundTask {
     return held.parts().stream().mapToLong(Part::change).max().orElse(0);
   }
 
-  /** Whether its sources have rows, of which none is deleted or may have expired. */
-  boolean onlyFolds(TableDefinition table, long nowSeconds) {
-    List<LoadedPart> filled =
-        held.parts().stream()
-            .map(part -> part.loaded().orElseThrow())
-            .filter(part -> part.rowCount() > 0)
-            .toList();
+  List<LoadedPart> loadedSources() {
+    return held.parts().stream().map(part -> part.loaded().orElseThrow()).toList();
+  }
+
+  /** Whether the sources of a merge have rows, of which none is deleted or may have expired. */
+  static boolean onlyFolds(List<LoadedPart> sources, TableDefinition table, long nowSeconds) {
+    List<LoadedPart> filled = sources.stream().filter(part -> part.rowCount() > 0).toList();
     return !filled.isEmpty()
         && filled.stream()
             .noneMatch(

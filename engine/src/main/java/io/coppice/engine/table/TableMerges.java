@@ -599,9 +599,7 @@ public final class TableMerges {
               .count();
       Check.invariant(
           covered <= run.sources().size(), "%s covers parts that it was not made of", name);
-      if (table.cancelsRows()
-          && run.onlyFolds(table.definition(), time.wallMillis() / 1000)
-          && table.cancelled().isNeeded()
+      if (keepsIdsIfEmpty(run.loadedSources())
           && table.partSet().open(table.directory().within(written), name).rowCount() == 0) {
         table.cancelled().add(name, run.lastChange());
       }
@@ -611,6 +609,13 @@ public final class TableMerges {
       partLog.forget(name);
       table.commits().readLock().unlock();
     }
+  }
+
+  /** Whether an empty result of merging some parts is a cancelled part. */
+  public boolean keepsIdsIfEmpty(List<LoadedPart> sources) throws IOException {
+    return table.cancelsRows()
+        && MergeRun.onlyFolds(sources, table.definition(), time.wallMillis() / 1000)
+        && table.cancelled().isNeeded();
   }
 
   /** Notes that a merge failed; its sources wait for a while, longer each time. */

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.background.PartReservations;
 import io.coppice.engine.insert.NewPart;
 import io.coppice.engine.insert.PlainCommit;
+import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Patches;
@@ -14,6 +15,7 @@ import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.RunningInserts;
 import io.coppice.language.expression.Literal;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartState;
 import java.io.IOException;
@@ -42,6 +44,9 @@ final class TableCommit implements AutoCloseable {
 
   /** The directories of the parts without rows. */
   private final List<String> empty = new ArrayList<>();
+
+  /** Those of the replaced parts whose remaining rows cancel each other. */
+  private final List<Part> cancelled = new ArrayList<>();
 
   private final RunningInserts.Entry counted;
   private Runnable freeReserved = () -> {};
@@ -213,12 +218,17 @@ final class TableCommit implements AutoCloseable {
       throw writes.conflict("a TTL may have removed rows after the transaction began");
     }
     Map<String, Literal> settings = writes.settings();
-    return Optional.of(
+    List<LoadedPart> read = left.stream().map(writes::read).toList();
+    Part merged =
         writes.files.merge(
-            left.stream().map(writes::read).toList(),
-            holder.name(),
-            settings,
-            writes.storage.merges().options(settings).ttl()));
+            read, holder.name(), settings, writes.storage.merges().options(settings).ttl());
+    if (TableWrites.rows(merged) == 0
+        && TableWrites.rows(holder) > 0
+        && writes.storage.merges().keepsIdsIfEmpty(read)) {
+      cancelled.add(holder);
+      table.cancelled().add(holder.name(), holder.change());
+    }
+    return Optional.of(merged);
   }
 
   /** Runs while all other writers are kept out. */
@@ -240,10 +250,19 @@ final class TableCommit implements AutoCloseable {
     }
   }
 
+  /** If the table has closed, the commit may still take effect, and the next start decides. */
+  private void takeBackIfActive(Part holder) {
+    if (table.isOpen() && holder.state() == PartState.ACTIVE) {
+      Cleanup.run(
+          "take back a cancelled part", () -> table.cancelled().remove(holder.name()::equals));
+    }
+  }
+
   @Override
   public void close() {
     try {
       empty.forEach(table::deleteTemporary);
+      cancelled.forEach(this::takeBackIfActive);
     } finally {
       freeReserved.run();
       counted.close();
