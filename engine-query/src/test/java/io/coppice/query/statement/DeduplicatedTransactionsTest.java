@@ -484,6 +484,15 @@ class DeduplicatedTransactionsTest {
     assertThat(run(five, "SELECT sum(v) FROM s")).isEqualTo("5");
   }
 
+  /** Regression: each attempt conflicted until the empty part was removed. */
+  @Test
+  void aRepeatedInsertWhoseRowsWereDeletedBeforeDoesNotConflict() throws IOException {
+    run(NAMED, "ALTER TABLE t DELETE WHERE k = 2 SETTINGS mutations_sync = 1");
+    run("BEGIN", NAMED, "INSERT INTO t SETTINGS insert_deduplication_token = 'b' VALUES (4)");
+    run("COMMIT");
+    assertThat(rows("t") + rows("w")).isEqualTo("[1,3,4][1,2,3,4]");
+  }
+
   /** Regression: they went before the parts, or came back with an empty part. */
   @ParameterizedTest
   @ValueSource(

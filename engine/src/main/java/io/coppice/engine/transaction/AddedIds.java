@@ -194,7 +194,8 @@ final class AddedIds {
           if (!sifted.fresh().isEmpty()) {
             insert.noteRecorded();
           }
-          repeated.addAll(stored.parts(ids));
+          // A part that a mutation has emptied keeps its ids for a while.
+          stored.parts(ids).stream().filter(Predicate.not(table::isGone)).forEach(repeated::add);
           repeats.note(insert, !stored.parts(ids).isEmpty(), !sifted.fresh().isEmpty());
           return sifted;
         });
