@@ -530,11 +530,11 @@ class DeduplicatedTransactionsTest {
 
   /** Regression: only the second insert was committed. */
   @Test
-  void aRepeatedInsertWhoseRowsAreDroppedMeanwhileConflicts() throws IOException {
+  void aRepeatedInsertWhoseRowsAreDroppedMeanwhileFailsTheCommit() throws IOException {
     String second = "INSERT INTO t SETTINGS insert_deduplication_token = 'b' VALUES (4)";
     run(NAMED, "BEGIN", NAMED);
     runBeside("TRUNCATE TABLE t", "TRUNCATE TABLE w");
-    fails(ErrorCode.SERIALIZATION_ERROR, second, "COMMIT");
+    fails(ErrorCode.DUPLICATE_DATA_PART, second, "COMMIT");
     run("BEGIN", NAMED, second, "COMMIT");
     requireBoth("[1,2,3,4]");
   }

@@ -108,7 +108,7 @@ class TransactionStoriesTest extends TwoReplicas {
   /** Regression: only the second insert was committed. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aRepeatedInsertThatIsUndoneMeanwhileConflicts(boolean producer) {
+  void aRepeatedInsertThatIsUndoneMeanwhileFailsTheCommit(boolean producer) {
     String[] inserts = {named("t", 5, producer), named("u", 5, producer)};
     commit(a, inserts);
     world.settle();

@@ -178,7 +178,8 @@ final class ReplicaWrites {
           (waited, found) -> {
             if (isBelowQuorum(waited)
                 && ReplicaStaging.find(storage, asked, found).stream().anyMatch(Map::isEmpty)) {
-              throw TransactionErrors.lostRepeat(table.name());
+              throw TransactionErrors.conflict(
+                  table.name(), "the table has forgotten an insert that the transaction repeats");
             }
           });
       positions.repeats().stream()

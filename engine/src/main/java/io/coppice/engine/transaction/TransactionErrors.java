@@ -34,8 +34,12 @@ public final class TransactionErrors {
     }
   }
 
+  /** No conflict, which programs retry unseen: the rows may have come back without their ids. */
   static EngineException lostRepeat(TableName table) {
-    return conflict(table, "the table has forgotten an insert that the transaction repeats");
+    return EngineException.of(
+        ErrorCode.DUPLICATE_DATA_PART,
+        "table %s has forgotten an insert that the transaction has skipped as a repeat, so nothing is committed. Run it again if those rows were dropped, and otherwise without that insert",
+        table.text());
   }
 
   /** The refusal of something that a rollback could not undo. */
