@@ -43,9 +43,11 @@ import java.util.stream.Stream;
  * finding tables in backup   the vote has the backup's UUID, and those of existing replicated tables
  * checking tables            the tables can be created or filled
  * checking files             the host has staged its parts; one elected replica stages a table's
- * creating tables
+ * creating tables            a host that knows the two stages with a star votes for them
+ * filling sources *          only the tables whose pending mutations look values up lack parts
  * inserting data to tables
- * finalizing tables          each replica has fetched the parts, and has ended the durable record
+ * fetching parts *           each replica has the parts
+ * finalizing tables          each host has ended the durable record
  * completed
  * </pre>
  *
@@ -55,6 +57,8 @@ import java.util.stream.Stream;
 record RestoreJob(Operation operation, RestoreTarget target) implements Job {
   private static final String FINDING = "finding tables in backup";
   private static final String COMPLETED = "completed";
+  private static final String FILLING_SOURCES = "filling sources";
+  private static final String FETCHING = "fetching parts";
   private static final String BACKUP = "the backup";
   private static final int MAX_RECORDED_CHARS = 1000;
 
@@ -135,11 +139,29 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     try (Cancellation.Binding finishing = Cancellation.finishing();
         RestoreTarget.Progress progress = target.begin(statement)) {
       create(plan, statement, progress);
-      barrier.accept("creating tables");
-      fill(plan, staged);
+      boolean allKnowStages =
+          sync.map(hosts -> hosts.barrier("creating tables", FILLING_SOURCES + ", " + FETCHING))
+              .filter(votes -> votes.contains(""))
+              .isEmpty();
+      List<RestorePlan.TablePlan> whole = new ArrayList<>();
+      List<RestorePlan.TablePlan> sources =
+          plan.tables.stream().filter(one -> !one.mutationLooksUp()).toList();
+      fill(sources, staged, whole, progress);
+      if (allKnowStages) {
+        barrier.accept(FILLING_SOURCES);
+        whole = new ArrayList<>(sources);
+      }
+      fill(
+          plan.tables.stream().filter(RestorePlan.TablePlan::mutationLooksUp).toList(),
+          staged,
+          whole,
+          progress);
       warnOfEarlyInserts(resumedWithoutParts); // now that a replica has fetched them
       barrier.accept("inserting data to tables");
-      awaitReplicas(plan);
+      awaitReplicas(plan.tables);
+      if (allKnowStages) {
+        barrier.accept(FETCHING); // the first host ends the record for all replicas
+      }
       progress.complete();
       barrier.accept("finalizing tables");
       cleanUp(progress);
@@ -253,14 +275,26 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     progress.createdAll();
   }
 
-  private void fill(RestorePlan plan, Map<TableName, List<RestoreTarget.StagedPart>> staged)
+  /**
+   * @param whole the tables that have got all parts, and do not serve lookups yet; it is updated
+   */
+  private void fill(
+      List<RestorePlan.TablePlan> tables,
+      Map<TableName, List<RestoreTarget.StagedPart>> staged,
+      List<RestorePlan.TablePlan> whole,
+      RestoreTarget.Progress progress)
       throws IOException {
-    for (RestorePlan.TablePlan one : plan.tables) {
+    for (RestorePlan.TablePlan one : tables) {
       operation.cancellation().check();
       boolean filling = staged.containsKey(one.source());
       Optional<RestoreTarget.Producers> producers =
           one.producers().filter(any -> filling || one.parts().isEmpty());
       if (filling) {
+        if (one.looksUp()) {
+          awaitReplicas(whole);
+          whole.forEach(source -> progress.filled(source.table()));
+          whole.clear();
+        }
         if (!one.table().mustBeEmpty()) {
           awaitDeletes(one.table().create().name());
         }
@@ -272,6 +306,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       }
       if (producers.isPresent()) {
         target.restoreProducers(one.table(), producers.get());
+        whole.add(one);
       }
     }
   }
@@ -322,8 +357,8 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     }
   }
 
-  private void awaitReplicas(RestorePlan plan) {
-    for (RestorePlan.TablePlan one : plan.tables) {
+  private void awaitReplicas(List<RestorePlan.TablePlan> tables) {
+    for (RestorePlan.TablePlan one : tables) {
       if (one.replicaOf().isPresent() && !one.parts().isEmpty()) {
         target.awaitReplica(one.table().create().name());
       }

@@ -69,6 +69,19 @@ final class RestorePlan {
       return parts.stream().map(part -> part.name().text()).collect(Collectors.toSet());
     }
 
+    /** Whether its definition or a pending mutation may use a dictionary or a Join table. */
+    boolean looksUp() {
+      return TableReferences.mayLookUp(table.create().text())
+          || parts.stream()
+              .flatMap(part -> part.pending().stream())
+              .anyMatch(command -> TableReferences.mayLookUp(command.text()));
+    }
+
+    /** Whether a pending mutation may do so, perhaps through a default. */
+    boolean mutationLooksUp() {
+      return parts.stream().anyMatch(part -> !part.pending().isEmpty()) && looksUp();
+    }
+
     RestoreTarget.Share share(boolean filledHere, String contents) {
       return new RestoreTarget.Share(
           source,
@@ -170,9 +183,8 @@ final class RestorePlan {
   }
 
   /**
-   * The tables in the order in which they are created and filled. One that looks values up comes
-   * after all that do not, which may be its dictionaries or their sources, and after its Join
-   * tables.
+   * The tables in the order in which they are created. One that looks values up comes after all
+   * that do not, which may be its dictionaries or their sources, and after its Join tables.
    */
   private List<TablePlan> inOrder() {
     Map<TableName, TablePlan> looking = new LinkedHashMap<>();
@@ -180,9 +192,7 @@ final class RestorePlan {
     for (TablePlan one : tables) {
       CreateTable create = one.table().create();
       if ((create.source().isEmpty() && TableReferences.mayLookUp(create.text()))
-          || one.parts().stream()
-              .flatMap(part -> part.pending().stream())
-              .anyMatch(command -> TableReferences.mayLookUp(command.text()))) {
+          || one.mutationLooksUp()) {
         looking.put(create.name(), one);
       } else {
         ordered.add(one);

@@ -237,6 +237,9 @@ public interface RestoreTarget {
     /** Records that all tables exist. */
     default void createdAll() throws IOException {}
 
+    /** Lets lookups read a table that has all its parts here, for as long as this run lasts. */
+    default void filled(Wanted table) {}
+
     /** Ends the record, once the tables of all hosts have their parts. */
     default void complete() throws IOException {}
 

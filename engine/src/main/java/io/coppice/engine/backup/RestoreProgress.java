@@ -8,6 +8,7 @@ import io.coppice.engine.Table;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.store.RestoreList;
 import io.coppice.engine.store.UnfinishedRestore;
+import io.coppice.engine.table.TableState;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
@@ -33,6 +34,7 @@ final class RestoreProgress implements RestoreTarget.Progress {
   private final Set<TableName> names = new HashSet<>();
   private final Set<TableName> closed = new HashSet<>();
   private final List<Entered> entered = new ArrayList<>();
+  private final List<Runnable> whenClosed = new ArrayList<>();
 
   /**
    * A table whose list has the entry.
@@ -218,6 +220,18 @@ final class RestoreProgress implements RestoreTarget.Progress {
   }
 
   @Override
+  public void filled(RestoreTarget.Wanted table) {
+    for (Entered one : entered) {
+      TableState state = one.table().state();
+      if (one.share().table().create().name().equals(table.create().name())
+          && state.restores().known().stream()
+              .allMatch(entry -> !entry.closed() || ends(one.share(), entry))) {
+        whenClosed.add(state.noteFilled());
+      }
+    }
+  }
+
+  @Override
   public void complete() throws IOException {
     for (Entered one : entered) {
       UnfinishedRestores.edit(
@@ -257,6 +271,7 @@ final class RestoreProgress implements RestoreTarget.Progress {
 
   @Override
   public void close() {
+    whenClosed.forEach(Runnable::run);
     restores.unfinished().endRun(statement.id());
   }
 }

@@ -1,0 +1,110 @@
+package io.coppice.simulation.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.seed.Seeds;
+import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.simulation.SimReplica;
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A RESTORE brings the table t, the dictionary y and its source z, on two replicas. */
+class LookupsInRestoreTest {
+  private static final String REPLICATED = "ENGINE = ReplicatedMergeTree('/z', '{replica}')";
+  private static final String UPDATE = "UPDATE v = dictGet('d.y', 'v', k) WHERE 1";
+
+  private final BackupWorld cluster =
+      new BackupWorld(Seeds.seed(), new SimDisk(0), session -> session, 2);
+  private final SimReplica first = cluster.first();
+  private final SimReplica last = cluster.last();
+
+  @AfterEach
+  void close() {
+    cluster.close();
+  }
+
+  /** The last change of t is pending in the backup. */
+  private void backUpAndDrop(String source, String... changes) {
+    for (SimReplica machine : cluster.machines) {
+      Stream.of(
+              "CREATE DATABASE d",
+              "CREATE TABLE d.j (k UInt64, v UInt64) ENGINE = Join(ANY, LEFT, k)",
+              "INSERT INTO d.j VALUES (1, 7)",
+              "CREATE TABLE d.z " + source + " ORDER BY k",
+              "INSERT INTO d.z VALUES (1, 7)",
+              "CREATE DICTIONARY d.y (k UInt64, v UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(DB 'd' TABLE 'z')) LAYOUT(HASHED()) LIFETIME(0)",
+              "CREATE TABLE d.t (k UInt64, v UInt64) ORDER BY k",
+              "INSERT INTO d.t VALUES (1, 0)",
+              "SYSTEM STOP MERGES d.t")
+          .forEach(machine::sql);
+      Stream.of(changes)
+          .forEach(one -> machine.sql("ALTER TABLE d.t " + one + " SETTINGS mutations_sync = 0"));
+    }
+    first.sql(BackupWorld.BACKUP);
+    first.sql("DROP DATABASE d ON CLUSTER grid SYNC");
+  }
+
+  /** The RESTORE refused its own mutation, because the source's RESTORE was unfinished. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        UPDATE,
+        "UPDATE v = joinGet('d.j', 'v', k) WHERE 1",
+        "ADD COLUMN w UInt64 DEFAULT dictGet('d.y', 'v', k); UPDATE v = w WHERE 1"
+      })
+  void aPendingMutationLooksUpRestoredRows(String changes) {
+    backUpAndDrop("(k UInt64, v UInt64)", changes.split("; ", -1));
+    first.sql("RESTORE DATABASE d FROM Disk('b', 'one')");
+    assertThat(first.sql("SELECT v FROM d.t")).containsExactly("7");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "(k UInt64, v UInt64) " + REPLICATED,
+        "(k UInt64, v UInt64 DEFAULT joinGet('d.j', 'v', k))"
+      })
+  void eachHostWaitsForTheSource(String source) {
+    backUpAndDrop(source, UPDATE);
+    first.sql(BackupWorld.RESTORE);
+    cluster.machines.forEach(one -> assertThat(one.sql("SELECT v FROM d.t")).containsExactly("7"));
+  }
+
+  @Test
+  void aResumedRunLooksUpTheRowsOfTheFirst() {
+    backUpAndDrop("(k UInt64, v UInt64) " + REPLICATED, UPDATE, "DELETE WHERE throwIf(v != 7)");
+    cluster.machines.forEach(
+        one ->
+            one.ensemble()
+                .afterNext(SimEnsemble.touching("/parts/all_"), () -> one.disk().crash()));
+    assertThatThrownBy(() -> first.sql(BackupWorld.RESTORE));
+    cluster.restart();
+    cluster.requireQuiet("after the crash");
+    cluster.world.run(Duration.ofMinutes(1));
+    cluster.restart();
+    first.sql(BackupWorld.RESTORE);
+    cluster.machines.forEach(one -> assertThat(one.sql("SELECT v FROM d.t")).containsExactly("7"));
+  }
+
+  /** The first host ended the record of both, and the other's dictionary stayed empty. */
+  @Test
+  void aHostThatStillFetchesLoadsNoDictionary() {
+    backUpAndDrop("(k UInt64, v UInt64) " + REPLICATED);
+    first.sql(BackupWorld.RESTORE + " SETTINGS structure_only = 1");
+    first.sql("SYSTEM STOP FETCHES ON CLUSTER grid d.z");
+    first.sql(BackupWorld.RESTORE + " ASYNC");
+    cluster.world.run(Duration.ofSeconds(20));
+    String lookUp = "SELECT dictGet('d.y', 'v', 1)";
+    SimReplica behind = first.sql("SELECT k FROM d.z").isEmpty() ? first : last;
+    assertThatThrownBy(() -> behind.sql(lookUp)).hasMessageContaining("RESTORE was unfinished");
+    cluster.machines.forEach(one -> one.sql("SYSTEM START FETCHES d.z"));
+    cluster.requireQuiet("after the fetch");
+    assertThat(behind.sql(lookUp)).containsExactly("7");
+  }
+}
