@@ -178,8 +178,11 @@ public final class ReadGuard {
                 .filter(rights -> !rights.readsAll() && isBehindFilter(context, rights))
                 .isPresent())) {
       EngineSnapshot snapshot = context.snapshot().get();
+      // A policy is no table. Views and dictionaries stay usable while rows are added.
+      boolean ofPolicy =
+          context.scope().within().stream().anyMatch(outer -> context.find(outer).isEmpty());
       ExpectedTables.in(snapshot.catalog(), context, Query.of(Trees.all(name)))
-          .forEach(snapshot::requireRestored);
+          .forEach(table -> snapshot.requireRestored(table, ofPolicy));
     }
   }
 

@@ -12,12 +12,15 @@ import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A RESTORE has filled a table, but not yet the list of its forbidden rows. */
 class FiltersDuringRestoreTest {
   private static final String RESTORE = "RESTORE ALL FROM Disk('b', 'all')";
+  private static final String POLICY =
+      "CREATE ROW POLICY p ON t USING k NOT IN (SELECT k FROM default.z) TO ann";
 
   private final SimDisk backups = new SimDisk(0);
   private Engine engine = open();
@@ -47,14 +50,25 @@ class FiltersDuringRestoreTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "CREATE ROW POLICY p ON t USING k NOT IN (SELECT k FROM default.z) TO ann",
+        POLICY,
         "CREATE VIEW y AS SELECT k FROM z; CREATE ROW POLICY p ON t USING k NOT IN (SELECT k FROM default.y) TO ann",
         "CREATE DICTIONARY y (k UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 'z')) LAYOUT(HASHED()) LIFETIME(0); CREATE ROW POLICY p ON t USING NOT dictHas('default.y', k) TO ann",
         "DROP TABLE z; CREATE TABLE z (k UInt64, v UInt8) ENGINE = Join(ANY, LEFT, k); INSERT INTO z VALUES (3, 1); CREATE ROW POLICY p ON t USING joinGet('default.z', 'v', k) = 0 TO ann",
         "CREATE USER bob; GRANT SELECT ON default.* TO bob; RENAME TABLE t TO s; CREATE VIEW t DEFINER = bob SQL SECURITY DEFINER AS SELECT k FROM s WHERE k NOT IN (SELECT k FROM z)"
       })
   void noFilterReadsATableThatIsNotFilledYet(String filter) throws IOException {
-    String query = "SELECT arraySort(groupArray(k)) FROM t";
+    backUp(filter);
+    requireRefusedUntilFilled(RESTORE + " SETTINGS", filter.contains("DICTIONARY"));
+  }
+
+  @Test
+  void norDoesAPolicyIfTheTablesStayInUse() throws IOException {
+    backUp(POLICY);
+    run(new Session(engine), RESTORE + " SETTINGS structure_only = 1");
+    requireRefusedUntilFilled(RESTORE + " SETTINGS allow_non_empty_tables = 1,", false);
+  }
+
+  private void backUp(String filter) throws IOException {
     run(
         new Session(engine),
         "CREATE TABLE t ORDER BY k AS SELECT number AS k FROM numbers(5)",
@@ -68,15 +82,20 @@ class FiltersDuringRestoreTest {
         "BACKUP ALL TO Disk('b', 'all')");
     engine.close();
     engine = open();
+  }
+
+  private void requireRefusedUntilFilled(String restore, boolean byDictionary) throws IOException {
+    String query = "SELECT arraySort(groupArray(k)) FROM t";
     Session owner = new Session(engine);
-    assertThatThrownBy(() -> run(owner, RESTORE)).hasMessageContaining("pending mutations");
+    assertThatThrownBy(() -> run(owner, restore + " coppice_skip_mutations = 0"))
+        .hasMessageContaining("pending mutations");
     assertThat(run(owner, "SELECT count() FROM system.parts WHERE table = 'z'")).isEqualTo("0");
 
     Session ann = Session.of(engine, "ann", "secret");
     assertThatThrownBy(() -> run(ann, query)).hasMessageContaining("RESTORE was unfinished");
     run(ann, "BEGIN");
-    run(owner, RESTORE + " SETTINGS coppice_skip_mutations = 1");
-    if (filter.contains("DICTIONARY")) {
+    run(owner, restore + " coppice_skip_mutations = 1");
+    if (byDictionary) {
       assertThat(run(ann, query)).isEqualTo("[0,1,2,4]"); // a dictionary shows the present
     } else {
       assertThatThrownBy(() -> run(ann, query)).hasMessageContaining("RESTORE was unfinished");

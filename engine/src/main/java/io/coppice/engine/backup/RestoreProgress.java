@@ -226,7 +226,7 @@ final class RestoreProgress implements RestoreTarget.Progress {
       if (one.share().table().create().name().equals(table.create().name())
           && state.restores().known().stream()
               .allMatch(entry -> !entry.closed() || ends(one.share(), entry))) {
-        whenClosed.add(state.noteFilled());
+        whenClosed.add(state.restoredRows().noteFilled());
       }
     }
   }

@@ -87,7 +87,7 @@ public final class UnfinishedRestores {
 
   static void edit(AbstractMergeTreeStorage table, Consumer<List<UnfinishedRestore>> edit)
       throws IOException {
-    table.state().noteRestoredRows();
+    table.state().restoredRows().note();
     table.state().using(() -> table.state().restores().edit(edit));
   }
 

@@ -219,7 +219,7 @@ final class ReplicaStore implements LocalTable {
 
   @Override
   public void copyRestores(String text) {
-    table.noteRestoredRows();
+    table.restoredRows().note();
     Cleanup.run(
         "copy the list of unfinished restores",
         () -> SharedRestoreList.copy(text, table.storedRestores()));

@@ -244,13 +244,17 @@ public final class EngineSnapshot implements AutoCloseable {
     }
   }
 
-  /** Refuses a table that a RESTORE had not filled yet. The error does not name it. */
-  public void requireRestored(TableVersion table) {
+  /**
+   * Refuses a table that a RESTORE had not filled yet. The error does not name it.
+   *
+   * @param inUse whether a RESTORE counts that leaves the table in use
+   */
+  public void requireRestored(TableVersion table, boolean inUse) {
     if (table.present().isEmpty()) {
       return;
     }
     TableState state = table.storage().table().orElseThrow().storage().state();
-    if (state.lacksRestoredRows(state.publisher().contentsIn(version))) {
+    if (state.restoredRows().mayBeMissing(state.publisher().contentsIn(version), inUse)) {
       throw new EngineException(
           ErrorCode.CANNOT_RESTORE_TABLE,
           "a row policy, a definer's view, a dictionary or a refresh needs a table whose RESTORE was unfinished when the statement or its transaction began. Try again after the RESTORE, or after SYSTEM ABANDON RESTORE");

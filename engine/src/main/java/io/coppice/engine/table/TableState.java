@@ -71,13 +71,7 @@ public final class TableState {
   private final LinkedFiles linkedFiles;
   private final Mutations mutations;
   private final RestoreList ownRestores;
-
-  /** The last change of the parts at which a RESTORE was seen to keep the table closed. */
-  private volatile long restoredChange;
-
-  /** The running restores that have given the table all its rows. */
-  private final AtomicLong filledBy = new AtomicLong();
-
+  private final RestoredRows restoredRows = new RestoredRows(this);
   private final TablePublisher publisher;
   private final CommittingParts arriving = new CommittingParts();
   private final AtomicLong lastBlock = new AtomicLong();
@@ -571,27 +565,8 @@ public final class TableState {
     return !own.isEmpty() && own.stream().anyMatch(UnfinishedRestore::closed);
   }
 
-  /** Call it before the list of restores changes, which may open the table. */
-  public void noteRestoredRows() {
-    if (awaitsRestoredRows()) {
-      restoredChange = publisher.lastChange();
-    }
-  }
-
-  /** Notes that a running RESTORE has added all rows. It runs the result when it ends. */
-  public Runnable noteFilled() {
-    noteRestoredRows();
-    filledBy.incrementAndGet();
-    return filledBy::decrementAndGet;
-  }
-
-  private boolean awaitsRestoredRows() {
-    return filledBy.get() == 0 && isClosedByRestore();
-  }
-
-  /** Whether some contents may lack rows that a RESTORE has yet to add, or has added since. */
-  public boolean lacksRestoredRows(TableContents contents) {
-    return awaitsRestoredRows() || !contents.isNoOlderThan(restoredChange);
+  public RestoredRows restoredRows() {
+    return restoredRows;
   }
 
   /** Refuses rows while the table is closed. A replica asks whether the RESTORE has just ended. */
