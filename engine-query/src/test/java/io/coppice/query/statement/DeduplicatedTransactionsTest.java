@@ -539,6 +539,75 @@ class DeduplicatedTransactionsTest {
     requireBoth("[1,2,3,4]");
   }
 
+  /** Regression: a merged part spanned the dropped block, so only the second was committed. */
+  @Test
+  void aRepeatedInsertIsMissedAlsoAfterAMerge() throws IOException {
+    run("DROP TABLE w", NAMED, "BEGIN", NAMED);
+    runBeside("TRUNCATE TABLE t", "INSERT INTO t VALUES (6), (7)", "OPTIMIZE TABLE t FINAL");
+    fails(ErrorCode.DUPLICATE_DATA_PART, named("t", "(4)"), "COMMIT");
+    run("BEGIN", NAMED, named("t", "(4)"), "COMMIT");
+    assertThat(rows("t")).isEqualTo("[1,2,3,4,6,7]");
+  }
+
+  @Test
+  void aRepeatedInsertIsMissedAlsoIfItWasCancelled() throws IOException {
+    run(SUMS, named("s", "(0, 1)"), DOWN, MERGE, "BEGIN", named("s", "(0, 1)"));
+    Session first = own;
+    own = new Session(engine);
+    run("BEGIN", "TRUNCATE TABLE s", "COMMIT");
+    own = first;
+    fails(ErrorCode.DUPLICATE_DATA_PART, named("s", "(4, 4)"), "COMMIT");
+  }
+
+  @Test
+  void aRepeatedInsertMayLeaveTheWindowBeforeTheCommit() throws IOException {
+    run("ALTER TABLE t MODIFY SETTING non_replicated_deduplication_window = 1");
+    run(named("t", "(1)"), "BEGIN", named("t", "(1)"));
+    runBeside(B, "INSERT INTO t VALUES (6)", "ALTER TABLE t DROP PARTITION 0");
+    run(named("t", "(3)"), "COMMIT");
+    assertThat(rows("t")).isEqualTo("[1,3]");
+  }
+
+  private static String named(String table, String row) {
+    return "INSERT INTO %s SETTINGS insert_deduplication_token = '%s' VALUES %s"
+        .formatted(table, row, row);
+  }
+
+  /** Regression: the commit brought a dropped row back without its id, so a reload doubled it. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "TRUNCATE TABLE s",
+        "ALTER TABLE s MOVE PARTITION tuple() TO TABLE other",
+        "ALTER TABLE s DELETE WHERE 1 SETTINGS mutations_sync = 1",
+        "BEGIN; TRUNCATE TABLE s; COMMIT",
+        "BEGIN; TRUNCATE TABLE s"
+      })
+  void aCommitBringsNoRowsBackIntoAPartThatAMergeHasEmptied(String drop) throws IOException {
+    run(SUMS, "CREATE TABLE other AS s", UP, DOWN, "BEGIN", "DELETE FROM s WHERE v = 1");
+    Session first = own;
+    own = new Session(engine);
+    run(MERGE, drop);
+    own = first;
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    assertThat(rows("s")).isEqualTo("[]");
+  }
+
+  /** Regression: after the merge it changed no row, so a part of the retry fed the view again. */
+  @ParameterizedTest
+  @ValueSource(strings = {"SELECT 1", MERGE})
+  void aDropOfCancelledRowsIsAChangeBesideARepeatedInsert(String between) throws IOException {
+    String[] all = {
+      "BEGIN", "TRUNCATE TABLE s", named("s", "(0, 1)"), named("s", "(0, -1)"), NAMED, "COMMIT"
+    };
+    run(SUMS, COPIES);
+    run(all);
+    run(between);
+    fails(ErrorCode.DUPLICATE_DATA_PART, all);
+    run("ROLLBACK");
+    assertThat(rows("copies")).isEqualTo("[0,0]");
+  }
+
   /** Regression: they went before the commit, so a retry after a power cut counted twice. */
   @Test
   void cancelledIdsGoOnlyIfTheirDropCommits() throws IOException {

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -344,6 +345,16 @@ public final class LocalInserts {
   public boolean isGone(PartName inserted) {
     return parts.covering(inserted).filter(LocalInserts::hasRows).isEmpty()
         && !table.cancelled().covers(inserted);
+  }
+
+  /** See {@link DeduplicationLog#watch}. The watcher runs while no other thread has the ids. */
+  public Runnable watchForgotten(Consumer<PartName> watcher) {
+    return deduplication.watch(watcher);
+  }
+
+  /** Whether it has an id of one of some inserted parts. */
+  public boolean hasIdOf(Predicate<PartName> inserted) {
+    return withIds(any -> true, known -> !deduplication.blocksOf(inserted).isEmpty());
   }
 
   /** Rows of parts that are not there any more may come again. */

@@ -18,7 +18,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -76,6 +78,8 @@ public final class DeduplicationLog implements AutoCloseable {
 
   /** What a crash has left of a {@link #nextFile}. ClickHouse would take it for a log. */
   private final List<String> unfinished = new ArrayList<>();
+
+  private final Set<Consumer<PartName>> watchers = ConcurrentHashMap.newKeySet();
 
   private long window;
   private boolean directorySynced;
@@ -361,6 +365,16 @@ public final class DeduplicationLog implements AutoCloseable {
   /** Forgets blocks in memory. The caller makes that durable. */
   public void noteForgotten(List<Entry> entries) {
     entries.forEach(entry -> remove(entry.block()));
+    watchers.forEach(watcher -> entries.forEach(entry -> watcher.accept(entry.part())));
+  }
+
+  /**
+   * Reports the part of each block that is forgotten, until the result is run. A block that only
+   * leaves the window does not count. Any thread may call both.
+   */
+  public Runnable watch(Consumer<PartName> watcher) {
+    watchers.add(watcher);
+    return () -> watchers.remove(watcher);
   }
 
   /**

@@ -51,8 +51,13 @@ final class AddedIds {
   /** Those of them that came before any removal, so that a retry would find them. */
   private final Set<String> early = new HashSet<>();
 
-  /** The table's parts that have the rows of repeated inserts. */
+  /** The table's parts that have the rows of repeated inserts. It grows under the ids' lock. */
   private final Set<PartName> repeated = new HashSet<>();
+
+  /** Whether a drop has taken one of them. Its block may lie within a merged part by now. */
+  private volatile boolean lostRepeat;
+
+  private final Runnable stopWatching;
 
   private boolean deletes;
 
@@ -82,6 +87,18 @@ final class AddedIds {
   AddedIds(TableWrites writes) {
     this.writes = writes;
     this.table = writes.storage.localInserts();
+    this.stopWatching = table.watchForgotten(this::noteForgotten);
+  }
+
+  /** Runs on the thread of any writer. */
+  private void noteForgotten(PartName part) {
+    if (repeated.contains(part)) {
+      lostRepeat = true;
+    }
+  }
+
+  void close() {
+    stopWatching.run();
   }
 
   /** Notes that the transaction has changed or dropped a part of the snapshot. */
@@ -115,6 +132,11 @@ final class AddedIds {
 
   boolean dropsPartitionOf(PartName part) {
     return droppedPartitions.stream().anyMatch(one -> one.test(part));
+  }
+
+  /** Whether a dropped partition has had rows, if only such as have cancelled each other. */
+  boolean dropsInserts() {
+    return dropsPartitions() && table.hasIdOf(part -> !counts(part) && !table.isGone(part));
   }
 
   /** Notes a DELETE. One that finds no row now may drop the parts of this attempt in a retry. */
@@ -255,7 +277,7 @@ final class AddedIds {
 
   /** Throws if the rest of the transaction would be committed without a repeated insert. */
   void requireRepeatedRows() {
-    if (repeated.stream().anyMatch(table::isGone)) {
+    if (lostRepeat || repeated.stream().anyMatch(table::isGone)) {
       throw TransactionErrors.lostRepeat(writes.table.name());
     }
   }

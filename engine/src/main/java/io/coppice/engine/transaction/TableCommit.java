@@ -222,6 +222,10 @@ final class TableCommit implements AutoCloseable {
     Part merged =
         writes.files.merge(
             read, holder.name(), settings, writes.storage.merges().options(settings).ttl());
+    if (TableWrites.rows(merged) > 0 && TableWrites.rows(holder) == 0) {
+      // A drop passes over an empty part, but takes its ids. The rows would outlast that drop.
+      throw writes.conflict("a merge has left no row of part " + holder.name());
+    }
     if (TableWrites.rows(merged) == 0
         && TableWrites.rows(holder) > 0
         && writes.storage.merges().keepsIdsIfEmpty(read)) {

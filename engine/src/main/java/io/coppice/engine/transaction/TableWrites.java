@@ -384,6 +384,7 @@ final class TableWrites {
   /** Deletes what is not committed. */
   void close() {
     try (held) {
+      ids.close();
       added.dropGathered();
       files.discardAll();
     }

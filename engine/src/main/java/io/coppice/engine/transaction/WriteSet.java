@@ -391,6 +391,7 @@ public final class WriteSet {
       writes.table.end();
     }
     if (writes.hasChangedRows()
+        || writes.ids.dropsInserts()
         || commands.stream().anyMatch(Alter.ReplacePartition.class::isInstance)) {
       repeats.noteChange(ChangeKeys.COPPICE_ALLOW_PARTIAL_TRANSACTIONS.in(settings));
     }
