@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -43,8 +44,8 @@ import java.util.stream.Stream;
  * finding tables in backup   the vote has the backup's UUID, and those of existing replicated tables
  * checking tables            the tables can be created or filled
  * checking files             the host has staged its parts; one elected replica stages a table's
- * creating tables            a host that knows the two stages with a star votes for them
- * filling sources *          only the tables whose pending mutations look values up lack parts
+ * creating tables            a host that knows the stages with a star votes its last round
+ * filling sources N *        the tables of round N have their parts, for the lookups of later ones
  * inserting data to tables
  * fetching parts *           each replica has the parts
  * finalizing tables          each host has ended the durable record
@@ -139,23 +140,24 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     try (Cancellation.Binding finishing = Cancellation.finishing();
         RestoreTarget.Progress progress = target.begin(statement)) {
       create(plan, statement, progress);
-      boolean allKnowStages =
-          sync.map(hosts -> hosts.barrier("creating tables", FILLING_SOURCES + ", " + FETCHING))
-              .filter(votes -> votes.contains(""))
-              .isEmpty();
+      SortedMap<Integer, List<RestorePlan.TablePlan>> rounds = plan.rounds();
+      String ownLast = String.valueOf(rounds.lastKey());
+      List<String> lastRounds =
+          sync.map(hosts -> hosts.barrier("creating tables", ownLast)).orElse(List.of(ownLast));
+      boolean allKnowStages = !lastRounds.contains("");
+      int lastRound =
+          allKnowStages
+              ? lastRounds.stream().mapToInt(Integer::parseInt).max().orElseThrow()
+              : rounds.lastKey();
       List<RestorePlan.TablePlan> whole = new ArrayList<>();
-      List<RestorePlan.TablePlan> sources =
-          plan.tables.stream().filter(one -> !one.mutationLooksUp()).toList();
-      fill(sources, staged, whole, progress);
-      if (allKnowStages) {
-        barrier.accept(FILLING_SOURCES);
-        whole = new ArrayList<>(sources);
+      for (int round = 0; round <= lastRound; round++) {
+        List<RestorePlan.TablePlan> tables = rounds.getOrDefault(round, List.of());
+        fill(tables, staged, whole, progress);
+        if (allKnowStages && round < lastRound) {
+          barrier.accept(FILLING_SOURCES + " " + round);
+          tables.stream().filter(one -> !isFilledHere(one, staged)).forEach(whole::add);
+        }
       }
-      fill(
-          plan.tables.stream().filter(RestorePlan.TablePlan::mutationLooksUp).toList(),
-          staged,
-          whole,
-          progress);
       warnOfEarlyInserts(resumedWithoutParts); // now that a replica has fetched them
       barrier.accept("inserting data to tables");
       awaitReplicas(plan.tables);
@@ -288,7 +290,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       operation.cancellation().check();
       boolean filling = staged.containsKey(one.source());
       Optional<RestoreTarget.Producers> producers =
-          one.producers().filter(any -> filling || one.parts().isEmpty());
+          one.producers().filter(any -> isFilledHere(one, staged));
       if (filling) {
         if (one.looksUp()) {
           awaitReplicas(whole);
@@ -309,6 +311,11 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
         whole.add(one);
       }
     }
+  }
+
+  private static boolean isFilledHere(
+      RestorePlan.TablePlan one, Map<TableName, List<RestoreTarget.StagedPart>> staged) {
+    return staged.containsKey(one.source()) || one.parts().isEmpty();
   }
 
   /** An error would leave the restore unfinished, which can stop the inserts of all replicas. */

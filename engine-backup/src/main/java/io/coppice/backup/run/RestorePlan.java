@@ -82,6 +82,17 @@ final class RestorePlan {
       return parts.stream().anyMatch(part -> !part.pending().isEmpty()) && looksUp();
     }
 
+    /** The dictionaries and Join tables that its pending mutations name. */
+    Stream<TableName> lookedUp() {
+      TableName name = table.create().name();
+      return parts.stream()
+          .map(Part::pending)
+          .filter(commands -> !commands.isEmpty())
+          .distinct()
+          .map(commands -> new Alter(name, commands, Map.of()))
+          .flatMap(one -> TableReferences.in(one, name.database().orElseThrow()).stream());
+    }
+
     RestoreTarget.Share share(boolean filledHere, String contents) {
       return new RestoreTarget.Share(
           source,
@@ -180,6 +191,7 @@ final class RestorePlan {
         throw e.within(nothingRestored(one.source()));
       }
     }
+    refuseLookupsOfOwnRows();
   }
 
   /**
@@ -209,6 +221,63 @@ final class RestorePlan {
       TableReferences.in(plan.table().create(), name.database().orElseThrow())
           .forEach(needed -> addAfterNeeded(needed, left, ordered));
       ordered.add(plan);
+    }
+  }
+
+  /**
+   * The tables by the round in which they are filled. Round 0 has those whose pending mutations
+   * look nothing up. Any other comes after the tables that it reads, unless they read it too.
+   */
+  SortedMap<Integer, List<TablePlan>> rounds() {
+    Map<TableName, TablePlan> byName = byName();
+    Set<TableName> looking = new HashSet<>(byName.keySet());
+    looking.removeIf(name -> !byName.get(name).mutationLooksUp());
+    SortedMap<Integer, List<TablePlan>> rounds = new TreeMap<>(Map.of(0, new ArrayList<>()));
+    for (TablePlan one : tables) {
+      TableName name = one.table().create().name();
+      Set<TableName> read = new HashSet<>();
+      if (looking.contains(name)) {
+        addWithSources(name, byName, read);
+        read.retainAll(looking);
+      }
+      rounds.computeIfAbsent(read.size(), any -> new ArrayList<>()).add(one);
+    }
+    return rounds;
+  }
+
+  /** A dictionary or view on the way to a source need not be in the backup. */
+  private void addWithSources(
+      TableName name, Map<TableName, TablePlan> byName, Set<TableName> read) {
+    if (!read.add(name)) {
+      return;
+    }
+    Optional<TablePlan> plan = Optional.ofNullable(byName.get(name));
+    plan.map(one -> one.table().create()).or(() -> target.definition(name)).stream()
+        .flatMap(create -> TableReferences.in(create, name.database().orElseThrow()).stream())
+        .forEach(source -> addWithSources(source, byName, read));
+    plan.stream()
+        .flatMap(TablePlan::lookedUp)
+        .forEach(source -> addWithSources(source, byName, read));
+  }
+
+  private Map<TableName, TablePlan> byName() {
+    Map<TableName, TablePlan> byName = new HashMap<>();
+    tables.forEach(one -> byName.put(one.table().create().name(), one));
+    return byName;
+  }
+
+  /** A part is mutated before its table gets it, so such a lookup would miss the restored rows. */
+  private void refuseLookupsOfOwnRows() {
+    Map<TableName, TablePlan> byName = byName();
+    for (TablePlan one : tables) {
+      Set<TableName> read = new HashSet<>();
+      one.lookedUp().forEach(source -> addWithSources(source, byName, read));
+      if (read.contains(one.table().create().name())) {
+        throw new EngineException(
+                ErrorCode.CANNOT_RESTORE_TABLE,
+                "a pending mutation looks up values that depend on the table's own rows; coppice_skip_mutations = 1 restores the rows without it")
+            .within(nothingRestored(one.source()));
+      }
     }
   }
 

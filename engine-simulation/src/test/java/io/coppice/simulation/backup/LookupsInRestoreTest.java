@@ -8,10 +8,12 @@ import io.coppice.base.seed.Seeds;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.simulation.SimReplica;
 import java.time.Duration;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A RESTORE brings the table t, the dictionary y and its source z, on two replicas. */
@@ -31,6 +33,11 @@ class LookupsInRestoreTest {
 
   /** The last change of t is pending in the backup. */
   private void backUpAndDrop(String source, String... changes) {
+    create(source, changes);
+    backUpAndDrop();
+  }
+
+  private void create(String source, String... changes) {
     for (SimReplica machine : cluster.machines) {
       Stream.of(
               "CREATE DATABASE d",
@@ -46,6 +53,9 @@ class LookupsInRestoreTest {
       Stream.of(changes)
           .forEach(one -> machine.sql("ALTER TABLE d.t " + one + " SETTINGS mutations_sync = 0"));
     }
+  }
+
+  private void backUpAndDrop() {
     first.sql(BackupWorld.BACKUP);
     first.sql("DROP DATABASE d ON CLUSTER grid SYNC");
   }
@@ -74,6 +84,40 @@ class LookupsInRestoreTest {
     backUpAndDrop(source, UPDATE);
     first.sql(BackupWorld.RESTORE);
     cluster.machines.forEach(one -> assertThat(one.sql("SELECT v FROM d.t")).containsExactly("7"));
+  }
+
+  /** The source came last. That failed, or gave the dictionary's default in tables that existed. */
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void theSourceHasAPendingLookupToo(boolean replicated, boolean existing) {
+    create("(k UInt64, v UInt64) " + (replicated ? REPLICATED : ""), UPDATE);
+    first.sql("SYSTEM STOP MERGES ON CLUSTER grid d.z");
+    for (SimReplica machine : replicated ? List.of(first) : cluster.machines) {
+      machine.sql(
+          "ALTER TABLE d.z UPDATE v = joinGet('d.j', 'v', k) + 1 WHERE 1 SETTINGS mutations_sync = 0, allow_nondeterministic_mutations = 1");
+    }
+    backUpAndDrop();
+    if (existing) {
+      first.sql(BackupWorld.RESTORE + " SETTINGS structure_only = 1");
+    }
+    first.sql(BackupWorld.RESTORE + " SETTINGS allow_non_empty_tables = " + (existing ? 1 : 0));
+    cluster.machines.forEach(one -> assertThat(one.sql("SELECT v FROM d.t")).containsExactly("8"));
+  }
+
+  /** The mutation found no key in the dictionary, and deleted all rows. */
+  @Test
+  void aMutationThatLooksUpItsOwnTableIsRefused() {
+    create("(k UInt64, v UInt64)");
+    first.sql(
+        "CREATE DICTIONARY d.x (k UInt64, v UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(DB 'd' TABLE 't')) LAYOUT(HASHED()) LIFETIME(0)");
+    first.sql("ALTER TABLE d.t DELETE WHERE NOT dictHas('d.x', k) SETTINGS mutations_sync = 0");
+    backUpAndDrop();
+    String restore = "RESTORE DATABASE d FROM Disk('b', 'one') SETTINGS ";
+    first.sql(restore + "structure_only = 1");
+    assertThatThrownBy(() -> first.sql(restore + "allow_non_empty_tables = 1"))
+        .hasMessageContaining("own rows");
+    first.sql(restore + "coppice_skip_mutations = 1");
+    assertThat(first.sql("SELECT k FROM d.t")).containsExactly("1");
   }
 
   @Test
