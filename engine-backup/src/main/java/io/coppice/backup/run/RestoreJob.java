@@ -152,7 +152,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       List<RestorePlan.TablePlan> whole = new ArrayList<>();
       for (int round = 0; round <= lastRound; round++) {
         List<RestorePlan.TablePlan> tables = rounds.getOrDefault(round, List.of());
-        fill(tables, staged, whole, progress);
+        fill(plan, tables, staged, whole, progress);
         if (allKnowStages && round < lastRound) {
           barrier.accept(FILLING_SOURCES + " " + round);
           tables.stream().filter(one -> !isFilledHere(one, staged)).forEach(whole::add);
@@ -281,6 +281,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
    * @param whole the tables that have got all parts, and do not serve lookups yet; it is updated
    */
   private void fill(
+      RestorePlan plan,
       List<RestorePlan.TablePlan> tables,
       Map<TableName, List<RestoreTarget.StagedPart>> staged,
       List<RestorePlan.TablePlan> whole,
@@ -296,6 +297,9 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
           awaitReplicas(whole);
           whole.forEach(source -> progress.filled(source.table()));
           whole.clear();
+        }
+        if (one.mutationLooksUp()) {
+          plan.restoredSources(one).forEach(target::reloadDictionary);
         }
         if (!one.table().mustBeEmpty()) {
           awaitDeletes(one.table().create().name());

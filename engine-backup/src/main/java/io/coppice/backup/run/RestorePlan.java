@@ -17,6 +17,7 @@ import io.coppice.parts.name.PartName;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -243,6 +244,25 @@ final class RestorePlan {
       rounds.computeIfAbsent(read.size(), any -> new ArrayList<>()).add(one);
     }
     return rounds;
+  }
+
+  /** What a table reads that depends on the restored rows of other tables, sources first. */
+  List<TableName> restoredSources(TablePlan table) {
+    Map<TableName, TablePlan> byName = byName();
+    TableName own = table.table().create().name();
+    Set<TableName> read = new HashSet<>();
+    addWithSources(own, byName, read);
+    Map<TableName, Integer> depths = new HashMap<>();
+    for (TableName name : read) {
+      Set<TableName> sources = new HashSet<>();
+      addWithSources(name, byName, sources);
+      if (!sources.contains(own)
+          && sources.stream()
+              .anyMatch(one -> byName.containsKey(one) && !byName.get(one).parts().isEmpty())) {
+        depths.put(name, sources.size());
+      }
+    }
+    return depths.keySet().stream().sorted(Comparator.comparing(depths::get)).toList();
   }
 
   /** A dictionary or view on the way to a source need not be in the backup. */

@@ -308,6 +308,9 @@ public interface RestoreTarget {
   /** Instead of {@link #fill}, if the backup has no parts of what is restored. */
   default void fillWithoutParts(Wanted table) throws IOException {}
 
+  /** If the name is that of a dictionary that is loaded, loads it again. */
+  default void reloadDictionary(TableName name) {}
+
   /** Waits until a replicated table has fetched what other replicas were given. */
   void awaitReplica(TableName name);
 

@@ -120,6 +120,16 @@ class LookupsInRestoreTest {
     assertThat(first.sql("SELECT k FROM d.t")).containsExactly("1");
   }
 
+  /** The mutation stored the defaults of the empty dictionary. */
+  @Test
+  void aDictionaryThatWasLoadedBeforeIsLoadedAgain() {
+    backUpAndDrop("(k UInt64, v UInt64) " + REPLICATED, UPDATE);
+    first.sql(BackupWorld.RESTORE + " SETTINGS structure_only = 1");
+    cluster.machines.forEach(one -> one.sql("SELECT dictGet('d.y', 'v', 1)"));
+    first.sql(BackupWorld.RESTORE);
+    cluster.machines.forEach(one -> assertThat(one.sql("SELECT v FROM d.t")).containsExactly("7"));
+  }
+
   @Test
   void aResumedRunLooksUpTheRowsOfTheFirst() {
     backUpAndDrop("(k UInt64, v UInt64) " + REPLICATED, UPDATE, "DELETE WHERE throwIf(v != 7)");

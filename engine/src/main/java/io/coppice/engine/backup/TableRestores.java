@@ -15,6 +15,7 @@ import io.coppice.distributed.link.ShardConnection;
 import io.coppice.distributed.link.ShardTable;
 import io.coppice.engine.Engine;
 import io.coppice.engine.LoggedStatements;
+import io.coppice.engine.Lookups;
 import io.coppice.engine.Replication;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
@@ -895,6 +896,15 @@ record TableRestores(
     if (positions.isPresent()) {
       positions.get().finish();
     }
+  }
+
+  @Override
+  public void reloadDictionary(TableName name) {
+    Lookups lookups = engine.objects().lookups();
+    find(name)
+        .filter(
+            one -> one.create().dictionary().isPresent() && lookups.status(one).rows().isPresent())
+        .ifPresent(lookups::reload);
   }
 
   @Override
