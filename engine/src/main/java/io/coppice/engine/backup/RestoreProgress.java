@@ -224,8 +224,7 @@ final class RestoreProgress implements RestoreTarget.Progress {
     for (Entered one : entered) {
       TableState state = one.table().state();
       if (one.share().table().create().name().equals(table.create().name())
-          && state.restores().known().stream()
-              .allMatch(entry -> !entry.closed() || ends(one.share(), entry))) {
+          && state.restores().known().stream().allMatch(entry -> ends(one.share(), entry))) {
         whenClosed.add(state.restoredRows().noteFilled());
       }
     }
