@@ -593,6 +593,18 @@ class DeduplicatedTransactionsTest {
     assertThat(rows("s")).isEqualTo("[]");
   }
 
+  /** Regression: the commit repeated the merge, and so brought back a row that was deleted. */
+  @ParameterizedTest
+  @ValueSource(strings = {"Summing", "Replacing"})
+  void aCommitBringsNoRowsBackThatAMergeHasHiddenFromAMutation(String kind) throws IOException {
+    run(SUMS.replace("Summing", kind), UP, DOWN, "INSERT INTO s VALUES (5, 5)");
+    run("BEGIN", "DELETE FROM s WHERE v = -1");
+    runBeside(MERGE, "DELETE FROM s WHERE v = 1");
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    run("BEGIN", "DELETE FROM s WHERE v = -1", "COMMIT");
+    assertThat(rows("s")).isEqualTo("[5]");
+  }
+
   /** Regression: after the merge it changed no row, so a part of the retry fed the view again. */
   @ParameterizedTest
   @ValueSource(strings = {"SELECT 1", MERGE})

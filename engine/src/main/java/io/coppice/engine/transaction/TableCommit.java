@@ -18,6 +18,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartState;
+import io.coppice.parts.table.MergingKind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -216,6 +217,12 @@ final class TableCommit implements AutoCloseable {
         && writes.visibleRows(List.of(holder)) < writes.visibleRows(sources)) {
       // The merge could bring back a row whose key an insert has taken since.
       throw writes.conflict("a TTL may have removed rows after the transaction began");
+    }
+    if (table.definition().kind() != MergingKind.PLAIN
+        && TableWrites.rows(holder) < sources.stream().mapToLong(TableWrites::rows).sum()
+        && writes.hasLaterMutation(holder)) {
+      // The mutation has not seen the folded rows, which the repeated merge could bring back.
+      throw writes.conflict("a mutation has followed the merge of part " + holder.name());
     }
     Map<String, Literal> settings = writes.settings();
     List<LoadedPart> read = left.stream().map(writes::read).toList();

@@ -116,6 +116,12 @@ final class TableWrites {
     return !had && held.storedParts().stream().map(Part::name).allMatch(inserted::disjoint);
   }
 
+  /** Whether a mutation that came after the snapshot may have passed over an active part. */
+  boolean hasLaterMutation(Part part) {
+    return table.present().lastMutation() > schema.lastMutation()
+        && part.name().mutation() > schema.lastMutation();
+  }
+
   /** What the transaction sees in the place of a part of the snapshot. */
   Optional<Part> successor(Part old) {
     return changed.getOrDefault(old, Optional.of(old));
