@@ -44,6 +44,7 @@ import org.apache.arrow.vector.types.pojo.Field;
 import org.apache.arrow.vector.types.pojo.Schema;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -503,6 +504,7 @@ class DeduplicatedTransactionsTest {
         "ALTER TABLE s MOVE PARTITION tuple() TO TABLE other",
         "ALTER TABLE s REPLACE PARTITION tuple() FROM other"
       })
+  @Tag("sweep")
   void cancelledIdsGoWithThePartsOutsideATransactionToo(String drop) throws IOException {
     LOG.setLevel(Level.OFF);
     String zero = "INSERT INTO s VALUES (7, 0)";
@@ -622,6 +624,7 @@ class DeduplicatedTransactionsTest {
 
   /** Regression: they went before the commit, so a retry after a power cut counted twice. */
   @Test
+  @Tag("sweep")
   void cancelledIdsGoOnlyIfTheirDropCommits() throws IOException {
     LOG.setLevel(Level.OFF);
     run("DROP TABLE w", "DROP TABLE t", SUMS, COPIES, UP, DOWN, MERGE);
