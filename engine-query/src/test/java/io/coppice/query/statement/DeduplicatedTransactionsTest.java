@@ -607,6 +607,23 @@ class DeduplicatedTransactionsTest {
     assertThat(rows("s")).isEqualTo("[5]");
   }
 
+  /** Regression: the commit repeated the merge, and the row outlasted the mutation. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "DELETE FROM s WHERE k = 1",
+        "ALTER TABLE s UPDATE v = 0 WHERE k = 1 SETTINGS mutations_sync = 1"
+      })
+  void aCommitBringsNoRowsBackThatATtlHasHiddenFromAMutation(String mutation) throws IOException {
+    String prolong = "ALTER TABLE s UPDATE d = '2100-01-01' WHERE k = 1";
+    run("CREATE TABLE s (k Int32, v Int32, d Date) ORDER BY k TTL d");
+    run("INSERT INTO s VALUES (1, 1, '2001-01-01'), (2, 2, '2100-01-01')", "BEGIN", prolong);
+    runBeside(MERGE, mutation);
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    run("BEGIN", prolong, "COMMIT");
+    assertThat(rows("s")).isEqualTo("[2]");
+  }
+
   /** Regression: after the merge it changed no row, so a part of the retry fed the view again. */
   @ParameterizedTest
   @ValueSource(strings = {"SELECT 1", MERGE})

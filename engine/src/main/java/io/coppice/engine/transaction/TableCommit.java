@@ -218,10 +218,11 @@ final class TableCommit implements AutoCloseable {
       // The merge could bring back a row whose key an insert has taken since.
       throw writes.conflict("a TTL may have removed rows after the transaction began");
     }
-    if (table.definition().kind() != MergingKind.PLAIN
+    if ((table.definition().kind() != MergingKind.PLAIN || !table.create().ttl().isEmpty())
         && TableWrites.rows(holder) < sources.stream().mapToLong(TableWrites::rows).sum()
         && writes.hasLaterMutation(holder)) {
-      // The mutation has not seen the folded rows, which the repeated merge could bring back.
+      // The mutation has not seen folded or expired rows, which the repeated merge could bring
+      // back.
       throw writes.conflict("a mutation has followed the merge of part " + holder.name());
     }
     Map<String, Literal> settings = writes.settings();
