@@ -33,6 +33,10 @@
       <artifactId>engine-column</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.coppice</groupId>
+      <artifactId>engine-expression</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.apache.commons</groupId>
       <artifactId>commons-compress</artifactId>
     </dependency>

@@ -17,6 +17,8 @@ import io.coppice.parts.format.CountFile;
 import io.coppice.parts.name.FileNames;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -238,6 +240,16 @@ final class BackupContents implements Selection.Listing {
       }
     }
     return parts;
+  }
+
+  /** The text of a part's list of columns; empty if the backup lacks it. */
+  String columns(String part) {
+    try {
+      Optional<FileInfo> file = chain.find(part + "/columns.txt");
+      return file.isEmpty() ? "" : new String(bytes(file.get()), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** The rows of a partition; empty for the old syntax, whose parts do not store their number. */

@@ -2,17 +2,20 @@ package io.coppice.backup.run;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.FilteredReads;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.parse.TableReferences;
 import io.coppice.language.setting.ServerKeys;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateDatabase;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Definition;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
+import io.coppice.language.text.Identifiers;
 import io.coppice.parts.name.PartName;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -30,6 +33,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -273,7 +277,9 @@ final class RestorePlan {
     }
     Optional<TablePlan> plan = Optional.ofNullable(byName.get(name));
     plan.map(one -> one.table().create()).or(() -> target.definition(name)).stream()
-        .flatMap(create -> TableReferences.in(create, name.database().orElseThrow()).stream())
+        .flatMap(
+            create ->
+                ReadTables.of(create, name.database().orElseThrow(), byName.keySet()).stream())
         .forEach(source -> addWithSources(source, byName, read));
     plan.stream()
         .flatMap(TablePlan::lookedUp)
@@ -292,6 +298,7 @@ final class RestorePlan {
     for (TablePlan one : tables) {
       Set<TableName> read = new HashSet<>();
       one.lookedUp().forEach(source -> addWithSources(source, byName, read));
+      lookedUpByDefaults(one).forEach(source -> addWithSources(source, byName, read));
       if (read.contains(one.table().create().name())) {
         throw new EngineException(
                 ErrorCode.CANNOT_RESTORE_TABLE,
@@ -299,6 +306,62 @@ final class RestorePlan {
             .within(nothingRestored(one.source()));
       }
     }
+  }
+
+  /** What the pending mutations look up through columns that they compute. */
+  private Set<TableName> lookedUpByDefaults(TablePlan table) {
+    Set<TableName> found = new HashSet<>();
+    CreateTable create = table.table().create();
+    if (!TableReferences.mayLookUp(create.text())) {
+      return found;
+    }
+    for (Part part : table.parts()) {
+      List<String> texts = new ArrayList<>();
+      part.pending().stream()
+          .filter(command -> !(command instanceof Alter.ClearElement))
+          .forEach(command -> texts.add(command.text()));
+      if (texts.isEmpty()) {
+        continue;
+      }
+      String stored = backup.columns(part.directory());
+      Map<String, Expression> unstored = new HashMap<>();
+      List<Expression> computed = new ArrayList<>();
+      for (Column column : create.columns()) {
+        Optional<Expression> expression = column.defaults().flatMap(Column.Default::expression);
+        if (column.kind() == Column.DefaultKind.MATERIALIZED) {
+          expression.filter(one -> updatesInputOf(part, one)).ifPresent(computed::add);
+        }
+        if (!stored.contains("\n`" + column.name() + "` ")) {
+          expression.ifPresent(one -> unstored.put(column.name(), one));
+        }
+      }
+      computed.forEach(one -> texts.add(one.text()));
+      for (int i = 0; i < texts.size(); i++) {
+        for (String name : List.copyOf(unstored.keySet())) {
+          if (namesColumn(texts.get(i), name)) {
+            texts.add(unstored.get(name).text());
+            computed.add(unstored.remove(name));
+          }
+        }
+      }
+      String database = create.name().database().orElseThrow();
+      computed.forEach(one -> found.addAll(TableReferences.in(one, database, any -> false)));
+    }
+    return found;
+  }
+
+  private static boolean updatesInputOf(Part part, Expression expression) {
+    return part.pending().stream()
+        .anyMatch(
+            command ->
+                command instanceof Alter.Update update
+                    && update.assignments().stream()
+                        .anyMatch(one -> namesColumn(expression.text(), one.column())));
+  }
+
+  private static boolean namesColumn(String text, String column) {
+    String word = Pattern.quote(Identifiers.backQuoteIfNeeded(column));
+    return Pattern.compile("(?<![\\w'])" + word + "(?![\\w'(])").matcher(text).find();
   }
 
   /**

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LookupsInRestoreTest {
   private static final String REPLICATED = "ENGINE = ReplicatedMergeTree('/z', '{replica}')";
   private static final String UPDATE = "UPDATE v = dictGet('d.y', 'v', k) WHERE 1";
+  private static final String RESTORE_HERE = "RESTORE DATABASE d FROM Disk('b', 'one') SETTINGS ";
 
   private final BackupWorld cluster =
       new BackupWorld(Seeds.seed(), new SimDisk(0), session -> session, 2);
@@ -128,6 +129,100 @@ class LookupsInRestoreTest {
     cluster.machines.forEach(one -> one.sql("SELECT dictGet('d.y', 'v', 1)"));
     first.sql(BackupWorld.RESTORE);
     cluster.machines.forEach(one -> assertThat(one.sql("SELECT v FROM d.t")).containsExactly("7"));
+  }
+
+  private void createDictionary(String source) {
+    first.sql(
+        "CREATE DICTIONARY d.x (k UInt64, v UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(DB 'd' %s)) LAYOUT(HASHED()) LIFETIME(0)"
+            .formatted(source));
+  }
+
+  /** The mutation stored the defaults of the empty dictionary. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "TABLE d.m (k UInt64, v UInt64) ENGINE = Merge('d', '^z')",
+        "TABLE d.m (k UInt64, v UInt64) ENGINE = Merge(REGEXP('^d$'), '^z')",
+        "VIEW d.m AS SELECT k, v FROM merge('d', '^z')"
+      })
+  void aSourceIsFoundBehindMerge(String merge) {
+    create("(k UInt64, v UInt64)");
+    first.sql("CREATE " + merge);
+    createDictionary("TABLE 'm'");
+    first.sql(
+        "ALTER TABLE d.t UPDATE v = dictGet('d.x', 'v', k) WHERE 1 SETTINGS mutations_sync = 0");
+    first.sql("SYSTEM STOP MERGES d.z");
+    first.sql(
+        "ALTER TABLE d.z UPDATE v = joinGet('d.j', 'v', k) + 1 WHERE 1 SETTINGS mutations_sync = 0");
+    backUpAndDrop();
+    first.sql(RESTORE_HERE + "structure_only = 1");
+    first.sql("SELECT dictGet('d.x', 'v', 1)");
+    first.sql(RESTORE_HERE + "allow_non_empty_tables = 1");
+    assertThat(first.sql("SELECT v FROM d.t")).containsExactly("8");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TABLE 'm'", "QUERY 'SELECT k, v FROM merge(''d'', ''^t'')'"})
+  void aLookupOfOwnRowsIsFoundBehindMerge(String source) {
+    create("(k UInt64, v UInt64)");
+    first.sql("CREATE TABLE d.m (k UInt64, v UInt64) ENGINE = Merge('d', '^t')");
+    createDictionary(source);
+    first.sql("ALTER TABLE d.t DELETE WHERE NOT dictHas('d.x', k) SETTINGS mutations_sync = 0");
+    backUpAndDrop();
+    first.sql(RESTORE_HERE + "structure_only = 1");
+    assertThatThrownBy(() -> first.sql(RESTORE_HERE + "allow_non_empty_tables = 1"))
+        .hasMessageContaining("own rows");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, false", "true, true", "false, false"})
+  void aDefaultThatLooksUpOwnRowsIsRefusedIfItIsComputed(boolean used, boolean stored) {
+    create("(k UInt64, v UInt64)");
+    createDictionary("TABLE 't'");
+    first.sql("ALTER TABLE d.t ADD COLUMN w UInt64 DEFAULT dictHas('d.x', k)");
+    if (stored) {
+      first.sql("ALTER TABLE d.t DROP PART 'all_1_1_0'");
+      first.sql("INSERT INTO d.t VALUES (1, 0, 1)");
+    }
+    first.sql(
+        "ALTER TABLE d.t UPDATE v = %s WHERE 1 SETTINGS mutations_sync = 0"
+            .formatted(used ? "w" : "1"));
+    backUpAndDrop();
+    first.sql(RESTORE_HERE + "structure_only = 1");
+    String restore = RESTORE_HERE + "allow_non_empty_tables = 1";
+    if (used && !stored) {
+      assertThatThrownBy(() -> first.sql(restore)).hasMessageContaining("own rows");
+    } else {
+      first.sql(restore);
+      assertThat(first.sql("SELECT v FROM d.t")).containsExactly("1");
+    }
+  }
+
+  @Test
+  void anUpdatedMaterializedColumnThatLooksUpOwnRowsIsRefused() {
+    create("(k UInt64, v UInt64)");
+    createDictionary("TABLE 't'");
+    first.sql("ALTER TABLE d.t ADD COLUMN w UInt64 MATERIALIZED dictHas('d.x', v)");
+    first.sql("ALTER TABLE d.t UPDATE v = 1 WHERE 1 SETTINGS mutations_sync = 0");
+    backUpAndDrop();
+    first.sql(RESTORE_HERE + "structure_only = 1");
+    assertThatThrownBy(() -> first.sql(RESTORE_HERE + "allow_non_empty_tables = 1"))
+        .hasMessageContaining("own rows");
+  }
+
+  /** The view has rows of its own, so it does not matter that they came from t. */
+  @ParameterizedTest
+  @ValueSource(strings = {"TO d.z", "ENGINE = MergeTree ORDER BY k"})
+  void aMutationLooksUpAMaterializedViewOfItsTable(String target) {
+    create("(k UInt64, v UInt64)");
+    first.sql("CREATE MATERIALIZED VIEW d.m " + target + " AS SELECT k, v FROM d.t");
+    first.sql("INSERT INTO d.m VALUES (1, 7)");
+    createDictionary("TABLE 'm'");
+    first.sql(
+        "ALTER TABLE d.t UPDATE v = dictGet('d.x', 'v', k) WHERE 1 SETTINGS mutations_sync = 0");
+    backUpAndDrop();
+    first.sql("RESTORE DATABASE d FROM Disk('b', 'one')");
+    assertThat(first.sql("SELECT v FROM d.t")).containsExactly("7");
   }
 
   @Test
