@@ -140,7 +140,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
     try (Cancellation.Binding finishing = Cancellation.finishing();
         RestoreTarget.Progress progress = target.begin(statement)) {
       create(plan, statement, progress);
-      SortedMap<Integer, List<RestorePlan.TablePlan>> rounds = plan.rounds();
+      SortedMap<Integer, List<RestorePlan.TablePlan>> rounds = plan.lookups().rounds();
       String ownLast = String.valueOf(rounds.lastKey());
       List<String> lastRounds =
           sync.map(hosts -> hosts.barrier("creating tables", ownLast)).orElse(List.of(ownLast));
@@ -299,7 +299,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
           whole.clear();
         }
         if (one.mutationLooksUp()) {
-          plan.restoredSources(one).forEach(target::reloadDictionary);
+          plan.lookups().restoredSources(one).forEach(target::reloadDictionary);
         }
         if (!one.table().mustBeEmpty()) {
           awaitDeletes(one.table().create().name());
