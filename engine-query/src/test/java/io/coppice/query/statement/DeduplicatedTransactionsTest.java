@@ -624,6 +624,45 @@ class DeduplicatedTransactionsTest {
     assertThat(rows("s")).isEqualTo("[2]");
   }
 
+  /** Regression: the merge had removed no row, so the commit brought the deleted value back. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "(k Int32, v Int32 TTL d, d Date) ORDER BY k",
+        "(k Int32, v Int32, d Date) ORDER BY k TTL d GROUP BY k SET v = max(v) * 100"
+      })
+  void aCommitBringsNoValuesBackThatATtlHasHiddenFromAMutation(String table) throws IOException {
+    run("CREATE TABLE s " + table, "INSERT INTO s VALUES (1, 1, '2001-01-01')");
+    run("BEGIN", "ALTER TABLE s UPDATE d = '2100-01-01' WHERE k = 1");
+    runBeside(MERGE, "DELETE FROM s WHERE v = 1");
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    assertThat(run("SELECT count() FROM s WHERE v = 1")).isEqualTo("0");
+  }
+
+  /** Regression: the commit looked for the mutation's entry, which was gone. */
+  @Test
+  void aFinishedMutationCountsAlsoAfterItIsKilled() throws IOException {
+    run(SUMS, UP, DOWN, "INSERT INTO s VALUES (5, 5)", "BEGIN", "DELETE FROM s WHERE v = -1");
+    runBeside(MERGE, "DELETE FROM s WHERE v = 1", "KILL MUTATION WHERE table = 's'");
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    assertThat(rows("s")).isEqualTo("[5]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ALTER TABLE s UPDATE v = 6 WHERE k = 5 SETTINGS mutations_sync = 1",
+        "BEGIN; ALTER TABLE s UPDATE v = 6 WHERE k = 5; COMMIT",
+        "UPDATE s SET v = 6 WHERE k = 5"
+      })
+  void aChangeBeforeTheSnapshotMakesNoMergeConflict(String change) throws IOException {
+    run(SUMS + ", enable_block_number_column = 1, enable_block_offset_column = 1", UP, DOWN);
+    run("INSERT INTO s VALUES (5, 5)", change, "BEGIN", "DELETE FROM s WHERE v = -1");
+    runBeside(MERGE);
+    run("COMMIT");
+    assertThat(rows("s")).isEqualTo("[0,5]");
+  }
+
   /** Regression: after the merge it changed no row, so a part of the retry fed the view again. */
   @ParameterizedTest
   @ValueSource(strings = {"SELECT 1", MERGE})

@@ -19,6 +19,8 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartState;
 import io.coppice.parts.table.MergingKind;
+import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDefinition.TtlKind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -218,11 +220,8 @@ final class TableCommit implements AutoCloseable {
       // The merge could bring back a row whose key an insert has taken since.
       throw writes.conflict("a TTL may have removed rows after the transaction began");
     }
-    if ((table.definition().kind() != MergingKind.PLAIN || !table.create().ttl().isEmpty())
-        && TableWrites.rows(holder) < sources.stream().mapToLong(TableWrites::rows).sum()
-        && writes.hasLaterMutation(holder)) {
-      // The mutation has not seen folded or expired rows, which the repeated merge could bring
-      // back.
+    if (mayHaveLostValues(holder, sources) && writes.hasLaterMutation(holder)) {
+      // The repeated merge could bring back what the mutation has not seen.
       throw writes.conflict("a mutation has followed the merge of part " + holder.name());
     }
     Map<String, Literal> settings = writes.settings();
@@ -241,6 +240,18 @@ final class TableCommit implements AutoCloseable {
       table.cancelled().add(holder.name(), holder.change());
     }
     return Optional.of(merged);
+  }
+
+  /** Whether a merge may have folded or expired rows, or changed the values of single ones. */
+  private boolean mayHaveLostValues(Part merged, List<Part> sources) {
+    TableDefinition definition = table.definition();
+    if (definition.kind() == MergingKind.GRAPHITE
+        || definition.ttl().stream()
+            .anyMatch(rule -> rule.kind() == TtlKind.COLUMN || rule.kind() == TtlKind.GROUP_BY)) {
+      return true;
+    }
+    return (definition.kind() != MergingKind.PLAIN || !definition.ttl().isEmpty())
+        && TableWrites.rows(merged) < sources.stream().mapToLong(TableWrites::rows).sum();
   }
 
   /** Runs while all other writers are kept out. */

@@ -118,8 +118,12 @@ final class TableWrites {
 
   /** Whether a mutation that came after the snapshot may have passed over an active part. */
   boolean hasLaterMutation(Part part) {
-    return table.present().lastMutation() > schema.lastMutation()
-        && part.name().mutation() > schema.lastMutation();
+    // Only the name tells, because KILL MUTATION removes the entries of finished mutations too.
+    long mutation = part.name().mutation();
+    return mutation > schema.lastMutation()
+        && held.storedParts().stream()
+            .map(Part::name)
+            .allMatch(old -> mutation > Math.max(old.maxBlock(), old.dataVersion()));
   }
 
   /** What the transaction sees in the place of a part of the snapshot. */
