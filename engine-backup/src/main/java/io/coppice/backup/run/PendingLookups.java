@@ -78,7 +78,8 @@ record PendingLookups(List<TablePlan> tables, BackupContents backup, RestoreTarg
     plan.map(one -> one.table().create()).or(() -> target.definition(name)).stream()
         .flatMap(
             create ->
-                ReadTables.of(create, name.database().orElseThrow(), byName.keySet()).stream())
+                ReadTables.of(create, name.database().orElseThrow(), byName.keySet(), target)
+                    .stream())
         .forEach(source -> addWithSources(source, byName, read));
     plan.stream()
         .flatMap(TablePlan::lookedUp)

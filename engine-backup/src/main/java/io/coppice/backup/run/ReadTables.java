@@ -24,7 +24,8 @@ final class ReadTables {
   /**
    * @param candidates the tables that the pattern of a Merge is compared with
    */
-  static Set<TableName> of(CreateTable create, String database, Set<TableName> candidates) {
+  static Set<TableName> of(
+      CreateTable create, String database, Set<TableName> candidates, RestoreTarget target) {
     Optional<CreateTable.Source.View> view = create.view();
     Set<TableName> read = new HashSet<>();
     if (view.isPresent() && view.get().materialized()) {
@@ -37,10 +38,22 @@ final class ReadTables {
         .engine()
         .filter(engine -> engine.name().equals("Merge"))
         .ifPresent(engine -> merges.add(engine.arguments()));
+    create
+        .engine()
+        .filter(engine -> engine.name().equals("Distributed"))
+        .ifPresent(engine -> read.addAll(ownShards(engine.arguments(), false, target)));
     view.map(CreateTable.Source.View::body).or(() -> localQuery(create)).stream()
         .flatMap(body -> QueryTables.of(body).functions().stream())
-        .filter(call -> call.name().equalsIgnoreCase("merge") && !call.arguments().isEmpty())
-        .forEach(call -> merges.add(call.arguments()));
+        .map(call -> runHere(call, target))
+        .filter(call -> !call.arguments().isEmpty())
+        .forEach(
+            call -> {
+              if (call.name().equalsIgnoreCase("merge")) {
+                merges.add(call.arguments());
+              } else if (isCluster(call)) {
+                read.addAll(ownShards(call.arguments(), true, target));
+              }
+            });
     String current =
         create
             .dictionary()
@@ -49,6 +62,38 @@ final class ReadTables {
             .orElse(database);
     merges.forEach(one -> candidates.stream().filter(merged(one, current)).forEach(read::add));
     return read;
+  }
+
+  private static boolean isCluster(FunctionCall call) {
+    return call.name().equals("cluster") || call.name().equals("clusterAllReplicas");
+  }
+
+  /** The table function that {@code cluster} runs on this server, or else the call itself. */
+  private static FunctionCall runHere(FunctionCall call, RestoreTarget target) {
+    return isCluster(call)
+            && call.arguments().size() > 1
+            && call.arguments().get(1).bare() instanceof FunctionCall inner
+            && !target.ownDatabasesIn(text(call.arguments().get(0).bare()).orElse("")).isEmpty()
+        ? runHere(inner, target)
+        : call;
+  }
+
+  /** The tables of this server behind the arguments of Distributed or {@code cluster}. */
+  private static List<TableName> ownShards(
+      List<Expression> arguments, boolean ofFunction, RestoreTarget target) {
+    List<String> texts = arguments.stream().map(one -> text(one.bare()).orElse("")).toList();
+    if (texts.size() < 2) {
+      return List.of();
+    }
+    String first = texts.get(1);
+    boolean whole = texts.size() == 2 || (ofFunction && first.contains("."));
+    String table = whole ? first.substring(first.indexOf('.') + 1) : texts.get(2);
+    String database = whole ? first.substring(0, Math.max(0, first.indexOf('.'))) : first;
+    return table.isEmpty()
+        ? List.of()
+        : target.ownDatabasesIn(texts.get(0)).stream()
+            .map(own -> TableName.of(database.isEmpty() ? own : database, table))
+            .toList();
   }
 
   private static Optional<Query.Body> localQuery(CreateTable create) {

@@ -143,6 +143,11 @@ public interface RestoreTarget {
     return Optional.empty();
   }
 
+  /** The default databases of this server's entries in a cluster; none if it is no member. */
+  default List<String> ownDatabasesIn(String cluster) {
+    return List.of();
+  }
+
   /** The UUID of a table, if it exists and is replicated. */
   Optional<UUID> replicatedUuid(TableName name);
 

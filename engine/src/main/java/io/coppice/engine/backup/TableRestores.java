@@ -133,6 +133,31 @@ record TableRestores(
   }
 
   @Override
+  public List<String> ownDatabasesIn(String cluster) {
+    try {
+      return engine.distribution().cluster(cluster).shards().stream()
+          .flatMap(shard -> shard.replicas().stream())
+          .filter(thisServer())
+          .map(
+              one ->
+                  one.defaultDatabase().isEmpty()
+                      ? Catalog.DEFAULT_DATABASE
+                      : one.defaultDatabase())
+          .toList();
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.CLUSTER_DOESNT_EXIST) {
+        throw e;
+      }
+      return List.of();
+    }
+  }
+
+  private Predicate<Cluster.Replica> thisServer() {
+    Optional<HostId> self = engine.ddl().node().map(DdlNode::self);
+    return one -> one.local() || self.equals(Optional.of(new HostId(one.host(), one.port())));
+  }
+
+  @Override
   public boolean has(TableName name) {
     try {
       return registry
@@ -341,9 +366,7 @@ record TableRestores(
    * or created again no longer has that of its backup.
    */
   private Stream<UUID> peerUuids(TableName name) {
-    Optional<HostId> self = engine.ddl().node().map(DdlNode::self);
-    Predicate<Cluster.Replica> own =
-        one -> one.local() || self.equals(Optional.of(new HostId(one.host(), one.port())));
+    Predicate<Cluster.Replica> own = thisServer();
     return engine.distribution().clusters().all().stream()
         .flatMap(cluster -> cluster.shards().stream())
         .map(Cluster.Shard::replicas)

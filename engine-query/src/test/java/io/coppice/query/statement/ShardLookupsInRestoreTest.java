@@ -1,0 +1,98 @@
+package io.coppice.query.statement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.backup.BackupConfig;
+import io.coppice.backup.store.Destinations;
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.distributed.cluster.Cluster;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
+import java.io.IOException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A pending mutation of t looks up a dictionary whose source m reads a shard of this engine. */
+class ShardLookupsInRestoreTest {
+  private static final String RESTORE = "RESTORE DATABASE d FROM Disk('b', 'one')";
+  private static final String IN_USE = RESTORE + " SETTINGS allow_non_empty_tables = 1";
+  private static final String DISTRIBUTED = "TABLE d.m (k UInt64, v UInt64) ENGINE = Distributed";
+  private static final String VIEW = "VIEW d.m AS SELECT k, v FROM ";
+
+  private final Engine engine =
+      Engine.open(
+          EngineConfig.on(new SimDisk(1))
+              .withBackgroundThreads(0)
+              .withClusters(
+                  Cluster.of("c", Cluster.Shard.of(Cluster.Replica.thisEngine())),
+                  Cluster.of(
+                      "in_d",
+                      Cluster.Shard.of(Cluster.Replica.thisEngine().withDefaultDatabase("d")))));
+
+  @AfterEach
+  void close() {
+    engine.close();
+  }
+
+  private String run(String... statements) throws IOException {
+    String rows = "";
+    for (String sql : statements) {
+      rows = Texts.tsv(new Session(engine), engine.allocator(), sql).strip();
+    }
+    return rows;
+  }
+
+  private void backUpAndEmpty(String source) throws IOException {
+    engine
+        .backups()
+        .configure(
+            BackupConfig.DEFAULT.withDestinations(Destinations.NONE.withDisk("b", new SimDisk(0))));
+    run(
+        "CREATE DATABASE d",
+        "CREATE TABLE d.j (k UInt64, v UInt64) ENGINE = Join(ANY, LEFT, k)",
+        "CREATE TABLE d.t (k UInt64, v UInt64) ORDER BY k",
+        "CREATE TABLE d.z AS d.t",
+        "INSERT INTO d.j VALUES (1, 7)",
+        "INSERT INTO d.t VALUES (1, 5)",
+        "INSERT INTO d.z VALUES (1, 6)",
+        "CREATE " + source,
+        "CREATE DICTIONARY d.x (k UInt64, v UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(DB 'd' TABLE 'm')) LAYOUT(HASHED()) LIFETIME(0)",
+        "SYSTEM STOP MERGES d.t",
+        "SYSTEM STOP MERGES d.z",
+        "ALTER TABLE d.t UPDATE v = dictGet('d.x', 'v', k) WHERE 1 SETTINGS mutations_sync = 0",
+        "ALTER TABLE d.z UPDATE v = joinGet('d.j', 'v', k) WHERE 1 SETTINGS mutations_sync = 0",
+        "BACKUP DATABASE d TO Disk('b', 'one')",
+        "DROP DATABASE d SYNC",
+        RESTORE + " SETTINGS structure_only = 1",
+        "SELECT dictGet('d.x', 'v', 1)");
+  }
+
+  /** Regression: the mutation stored the defaults of the empty dictionary. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        DISTRIBUTED + "(c, d, z)",
+        DISTRIBUTED + "(in_d, '', z)",
+        VIEW + "cluster('c', d.z)",
+        VIEW + "cluster('c', 'd.z', k)",
+        VIEW + "cluster(in_d, '', z)",
+        VIEW + "clusterAllReplicas(c, d, z)",
+        VIEW + "cluster(c, merge('d', '^z'))",
+        VIEW + "cluster(c, view(SELECT k, v FROM d.z))"
+      })
+  void theSourceIsFilledFirst(String source) throws IOException {
+    backUpAndEmpty(source);
+    assertThat(run(IN_USE, "SELECT v FROM d.t")).isEqualTo("7");
+  }
+
+  @Test
+  void aLookupOfOwnRowsIsRefused() throws IOException {
+    backUpAndEmpty(DISTRIBUTED + "(c, d, t)");
+    assertThatThrownBy(() -> run(IN_USE)).hasMessageContaining("own rows");
+  }
+}
