@@ -639,6 +639,18 @@ class DeduplicatedTransactionsTest {
     assertThat(run("SELECT count() FROM s WHERE v = 1")).isEqualTo("0");
   }
 
+  /** Regression: the merge had folded a map within one row, so the deleted key came back. */
+  @Test
+  void aCommitBringsNoValuesBackThatAMergeHasFoldedWithinARow() throws IOException {
+    run(
+        "CREATE TABLE s (k Int32, v Int32, aMap Nested(id Int32, n Int32)) ENGINE = SummingMergeTree ORDER BY k");
+    run("INSERT INTO s SETTINGS optimize_on_insert = 0 VALUES (1, 1, [7, 7], [1, -1])");
+    run("BEGIN", "ALTER TABLE s UPDATE `aMap.n` = [3, 1] WHERE k = 1");
+    runBeside(MERGE, "DELETE FROM s WHERE has(aMap.id, 7)");
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    assertThat(run("SELECT count() FROM s WHERE has(aMap.id, 7)")).isEqualTo("0");
+  }
+
   /** Regression: the commit looked for the mutation's entry, which was gone. */
   @Test
   void aFinishedMutationCountsAlsoAfterItIsKilled() throws IOException {

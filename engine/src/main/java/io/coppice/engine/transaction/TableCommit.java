@@ -245,7 +245,10 @@ final class TableCommit implements AutoCloseable {
   /** Whether a merge may have folded or expired rows, or changed the values of single ones. */
   private boolean mayHaveLostValues(Part merged, List<Part> sources) {
     TableDefinition definition = table.definition();
-    if (definition.kind() == MergingKind.GRAPHITE
+    // Sums and aggregate functions also fold the maps and arrays within one row.
+    if (definition.kind() == MergingKind.SUMMING
+        || definition.kind() == MergingKind.AGGREGATING
+        || definition.kind() == MergingKind.GRAPHITE
         || definition.ttl().stream()
             .anyMatch(rule -> rule.kind() == TtlKind.COLUMN || rule.kind() == TtlKind.GROUP_BY)) {
       return true;
