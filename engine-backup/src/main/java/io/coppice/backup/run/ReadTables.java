@@ -10,6 +10,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.Regex;
+import io.coppice.parts.function.FunctionCatalog;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -22,7 +23,7 @@ final class ReadTables {
   private ReadTables() {}
 
   /**
-   * @param candidates the tables that the pattern of a Merge is compared with
+   * @param candidates the tables that the pattern of a Merge, or a computed name, is compared with
    */
   static Set<TableName> of(
       CreateTable create, String database, Set<TableName> candidates, RestoreTarget target) {
@@ -41,7 +42,7 @@ final class ReadTables {
     create
         .engine()
         .filter(engine -> engine.name().equals("Distributed"))
-        .ifPresent(engine -> read.addAll(ownShards(engine.arguments(), false, target)));
+        .ifPresent(engine -> read.addAll(ownShards(engine.arguments(), false, candidates, target)));
     view.map(CreateTable.Source.View::body).or(() -> localQuery(create)).stream()
         .flatMap(body -> QueryTables.of(body).functions().stream())
         .map(call -> runHere(call, target))
@@ -51,7 +52,7 @@ final class ReadTables {
               if (call.name().equalsIgnoreCase("merge")) {
                 merges.add(call.arguments());
               } else if (isCluster(call)) {
-                read.addAll(ownShards(call.arguments(), true, target));
+                read.addAll(ownShards(call.arguments(), true, candidates, target));
               }
             });
     String current =
@@ -73,27 +74,60 @@ final class ReadTables {
     return isCluster(call)
             && call.arguments().size() > 1
             && call.arguments().get(1).bare() instanceof FunctionCall inner
-            && !target.ownDatabasesIn(text(call.arguments().get(0).bare()).orElse("")).isEmpty()
+            && !FunctionCatalog.ordinary(inner.name())
+            && mayBeMember(call.arguments().get(0), target)
         ? runHere(inner, target)
         : call;
   }
 
-  /** The tables of this server behind the arguments of Distributed or {@code cluster}. */
+  private static boolean mayBeMember(Expression cluster, RestoreTarget target) {
+    return text(cluster.bare()).map(name -> !target.ownDatabasesIn(name).isEmpty()).orElse(true);
+  }
+
+  /**
+   * The tables of this server behind the arguments of Distributed or {@code cluster}. A name that
+   * is computed may be any.
+   */
   private static List<TableName> ownShards(
-      List<Expression> arguments, boolean ofFunction, RestoreTarget target) {
-    List<String> texts = arguments.stream().map(one -> text(one.bare()).orElse("")).toList();
-    if (texts.size() < 2) {
+      List<Expression> arguments,
+      boolean ofFunction,
+      Set<TableName> candidates,
+      RestoreTarget target) {
+    if (arguments.size() < 2 || !mayBeMember(arguments.get(0), target)) {
       return List.of();
     }
-    String first = texts.get(1);
-    boolean whole = texts.size() == 2 || (ofFunction && first.contains("."));
-    String table = whole ? first.substring(first.indexOf('.') + 1) : texts.get(2);
-    String database = whole ? first.substring(0, Math.max(0, first.indexOf('.'))) : first;
-    return table.isEmpty()
-        ? List.of()
-        : target.ownDatabasesIn(texts.get(0)).stream()
-            .map(own -> TableName.of(database.isEmpty() ? own : database, table))
-            .toList();
+    List<Optional<String>> texts = arguments.stream().map(one -> text(one.bare())).toList();
+    Optional<String> first = texts.get(1);
+    boolean whole =
+        texts.size() == 2
+            || (ofFunction
+                && first
+                    .map(name -> name.contains("."))
+                    .orElse(!isCurrentDatabase(arguments.get(1).bare())));
+    Optional<String> table =
+        whole ? first.map(name -> name.substring(name.indexOf('.') + 1)) : texts.get(2);
+    Optional<List<String>> databases =
+        first
+            .map(name -> whole ? name.substring(0, Math.max(0, name.indexOf('.'))) : name)
+            .flatMap(
+                name ->
+                    name.isEmpty()
+                        ? texts.get(0).map(target::ownDatabasesIn)
+                        : Optional.of(List.of(name)));
+    if (databases.isPresent() && table.filter(name -> !name.isEmpty()).isPresent()) {
+      return databases.get().stream().map(one -> TableName.of(one, table.get())).toList();
+    }
+    return candidates.stream()
+        .filter(one -> table.map(one.table()::equals).orElse(true))
+        .filter(
+            one -> databases.map(all -> all.contains(one.database().orElseThrow())).orElse(true))
+        .toList();
+  }
+
+  private static boolean isCurrentDatabase(Expression argument) {
+    return argument instanceof FunctionCall call
+        && (call.name().equalsIgnoreCase("currentDatabase")
+            || call.name().equalsIgnoreCase("database"));
   }
 
   private static Optional<Query.Body> localQuery(CreateTable create) {

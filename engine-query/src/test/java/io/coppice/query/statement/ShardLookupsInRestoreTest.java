@@ -83,6 +83,9 @@ class ShardLookupsInRestoreTest {
         VIEW + "cluster(in_d, '', z)",
         VIEW + "clusterAllReplicas(c, d, z)",
         VIEW + "cluster(c, merge('d', '^z'))",
+        VIEW + "cluster(lower('C'), d, z)",
+        VIEW + "cluster(lower('IN_D'), z)",
+        VIEW + "cluster(lower('C'), merge('d', '^z'))",
         VIEW + "cluster(c, view(SELECT k, v FROM d.z))"
       })
   void theSourceIsFilledFirst(String source) throws IOException {
@@ -93,6 +96,14 @@ class ShardLookupsInRestoreTest {
   @Test
   void aLookupOfOwnRowsIsRefused() throws IOException {
     backUpAndEmpty(DISTRIBUTED + "(c, d, t)");
+    assertThatThrownBy(() -> run(IN_USE)).hasMessageContaining("own rows");
+  }
+
+  /** Regression: the mutation stored the defaults of the empty dictionary. */
+  @ParameterizedTest
+  @ValueSource(strings = {"cluster(c, concat('d', '.z'))", "cluster(c, 'd', lower('Z'))"})
+  void aComputedNameMayBeThatOfTheMutatedTable(String source) throws IOException {
+    backUpAndEmpty(VIEW + source);
     assertThatThrownBy(() -> run(IN_USE)).hasMessageContaining("own rows");
   }
 }
