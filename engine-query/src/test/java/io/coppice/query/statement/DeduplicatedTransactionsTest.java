@@ -530,6 +530,19 @@ class DeduplicatedTransactionsTest {
     }
   }
 
+  /** Regression: the transaction read the rows in its snapshot and in its insert. */
+  @Test
+  void anInsertWhoseRowsWereDroppedAfterTheSnapshotConflicts() throws IOException {
+    run(NAMED, "BEGIN");
+    runBeside("TRUNCATE TABLE t", "TRUNCATE TABLE w");
+    assertThat(run(B, "SELECT count() FROM t")).isEqualTo("4");
+    fails(ErrorCode.SERIALIZATION_ERROR, NAMED);
+    run("ROLLBACK", "BEGIN", NAMED, B);
+    assertThat(rows("t")).isEqualTo("[1,2,3,4]");
+    run("COMMIT");
+    requireBoth("[1,2,3,4]");
+  }
+
   /** Regression: only the second insert was committed. */
   @Test
   void aRepeatedInsertWhoseRowsAreDroppedMeanwhileFailsTheCommit() throws IOException {

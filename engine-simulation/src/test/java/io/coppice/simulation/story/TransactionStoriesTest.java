@@ -128,6 +128,21 @@ class TransactionStoriesTest extends TwoReplicas {
     allShow(5, 5);
   }
 
+  /** Regression: the transaction read the rows in its snapshot and in its insert. */
+  @Test
+  void rowsThatAreDroppedAndInsertedAgainAreNotReadTwice() {
+    b.sql(named("t", 5, false));
+    world.settle();
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      b.sql("TRUNCATE TABLE t");
+      client.sql(named("t", 5, false));
+      assertThatThrownBy(() -> client.sql(SUMS)).hasMessageContaining("must then begin again");
+      client.sql("COMMIT");
+    }
+    allShow(5, 0);
+  }
+
   @Test
   void aRepeatedInsertMayLeaveTheWindowBeforeTheCommit() {
     world.everywhere("ALTER TABLE t MODIFY SETTING replicated_deduplication_window = 1");

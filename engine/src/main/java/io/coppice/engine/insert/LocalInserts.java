@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -350,6 +351,13 @@ public final class LocalInserts {
   /** See {@link DeduplicationLog#watch}. The watcher runs while no other thread has the ids. */
   public Runnable watchForgotten(Consumer<PartName> watcher) {
     return deduplication.watch(watcher);
+  }
+
+  /** The dropped parts that had some ids. */
+  public List<PartName> droppedWith(List<PartIds> ids) {
+    return withIds(
+        any -> true,
+        known -> new KnownIds(deduplication::droppedEntry, any -> Set.of()).parts(ids));
   }
 
   /** Whether it has an id of one of some inserted parts. */

@@ -67,6 +67,9 @@ public final class DeduplicationLog implements AutoCloseable {
   /** Records that have left the window. A start with a larger one would find them in the files. */
   private final Map<String, Entry> expired = new LinkedHashMap<>();
 
+  /** The last records of dropped parts, which a transaction's snapshot may still show. */
+  private final Map<String, Entry> dropped = new LinkedHashMap<>();
+
   /** For the id of each claim, and each of its notes, how many records of each part have it. */
   private final Map<String, Map<Long, Map<PartName, Integer>>> claims = new HashMap<>();
 
@@ -306,6 +309,11 @@ public final class DeduplicationLog implements AutoCloseable {
     return Optional.ofNullable(records.get(block));
   }
 
+  /** The record that a block had before it was forgotten, if that was recently. */
+  public Optional<Entry> droppedEntry(String block) {
+    return Optional.ofNullable(dropped.get(block));
+  }
+
   /** Remembers blocks; durable when this returns. After a failure they count as forgotten. */
   public void add(List<Entry> entries) throws IOException {
     record(entries);
@@ -364,7 +372,14 @@ public final class DeduplicationLog implements AutoCloseable {
 
   /** Forgets blocks in memory. The caller makes that durable. */
   public void noteForgotten(List<Entry> entries) {
-    entries.forEach(entry -> remove(entry.block()));
+    for (Entry entry : entries) {
+      remove(entry.block());
+      dropped.remove(entry.block());
+      dropped.put(entry.block(), entry);
+      if (dropped.size() > window) {
+        dropped.remove(dropped.keySet().iterator().next());
+      }
+    }
     watchers.forEach(watcher -> entries.forEach(entry -> watcher.accept(entry.part())));
   }
 

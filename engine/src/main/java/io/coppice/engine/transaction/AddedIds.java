@@ -214,6 +214,11 @@ final class AddedIds {
             throw overtaken(); // later statements would neither read nor change these rows
           }
           if (!sifted.fresh().isEmpty()) {
+            if (table.droppedWith(sifted.ofFresh(ids)).stream()
+                .anyMatch(part -> counts(part) && writes.showsDropped(part))) {
+              // Later statements would read these rows twice.
+              throw writes.conflict("another writer has dropped the rows of this insert meanwhile");
+            }
             insert.noteRecorded();
           }
           // A part that a mutation has emptied keeps its ids for a while.

@@ -228,6 +228,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
                 int i = fresh.get(k);
                 parts.set(i, names.get(k));
                 if (!ids.isEmpty()) {
+                  writes.noteNewIds(names.get(k).partition());
                   String suffix = writes.nextSuffix(znodes.note(ids.get(i)), session.sessionId());
                   writes.ids.add(
                       names.get(k).partition(), names.get(k).minBlock(), own.get(i), suffix);
@@ -330,6 +331,9 @@ public final class ReplicaStaging implements TableInsert.Commit {
               writes.ask(asked);
               if (!fresh) {
                 return new InsertResult(0, List.of(), 0, rows, 0);
+              }
+              if (ids.isPresent()) {
+                writes.noteNewIds(partition.get());
               }
               writes.ids.add(
                   partition.get(),

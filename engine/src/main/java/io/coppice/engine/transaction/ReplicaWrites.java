@@ -13,6 +13,7 @@ import io.coppice.engine.version.VersionStore;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
 import io.coppice.replicated.insert.BlockNote;
 import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
@@ -64,7 +65,7 @@ final class ReplicaWrites {
   private ReplicatedInsert asked = ReplicatedInsert.DEFAULT;
   private long aliases;
 
-  /** Whether deduplication has dropped rows that the snapshot may lack. */
+  /** Whether the snapshot may lack rows that deduplication has dropped, or have those it took. */
   private volatile boolean lacksRepeated;
 
   /**
@@ -156,6 +157,20 @@ final class ReplicaWrites {
       if (held.storedParts().stream().map(Part::name).allMatch(part::disjoint)) {
         lacksRepeated = true;
       }
+    }
+  }
+
+  /**
+   * Notes new ids. The snapshot may have their rows if a drop has taken ids of that partition
+   * since.
+   */
+  void noteNewIds(String partition) {
+    PartSet parts = table.partSet();
+    if (!snapshot.isNoOlderThan(parts.lastDrop())
+        && held.storedParts().stream()
+            .filter(part -> part.name().partition().equals(partition) && TableWrites.rows(part) > 0)
+            .anyMatch(part -> parts.covering(part.name()).filter(now -> !now.ofDrop()).isEmpty())) {
+      lacksRepeated = true;
     }
   }
 

@@ -30,6 +30,7 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
+import io.coppice.parts.set.PartState;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -114,6 +115,12 @@ final class TableWrites {
             ? snapshot.hasRowsOf(inserted, table.cancelled().changeOf(inserted))
             : table.partSet().covering(inserted).map(snapshot::hasRowsOf).orElse(true);
     return !had && held.storedParts().stream().map(Part::name).allMatch(inserted::disjoint);
+  }
+
+  /** Whether the snapshot has a dropped block in a part that the table has given up. */
+  boolean showsDropped(PartName inserted) {
+    return original().stream()
+        .anyMatch(part -> !part.name().disjoint(inserted) && part.state() != PartState.ACTIVE);
   }
 
   /** Whether a mutation that came after the snapshot may have passed over an active part. */
