@@ -530,6 +530,18 @@ class DeduplicatedTransactionsTest {
     }
   }
 
+  /** Regression: the commit brought back an array that the DELETE had missed. */
+  @Test
+  void aMutationBehindAMergeThatCoalescesOneRowConflicts() throws IOException {
+    run(
+        "CREATE TABLE s (k Int32, m SimpleAggregateFunction(groupUniqArrayArray, Array(Int32))) ENGINE = CoalescingMergeTree ORDER BY k",
+        "INSERT INTO s SETTINGS optimize_on_insert = 0 VALUES (1, [1, 1])");
+    run("BEGIN", "ALTER TABLE s UPDATE m = arrayCumSum(m) WHERE k = 1");
+    runBeside(MERGE, "DELETE FROM s WHERE length(m) = 2");
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    assertThat(run("SELECT m FROM s")).isEqualTo("[1]");
+  }
+
   /** Regression: the transaction read the rows in its snapshot and in its insert. */
   @Test
   void anInsertWhoseRowsWereDroppedAfterTheSnapshotConflicts() throws IOException {

@@ -19,8 +19,6 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartState;
 import io.coppice.parts.table.MergingKind;
-import io.coppice.parts.table.TableDefinition;
-import io.coppice.parts.table.TableDefinition.TtlKind;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -220,7 +218,7 @@ final class TableCommit implements AutoCloseable {
       // The merge could bring back a row whose key an insert has taken since.
       throw writes.conflict("a TTL may have removed rows after the transaction began");
     }
-    if (mayHaveLostValues(holder, sources) && writes.hasLaterMutation(holder)) {
+    if (mergesChangeRows() && writes.hasLaterMutation(holder)) {
       // The repeated merge could bring back what the mutation has not seen.
       throw writes.conflict("a mutation has followed the merge of part " + holder.name());
     }
@@ -242,19 +240,9 @@ final class TableCommit implements AutoCloseable {
     return Optional.of(merged);
   }
 
-  /** Whether a merge may have folded or expired rows, or changed the values of single ones. */
-  private boolean mayHaveLostValues(Part merged, List<Part> sources) {
-    TableDefinition definition = table.definition();
-    // Sums and aggregate functions also fold the maps and arrays within one row.
-    if (definition.kind() == MergingKind.SUMMING
-        || definition.kind() == MergingKind.AGGREGATING
-        || definition.kind() == MergingKind.GRAPHITE
-        || definition.ttl().stream()
-            .anyMatch(rule -> rule.kind() == TtlKind.COLUMN || rule.kind() == TtlKind.GROUP_BY)) {
-      return true;
-    }
-    return (definition.kind() != MergingKind.PLAIN || !definition.ttl().isEmpty())
-        && TableWrites.rows(merged) < sources.stream().mapToLong(TableWrites::rows).sum();
+  /** Whether a merge may fold or expire rows, or change the values of single ones. */
+  private boolean mergesChangeRows() {
+    return table.definition().kind() != MergingKind.PLAIN || !table.definition().ttl().isEmpty();
   }
 
   /** Runs while all other writers are kept out. */
