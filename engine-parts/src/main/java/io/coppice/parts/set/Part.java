@@ -33,6 +33,9 @@ public final class Part {
   /** Whether a failed commit may have left it under its name. */
   volatile boolean stranded;
 
+  /** See {@link #isDropped}. */
+  volatile boolean dropped;
+
   private volatile boolean ofDrop;
   private volatile boolean frozen;
 
@@ -71,6 +74,15 @@ public final class Part {
   @Internal
   public long change() {
     return origin.change;
+  }
+
+  /**
+   * Whether all its rows have left the table: it was removed or emptied, or a part that covers it
+   * was. A later merge that spans its blocks does not change that.
+   */
+  @Internal
+  public boolean isDropped() {
+    return origin.dropped;
   }
 
   /** This part, equal to it, with {@link #loaded} giving its rows as its table reads them. */
@@ -155,6 +167,7 @@ public final class Part {
   /** The one way back: what covered it has turned out not to count. */
   void revive() {
     state = PartState.ACTIVE;
+    dropped = false;
   }
 
   void loaded(LoadedPart part) {

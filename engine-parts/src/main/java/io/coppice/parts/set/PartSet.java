@@ -1275,9 +1275,11 @@ public final class PartSet {
         boolean dropped = part.loaded().orElseThrow().rowCount() == 0;
         for (Part other : coveredBy(name)) {
           if (other.state() == PartState.ACTIVE) {
+            other.dropped = dropped;
             outdate(other, !dropped);
             covered.add(other);
           } else if (dropped && other.state() == PartState.OUTDATED) {
+            other.dropped = true;
             endLifetime(other);
           }
         }
@@ -1333,8 +1335,17 @@ public final class PartSet {
   }
 
   @GuardedBy("lock")
-  private void takeOut(Part part) {
+  private void drop(Part part) {
+    coveredBy(part.name()).stream()
+        .filter(other -> other.state() == PartState.OUTDATED)
+        .forEach(source -> source.dropped = true);
+    part.dropped = true;
     outdate(part, false);
+  }
+
+  @GuardedBy("lock")
+  private void takeOut(Part part) {
+    drop(part);
     if (!part.name().patch() && part.loaded().orElseThrow().rowCount() > 0) {
       lastRemoval = ++change;
     }
@@ -1390,7 +1401,7 @@ public final class PartSet {
       lock.lock();
       try {
         if (removing && held.state() == PartState.ACTIVE) {
-          outdate(held, false);
+          drop(held);
           publish();
         }
       } finally {

@@ -543,16 +543,54 @@ class DeduplicatedTransactionsTest {
   }
 
   /** Regression: the transaction read the rows in its snapshot and in its insert. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "TRUNCATE TABLE s",
+        "ALTER TABLE s DETACH PARTITION tuple()",
+        "ALTER TABLE s DROP PART 'all_2_2_1'; OPTIMIZE TABLE s FINAL",
+        "OPTIMIZE TABLE s FINAL; ALTER TABLE s DROP PART 'all_1_3_2'",
+        "TRUNCATE TABLE s; " + UP + "; TRUNCATE TABLE s",
+        "BEGIN; TRUNCATE TABLE s; " + UP + "; COMMIT; TRUNCATE TABLE s",
+        "BEGIN; TRUNCATE TABLE s; COMMIT",
+        "ALTER TABLE s DELETE WHERE k = 0 SETTINGS mutations_sync = 1; ALTER TABLE s DROP PART 'all_1_1_1_4'"
+      })
+  void anInsertWhoseRowsWereDroppedAfterTheSnapshotIsNotReadTwice(String drop) throws IOException {
+    run(SUMS, "CREATE TABLE u AS s", "INSERT INTO s VALUES (1, 10)", UP);
+    run("INSERT INTO s VALUES (2, 20)");
+    List<Session> readers = List.of(new Session(engine), new Session(engine), new Session(engine));
+    for (Session reader : readers) {
+      Texts.tsv(reader, engine.allocator(), "BEGIN");
+    }
+    run(drop);
+    own = readers.get(0);
+    run(UP);
+    fails(ErrorCode.SERIALIZATION_ERROR, "INSERT INTO u SELECT * FROM s");
+    own = readers.get(1);
+    run(UP);
+    fails(ErrorCode.SERIALIZATION_ERROR, "ALTER TABLE u REPLACE PARTITION tuple() FROM s");
+    own = readers.get(2);
+    assertThat(run(UP, "COMMIT", "SELECT sum(v) FROM s WHERE k = 0")).isEqualTo("1");
+  }
+
   @Test
-  void anInsertWhoseRowsWereDroppedAfterTheSnapshotConflicts() throws IOException {
-    run(NAMED, "BEGIN");
-    runBeside("TRUNCATE TABLE t", "TRUNCATE TABLE w");
-    assertThat(run(B, "SELECT count() FROM t")).isEqualTo("4");
-    fails(ErrorCode.SERIALIZATION_ERROR, NAMED);
-    run("ROLLBACK", "BEGIN", NAMED, B);
-    assertThat(rows("t")).isEqualTo("[1,2,3,4]");
-    run("COMMIT");
-    requireBoth("[1,2,3,4]");
+  void idsThatPassToANewPartAreKnownForTheOldOne() throws IOException {
+    run(B, "BEGIN");
+    Session other = new Session(engine);
+    for (String sql : List.of("BEGIN", "TRUNCATE TABLE t", B, "COMMIT", "TRUNCATE TABLE t")) {
+      Texts.tsv(other, engine.allocator(), sql);
+    }
+    run(B);
+    fails(ErrorCode.SERIALIZATION_ERROR, "SELECT count() FROM t");
+  }
+
+  @Test
+  void otherDropsLeaveAnInsertReadable() throws IOException {
+    run("INSERT INTO t VALUES (1)", "INSERT INTO t VALUES (2)", B, "INSERT INTO t VALUES (6)");
+    run("ALTER TABLE t DROP PART '0_3_3_0'", "OPTIMIZE TABLE t FINAL", "BEGIN");
+    runBeside("OPTIMIZE TABLE t FINAL", "TRUNCATE TABLE t");
+    run(B);
+    assertThat(rows("t")).isEqualTo("[1,2,4,6]");
   }
 
   /** Regression: only the second insert was committed. */

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -129,15 +130,60 @@ class TransactionStoriesTest extends TwoReplicas {
   }
 
   /** Regression: the transaction read the rows in its snapshot and in its insert. */
-  @Test
-  void rowsThatAreDroppedAndInsertedAgainAreNotReadTwice() {
-    b.sql(named("t", 5, false));
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void rowsThatAreDroppedAndInsertedAgainAreNotReadTwice(boolean producer, boolean lagging) {
+    b.sql(named("t", 5, producer));
     world.settle();
     try (SimClient client = b.connect()) {
       client.sql("BEGIN");
-      b.sql("TRUNCATE TABLE t");
+      if (lagging) {
+        b.sql("SYSTEM STOP REPLICATION QUEUES");
+      }
+      (lagging ? a : b).sql("TRUNCATE TABLE t");
+      if (producer) {
+        a.sql("SYSTEM DROP PRODUCER 'p' FROM TABLE t");
+      }
+      client.sql(named("t", 5, producer));
+      assertThatThrownBy(() -> client.sql(SUMS)).hasMessageContaining("must then begin again");
+      client.sql("COMMIT");
+    }
+    b.sql("SYSTEM START REPLICATION QUEUES");
+    allShow(5, 0);
+  }
+
+  @Test
+  void aMergeThatSpansDroppedRowsDoesNotLetThemBeReadTwice() {
+    world.everywhere("SYSTEM STOP MERGES");
+    b.sql("INSERT INTO t VALUES (0, 1, 0)");
+    b.sql(named("t", 5, false));
+    b.sql("INSERT INTO t VALUES (0, 10, 0)");
+    world.settle();
+    String middle = b.sql("SELECT _part FROM t WHERE x = 5").get(0);
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      b.sql("ALTER TABLE t DROP PART '" + middle + "'");
+      world.everywhere("SYSTEM START MERGES");
+      b.sql("OPTIMIZE TABLE t FINAL");
       client.sql(named("t", 5, false));
       assertThatThrownBy(() -> client.sql(SUMS)).hasMessageContaining("must then begin again");
+      client.sql("COMMIT");
+    }
+    allShow(16, 0);
+  }
+
+  @Test
+  void anInsertIsReadBesideDropsOfOtherPartitionsOnceTheLogCanBeAsked() {
+    b.sql("INSERT INTO t VALUES (0, 1, 0), (1, 2, 0)");
+    world.settle();
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      b.sql("ALTER TABLE t DROP PARTITION 1");
+      client.sql("INSERT INTO t VALUES (0, 4, 0)");
+      b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+      assertThatThrownBy(() -> client.sql(SUMS)).hasMessageContaining("is catching up");
+      b.sql("SYSTEM START PULLING REPLICATION LOG");
+      assertThat(client.sql(SUMS)).containsExactly("7\t0");
       client.sql("COMMIT");
     }
     allShow(5, 0);

@@ -94,6 +94,8 @@ final class CommitIds {
     recorded = false;
     if (inOwnFile) {
       log.noteForgotten(forgotten);
+      // The commit has dropped the parts from which it takes ids.
+      log.noteForgotten(numbered.stream().flatMap(one -> log.entry(one.block()).stream()).toList());
       log.noteNextFile(numbered);
     }
     log.remember(numbered);

@@ -25,7 +25,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -50,6 +49,7 @@ public final class LocalInserts {
   private final Lock idsLock = new ReentrantLock();
 
   private final DeduplicationLog deduplication;
+  private final ForgottenIds forgotten;
 
   /** The {@link #lastDrop} whose ids are forgotten. */
   private volatile long followedDrop;
@@ -73,6 +73,8 @@ public final class LocalInserts {
     this.parts = table.partSet();
     this.afterCommit = afterCommit;
     this.deduplication = new DeduplicationLog(table.disks().home(), remembered());
+    this.forgotten = new ForgottenIds(parts);
+    deduplication.watch(forgotten::add);
     if (!table.readOnly()) {
       table.cancelled().load();
       for (Part part : parts.emptyParts()) {
@@ -350,14 +352,12 @@ public final class LocalInserts {
 
   /** See {@link DeduplicationLog#watch}. The watcher runs while no other thread has the ids. */
   public Runnable watchForgotten(Consumer<PartName> watcher) {
-    return deduplication.watch(watcher);
+    return deduplication.watch(entries -> entries.forEach(entry -> watcher.accept(entry.part())));
   }
 
-  /** The dropped parts that had some ids. */
-  public List<PartName> droppedWith(List<PartIds> ids) {
-    return withIds(
-        any -> true,
-        known -> new KnownIds(deduplication::droppedEntry, any -> Set.of()).parts(ids));
+  /** Whether one of some parts has the rows of an insert whose ids a drop has taken. */
+  public boolean haveDropped(List<Part> ofSnapshot, List<PartIds> ids) {
+    return forgotten.anyIn(ofSnapshot, ids);
   }
 
   /** Whether it has an id of one of some inserted parts. */

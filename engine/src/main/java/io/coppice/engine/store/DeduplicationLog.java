@@ -67,9 +67,6 @@ public final class DeduplicationLog implements AutoCloseable {
   /** Records that have left the window. A start with a larger one would find them in the files. */
   private final Map<String, Entry> expired = new LinkedHashMap<>();
 
-  /** The last records of dropped parts, which a transaction's snapshot may still show. */
-  private final Map<String, Entry> dropped = new LinkedHashMap<>();
-
   /** For the id of each claim, and each of its notes, how many records of each part have it. */
   private final Map<String, Map<Long, Map<PartName, Integer>>> claims = new HashMap<>();
 
@@ -82,7 +79,7 @@ public final class DeduplicationLog implements AutoCloseable {
   /** What a crash has left of a {@link #nextFile}. ClickHouse would take it for a log. */
   private final List<String> unfinished = new ArrayList<>();
 
-  private final Set<Consumer<PartName>> watchers = ConcurrentHashMap.newKeySet();
+  private final Set<Consumer<List<Entry>>> watchers = ConcurrentHashMap.newKeySet();
 
   private long window;
   private boolean directorySynced;
@@ -309,11 +306,6 @@ public final class DeduplicationLog implements AutoCloseable {
     return Optional.ofNullable(records.get(block));
   }
 
-  /** The record that a block had before it was forgotten, if that was recently. */
-  public Optional<Entry> droppedEntry(String block) {
-    return Optional.ofNullable(dropped.get(block));
-  }
-
   /** Remembers blocks; durable when this returns. After a failure they count as forgotten. */
   public void add(List<Entry> entries) throws IOException {
     record(entries);
@@ -372,22 +364,15 @@ public final class DeduplicationLog implements AutoCloseable {
 
   /** Forgets blocks in memory. The caller makes that durable. */
   public void noteForgotten(List<Entry> entries) {
-    for (Entry entry : entries) {
-      remove(entry.block());
-      dropped.remove(entry.block());
-      dropped.put(entry.block(), entry);
-      if (dropped.size() > window) {
-        dropped.remove(dropped.keySet().iterator().next());
-      }
-    }
-    watchers.forEach(watcher -> entries.forEach(entry -> watcher.accept(entry.part())));
+    entries.forEach(entry -> remove(entry.block()));
+    watchers.forEach(watcher -> watcher.accept(entries));
   }
 
   /**
-   * Reports the part of each block that is forgotten, until the result is run. A block that only
-   * leaves the window does not count. Any thread may call both.
+   * Reports the blocks that are forgotten, until the result is run. A block that only leaves the
+   * window does not count. Any thread may call both.
    */
-  public Runnable watch(Consumer<PartName> watcher) {
+  public Runnable watch(Consumer<List<Entry>> watcher) {
     watchers.add(watcher);
     return () -> watchers.remove(watcher);
   }

@@ -59,6 +59,9 @@ final class AddedIds {
 
   private final Runnable stopWatching;
 
+  /** Whether it has stored rows that its snapshot has too, and another writer has dropped since. */
+  private boolean reinserted;
+
   private boolean deletes;
 
   /** A part of an insert, by the name that it had before any merge. */
@@ -214,11 +217,6 @@ final class AddedIds {
             throw overtaken(); // later statements would neither read nor change these rows
           }
           if (!sifted.fresh().isEmpty()) {
-            if (table.droppedWith(sifted.ofFresh(ids)).stream()
-                .anyMatch(part -> counts(part) && writes.showsDropped(part))) {
-              // Later statements would read these rows twice.
-              throw writes.conflict("another writer has dropped the rows of this insert meanwhile");
-            }
             insert.noteRecorded();
           }
           // A part that a mutation has emptied keeps its ids for a while.
@@ -245,6 +243,10 @@ final class AddedIds {
       }
       holders.add(own.get(0).holder());
     }
+    reinserted =
+        reinserted
+            || table.haveDropped(
+                writes.original().stream().filter(part -> counts(part.name())).toList(), ids);
     TableInsert.Committed known = sifted.named(holders);
     return new TableInsert.Committed(
         sifted.named(names).parts(), known.holders(), 0, known.holdersById());
@@ -271,6 +273,14 @@ final class AddedIds {
                   one.entries().forEach(entry -> all.putIfAbsent(entry.block(), entry.in(part))));
     }
     return List.copyOf(all.values());
+  }
+
+  /** Throws if a read would give the rows of an insert twice. */
+  void requireReadable() {
+    if (reinserted) {
+      throw writes.conflict(
+          "another writer has dropped rows meanwhile, which the transaction has inserted again");
+    }
   }
 
   /** Throws if the table has got one of the ids since its statement. */

@@ -227,11 +227,15 @@ public final class ReplicaStaging implements TableInsert.Commit {
               for (int k = 0; k < names.size(); k++) {
                 int i = fresh.get(k);
                 parts.set(i, names.get(k));
+                String partition = names.get(k).partition();
+                // A producer that is new to the table may have been dropped with its rows.
+                blocks
+                    .position()
+                    .ifPresent(move -> writes.reinserts.note(partition, move.before().isEmpty()));
                 if (!ids.isEmpty()) {
-                  writes.noteNewIds(names.get(k).partition());
+                  writes.reinserts.note(partition, ids.get(i));
                   String suffix = writes.nextSuffix(znodes.note(ids.get(i)), session.sessionId());
-                  writes.ids.add(
-                      names.get(k).partition(), names.get(k).minBlock(), own.get(i), suffix);
+                  writes.ids.add(partition, names.get(k).minBlock(), own.get(i), suffix);
                   known.set(i, Map.of("", suffix));
                 }
               }
@@ -312,8 +316,8 @@ public final class ReplicaStaging implements TableInsert.Commit {
                 || !DedupIds.unifiedSuffices(replica, asked.version())))) {
       return apart.run();
     }
-    Found found =
-        ids.isEmpty() ? new Found(DedupIds.Ids.NONE, Map.of()) : findGathered(ids.get().run());
+    Optional<PartIds> part = ids.isEmpty() ? Optional.empty() : Optional.of(ids.get().run());
+    Found found = part.map(this::findGathered).orElse(new Found(DedupIds.Ids.NONE, Map.of()));
     DedupIds.Ids own = found.ids();
     Map<String, String> known = found.texts();
     Coordinator session = session();
@@ -332,9 +336,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
               if (!fresh) {
                 return new InsertResult(0, List.of(), 0, rows, 0);
               }
-              if (ids.isPresent()) {
-                writes.noteNewIds(partition.get());
-              }
+              part.ifPresent(one -> writes.reinserts.note(partition.get(), one));
               writes.ids.add(
                   partition.get(),
                   writes.files.peekBlock(),

@@ -1,5 +1,6 @@
 package io.coppice.engine.transaction;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.SipHash;
@@ -13,7 +14,6 @@ import io.coppice.engine.version.VersionStore;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.sent.SplitClaim;
 import io.coppice.parts.set.Part;
-import io.coppice.parts.set.PartSet;
 import io.coppice.replicated.insert.BlockNote;
 import io.coppice.replicated.insert.ClaimZnodes;
 import io.coppice.replicated.insert.DedupIds;
@@ -22,6 +22,7 @@ import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.producer.PositionChange;
 import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
@@ -49,6 +50,7 @@ final class ReplicaWrites {
   final AddedRows added;
   final StagedIds ids;
   final StagedPositions positions;
+  final Reinserts reinserts;
 
   private final HeldTable held;
   private final TableContents snapshot;
@@ -65,7 +67,7 @@ final class ReplicaWrites {
   private ReplicatedInsert asked = ReplicatedInsert.DEFAULT;
   private long aliases;
 
-  /** Whether the snapshot may lack rows that deduplication has dropped, or have those it took. */
+  /** Whether deduplication has dropped rows that the snapshot may lack. */
   private volatile boolean lacksRepeated;
 
   /**
@@ -84,6 +86,7 @@ final class ReplicaWrites {
                     TransactionErrors.conflict(
                         table.name(), "a part was set aside after the transaction began"));
     this.schema = held.schema();
+    this.reinserts = new Reinserts(TableWrites.withRows(held));
     this.ids = new StagedIds(replica().paths());
     this.files = PrivateParts.after(storage, schema, held.storedParts());
     this.added = new AddedRows(storage, schema, files);
@@ -157,20 +160,6 @@ final class ReplicaWrites {
       if (held.storedParts().stream().map(Part::name).allMatch(part::disjoint)) {
         lacksRepeated = true;
       }
-    }
-  }
-
-  /**
-   * Notes new ids. The snapshot may have their rows if a drop has taken ids of that partition
-   * since.
-   */
-  void noteNewIds(String partition) {
-    PartSet parts = table.partSet();
-    if (!snapshot.isNoOlderThan(parts.lastDrop())
-        && held.storedParts().stream()
-            .filter(part -> part.name().partition().equals(partition) && TableWrites.rows(part) > 0)
-            .anyMatch(part -> parts.covering(part.name()).filter(now -> !now.ofDrop()).isEmpty())) {
-      lacksRepeated = true;
     }
   }
 
@@ -248,7 +237,33 @@ final class ReplicaWrites {
     List<Part> all = new ArrayList<>(added.parts());
     all.addAll(held.storedParts());
     all.sort(Comparator.comparing(Part::name));
-    return held.with(all, files.read(), lacksRepeated);
+    boolean doubtful = lacksRepeated || mayShowTwice();
+    return held.with(all, files.read(), doubtful);
+  }
+
+  /**
+   * A drop forgets its ids before this replica carries it out, so the log is asked too. That takes
+   * one round trip for the first read after an insert. A replica that cannot ask cannot tell.
+   */
+  private boolean mayShowTwice() {
+    if (reinserts.needsCheck()) {
+      List<PartName> coming;
+      try {
+        coming = ReplicaWaits.during(storage.protocol(), ReplicaWrites::comingDrops);
+      } catch (EngineException e) {
+        Cancellation.current().check();
+        return true;
+      }
+      reinserts.check(part -> part.isDropped() || !coming.stream().allMatch(part.name()::disjoint));
+    }
+    return reinserts.found();
+  }
+
+  private static List<PartName> comingDrops(Tenure tenure) {
+    tenure.log().pull();
+    return tenure.queue().open(entry -> entry.drops().isPresent()).stream()
+        .flatMap(entry -> entry.drops().stream())
+        .toList();
   }
 
   /** Writes all that the commit needs; empty if there is nothing to commit. */

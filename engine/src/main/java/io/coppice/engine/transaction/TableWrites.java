@@ -30,7 +30,6 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.scan.Scan;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
-import io.coppice.parts.set.PartState;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -117,12 +116,6 @@ final class TableWrites {
     return !had && held.storedParts().stream().map(Part::name).allMatch(inserted::disjoint);
   }
 
-  /** Whether the snapshot has a dropped block in a part that the table has given up. */
-  boolean showsDropped(PartName inserted) {
-    return original().stream()
-        .anyMatch(part -> !part.name().disjoint(inserted) && part.state() != PartState.ACTIVE);
-  }
-
   /** Whether a mutation that came after the snapshot may have passed over an active part. */
   boolean hasLaterMutation(Part part) {
     // Only the name tells, because KILL MUTATION removes the entries of finished mutations too.
@@ -140,7 +133,11 @@ final class TableWrites {
 
   /** The parts of the snapshot that have rows, without patches. */
   List<Part> original() {
-    return held.storedParts().stream()
+    return withRows(held);
+  }
+
+  static List<Part> withRows(HeldTable table) {
+    return table.storedParts().stream()
         .filter(part -> !part.name().patch() && rows(part) > 0)
         .toList();
   }
@@ -376,6 +373,7 @@ final class TableWrites {
     PartitionCommands.checkAlike(from.table, table);
     Predicate<PartName> meant = meant(partition);
     from.requireMutated(meant);
+    from.ids.requireReadable();
     List<Part> copies = new ArrayList<>();
     try (HeldTable source = from.hold()) {
       for (Part part : source.storedParts()) {

@@ -130,6 +130,7 @@ public final class WriteSet {
     if (writes == null) {
       return replicas.hold(table);
     }
+    writes.ids.requireReadable();
     List<HeldTable> held = new ArrayList<>();
     writes.table.using(() -> held.add(writes.hold()));
     return Optional.of(held.get(0));

@@ -1,0 +1,61 @@
+package io.coppice.engine.insert;
+
+import io.coppice.engine.store.DeduplicationLog;
+import io.coppice.parts.name.PartName;
+import io.coppice.parts.set.Part;
+import io.coppice.parts.set.PartSet;
+import io.coppice.parts.set.PartState;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.WeakHashMap;
+
+/**
+ * The deduplication ids that drops have taken from a plain table, by the parts that have their
+ * rows. They are kept as long as such a part, which a transaction's snapshot may show. Thread-safe.
+ */
+final class ForgottenIds {
+  private final PartSet parts;
+  private final Map<Part, Map<String, DeduplicationLog.Entry>> byPart = new WeakHashMap<>();
+
+  ForgottenIds(PartSet parts) {
+    this.parts = parts;
+  }
+
+  synchronized void add(List<DeduplicationLog.Entry> entries) {
+    Map<String, NavigableMap<Long, List<DeduplicationLog.Entry>>> partitions = new HashMap<>();
+    for (DeduplicationLog.Entry entry : entries) {
+      partitions
+          .computeIfAbsent(entry.part().partition(), any -> new TreeMap<>())
+          .computeIfAbsent(entry.part().minBlock(), any -> new ArrayList<>())
+          .add(entry);
+    }
+    partitions.forEach(
+        (partition, blocks) -> parts.partsIn(partition).forEach(part -> add(part, blocks)));
+  }
+
+  private void add(Part part, NavigableMap<Long, List<DeduplicationLog.Entry>> blocks) {
+    PartName name = part.name();
+    blocks.subMap(name.minBlock(), true, name.maxBlock(), true).values().stream()
+        .flatMap(List::stream)
+        .forEach(
+            entry ->
+                byPart.computeIfAbsent(part, any -> new HashMap<>()).put(entry.block(), entry));
+  }
+
+  /** Whether one of some parts, which the table has given up, has the rows of an insert. */
+  synchronized boolean anyIn(List<Part> some, List<PartIds> ids) {
+    return some.stream()
+        .filter(part -> part.state() != PartState.ACTIVE)
+        .map(byPart::get)
+        .filter(Objects::nonNull)
+        .map(entries -> new KnownIds(id -> Optional.ofNullable(entries.get(id)), any -> Set.of()))
+        .anyMatch(known -> !known.parts(ids).isEmpty());
+  }
+}
