@@ -27,13 +27,29 @@ import java.util.regex.Pattern;
  * What the pending mutations of a backup look up in dictionaries and Join tables. A RESTORE runs
  * those mutations, so it must fill their sources first. Confined to one thread.
  */
-record PendingLookups(List<TablePlan> tables, BackupContents backup, RestoreTarget target) {
+final class PendingLookups {
+  private final List<TablePlan> tables;
+  private final BackupContents backup;
+  private final RestoreTarget target;
+  private final Map<TableName, TablePlan> byName = new HashMap<>();
+
+  /** A dictionary or view on the way to a source need not be in the backup. */
+  private final Set<TableName> known = new HashSet<>();
+
+  PendingLookups(List<TablePlan> tables, BackupContents backup, RestoreTarget target) {
+    this.tables = tables;
+    this.backup = backup;
+    this.target = target;
+    tables.forEach(one -> byName.put(one.table().create().name(), one));
+    known.addAll(byName.keySet());
+    known.addAll(target.tableNames());
+  }
+
   /**
    * The tables by the round in which they are filled. Round 0 has those whose pending mutations
    * look nothing up. Any other comes after the tables that it reads, unless they read it too.
    */
   SortedMap<Integer, List<TablePlan>> rounds() {
-    Map<TableName, TablePlan> byName = byName();
     Set<TableName> looking = new HashSet<>(byName.keySet());
     looking.removeIf(name -> !byName.get(name).mutationLooksUp());
     SortedMap<Integer, List<TablePlan>> rounds = new TreeMap<>(Map.of(0, new ArrayList<>()));
@@ -41,7 +57,7 @@ record PendingLookups(List<TablePlan> tables, BackupContents backup, RestoreTarg
       TableName name = one.table().create().name();
       Set<TableName> read = new HashSet<>();
       if (looking.contains(name)) {
-        addWithSources(name, byName, read);
+        addWithSources(name, read);
         read.retainAll(looking);
       }
       rounds.computeIfAbsent(read.size(), any -> new ArrayList<>()).add(one);
@@ -51,14 +67,13 @@ record PendingLookups(List<TablePlan> tables, BackupContents backup, RestoreTarg
 
   /** What a table reads that depends on the restored rows of other tables, sources first. */
   List<TableName> restoredSources(TablePlan table) {
-    Map<TableName, TablePlan> byName = byName();
     TableName own = table.table().create().name();
     Set<TableName> read = new HashSet<>();
-    addWithSources(own, byName, read);
+    addWithSources(own, read);
     Map<TableName, Integer> depths = new HashMap<>();
     for (TableName name : read) {
       Set<TableName> sources = new HashSet<>();
-      addWithSources(name, byName, sources);
+      addWithSources(name, sources);
       if (!sources.contains(own)
           && sources.stream()
               .anyMatch(one -> byName.containsKey(one) && !byName.get(one).parts().isEmpty())) {
@@ -68,41 +83,27 @@ record PendingLookups(List<TablePlan> tables, BackupContents backup, RestoreTarg
     return depths.keySet().stream().sorted(Comparator.comparing(depths::get)).toList();
   }
 
-  /** A dictionary or view on the way to a source need not be in the backup. */
-  private void addWithSources(
-      TableName name, Map<TableName, TablePlan> byName, Set<TableName> read) {
+  private void addWithSources(TableName name, Set<TableName> read) {
     if (!read.add(name)) {
       return;
     }
     Optional<TablePlan> plan = Optional.ofNullable(byName.get(name));
     plan.map(one -> one.table().create()).or(() -> target.definition(name)).stream()
-        .flatMap(
-            create ->
-                ReadTables.of(create, name.database().orElseThrow(), byName.keySet(), target)
-                    .stream())
-        .forEach(source -> addWithSources(source, byName, read));
-    plan.stream()
-        .flatMap(TablePlan::lookedUp)
-        .forEach(source -> addWithSources(source, byName, read));
-  }
-
-  private Map<TableName, TablePlan> byName() {
-    Map<TableName, TablePlan> byName = new HashMap<>();
-    tables.forEach(one -> byName.put(one.table().create().name(), one));
-    return byName;
+        .flatMap(create -> ReadTables.of(create, name.database().orElseThrow(), known).stream())
+        .forEach(source -> addWithSources(source, read));
+    plan.stream().flatMap(TablePlan::lookedUp).forEach(source -> addWithSources(source, read));
   }
 
   /** A part is mutated before its table gets it, so such a lookup would miss the restored rows. */
   void refuseThoseOfOwnRows() {
-    Map<TableName, TablePlan> byName = byName();
     for (TablePlan one : tables) {
       Set<TableName> read = new HashSet<>();
-      one.lookedUp().forEach(source -> addWithSources(source, byName, read));
-      lookedUpByDefaults(one).forEach(source -> addWithSources(source, byName, read));
+      one.lookedUp().forEach(source -> addWithSources(source, read));
+      lookedUpByDefaults(one).forEach(source -> addWithSources(source, read));
       if (read.contains(one.table().create().name())) {
         throw new EngineException(
                 ErrorCode.CANNOT_RESTORE_TABLE,
-                "a pending mutation looks up values that depend on the table's own rows; coppice_skip_mutations = 1 restores the rows without it")
+                "a pending mutation looks up values that may depend on the table's own rows; coppice_skip_mutations = 1 restores the rows without it")
             .within(RestorePlan.nothingRestored(one.source()));
       }
     }

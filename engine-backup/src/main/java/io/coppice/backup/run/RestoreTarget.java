@@ -143,8 +143,8 @@ public interface RestoreTarget {
     return Optional.empty();
   }
 
-  /** The default databases of this server's entries in a cluster; none if it is no member. */
-  default List<String> ownDatabasesIn(String cluster) {
+  /** The names of all present tables. */
+  default List<TableName> tableNames() {
     return List.of();
   }
 

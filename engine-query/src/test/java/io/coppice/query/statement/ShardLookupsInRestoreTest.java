@@ -86,7 +86,9 @@ class ShardLookupsInRestoreTest {
         VIEW + "cluster(lower('C'), d, z)",
         VIEW + "cluster(lower('IN_D'), z)",
         VIEW + "cluster(lower('C'), merge('d', '^z'))",
-        VIEW + "cluster(c, view(SELECT k, v FROM d.z))"
+        VIEW + "cluster(c, view(SELECT k, v FROM d.z))",
+        VIEW + "cluster(c, view(SELECT k, v FROM merge('d', '^z')))",
+        VIEW + "merge(lower('D'), '^z')"
       })
   void theSourceIsFilledFirst(String source) throws IOException {
     backUpAndEmpty(source);
@@ -97,6 +99,15 @@ class ShardLookupsInRestoreTest {
   void aLookupOfOwnRowsIsRefused() throws IOException {
     backUpAndEmpty(DISTRIBUTED + "(c, d, t)");
     assertThatThrownBy(() -> run(IN_USE)).hasMessageContaining("own rows");
+  }
+
+  /** Regression: only the tables of the backup were compared with the pattern. */
+  @Test
+  void aPatternFindsAViewOutsideTheBackup() throws IOException {
+    run("CREATE DATABASE e", "CREATE VIEW e.w AS SELECT toUInt64(1) AS k, toUInt64(0) AS v");
+    backUpAndEmpty("TABLE d.m (k UInt64, v UInt64) ENGINE = Merge(e, '^w')");
+    run("CREATE OR REPLACE VIEW e.w AS SELECT k, v FROM d.z");
+    assertThat(run(IN_USE, "SELECT v FROM d.t")).isEqualTo("7");
   }
 
   /** Regression: the mutation stored the defaults of the empty dictionary. */

@@ -71,6 +71,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -123,32 +124,24 @@ record TableRestores(
 
   @Override
   public Optional<CreateTable> definition(TableName name) {
-    try {
-      return registry
-          .lock()
-          .reading(() -> registry.lock().get().table(name).map(TableEntry::create));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return inCatalog(catalog -> catalog.table(name).map(TableEntry::create));
   }
 
   @Override
-  public List<String> ownDatabasesIn(String cluster) {
+  public List<TableName> tableNames() {
+    return inCatalog(
+        catalog ->
+            catalog.databases().stream()
+                .flatMap(database -> catalog.tables(database.name()).stream())
+                .map(TableEntry::name)
+                .toList());
+  }
+
+  private <T> T inCatalog(Function<Catalog, T> question) {
     try {
-      return engine.distribution().cluster(cluster).shards().stream()
-          .flatMap(shard -> shard.replicas().stream())
-          .filter(thisServer())
-          .map(
-              one ->
-                  one.defaultDatabase().isEmpty()
-                      ? Catalog.DEFAULT_DATABASE
-                      : one.defaultDatabase())
-          .toList();
-    } catch (EngineException e) {
-      if (e.code() != ErrorCode.CLUSTER_DOESNT_EXIST) {
-        throw e;
-      }
-      return List.of();
+      return registry.lock().reading(() -> question.apply(registry.lock().get()));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -159,18 +152,8 @@ record TableRestores(
 
   @Override
   public boolean has(TableName name) {
-    try {
-      return registry
-          .lock()
-          .reading(
-              () -> {
-                Catalog catalog = registry.lock().get();
-                return catalog.table(name).isPresent()
-                    || catalog.unservedTableNames().contains(name);
-              });
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return inCatalog(
+        catalog -> catalog.table(name).isPresent() || catalog.unservedTableNames().contains(name));
   }
 
   @Override
