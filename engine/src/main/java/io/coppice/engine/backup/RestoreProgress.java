@@ -75,7 +75,7 @@ final class RestoreProgress implements RestoreTarget.Progress {
           && (wanted.mustBeEmpty()
               || table.get().state().restores().current().stream()
                   .noneMatch(one -> isOwn(one, share) && !one.closed()))) {
-        TableRestores.requireFillable(table.get(), wanted);
+        RestoreChecks.requireFillable(table.get(), wanted);
       }
       if (table.isPresent() && share.filledHere()) {
         requireSameContents(table.get(), share);
@@ -145,7 +145,7 @@ final class RestoreProgress implements RestoreTarget.Progress {
       return;
     }
     if (share.filledHere() && !share.parts().isEmpty()) {
-      TableRestores.requireReceipts(table.get(), share.table());
+      RestoreChecks.requireReceipts(table.get(), share.table());
     }
     RestoreList own = table.get().state().restores();
     Set<String> operations = new HashSet<>();

@@ -1,18 +1,10 @@
 package io.coppice.engine.backup;
 
 import io.coppice.backup.io.Scratch;
-import io.coppice.backup.run.BackupSettings;
 import io.coppice.backup.run.RestoreTarget;
-import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.SessionLostException;
-import io.coppice.distributed.cluster.Cluster;
-import io.coppice.distributed.ddl.DdlNode;
-import io.coppice.distributed.ddl.HostId;
-import io.coppice.distributed.link.ShardConnection;
-import io.coppice.distributed.link.ShardTable;
 import io.coppice.engine.Engine;
 import io.coppice.engine.LoggedStatements;
 import io.coppice.engine.Lookups;
@@ -26,7 +18,6 @@ import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.mergetree.MergeTreeFactory;
 import io.coppice.engine.replicated.ReplicaWaits;
 import io.coppice.engine.replicated.ReplicatedStorage;
-import io.coppice.engine.replicated.RestoreIds;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.engine.store.PartitionIds;
@@ -36,12 +27,9 @@ import io.coppice.engine.table.PartCopier;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.SharedTables;
 import io.coppice.engine.table.TableState;
-import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Tables;
-import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.expression.Literal;
-import io.coppice.language.setting.PartKeys;
 import io.coppice.language.setting.ReplicaKeys;
 import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Alter;
@@ -51,19 +39,13 @@ import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
 import io.coppice.merge.mutate.MutationTask;
 import io.coppice.parts.name.PartName;
-import io.coppice.parts.set.Part;
-import io.coppice.parts.set.PartSnapshot;
-import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.protocol.Progress;
 import io.coppice.replicated.queue.QueueEntry;
-import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.table.ReplicatedTable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,8 +55,6 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** Creates and fills the tables of a RESTORE. Thread-safe. */
@@ -111,11 +91,11 @@ record TableRestores(
     return engine.databases().contains(name);
   }
 
-  private Optional<ManagedStorage> find(TableName name) {
+  Optional<ManagedStorage> find(TableName name) {
     return hasDatabase(name.database().orElseThrow()) ? registry.find(name) : Optional.empty();
   }
 
-  private Optional<ReplicatedStorage> replicated(TableName name) {
+  Optional<ReplicatedStorage> replicated(TableName name) {
     return find(name)
         .map(Tables::holder)
         .flatMap(Storage::table)
@@ -145,11 +125,6 @@ record TableRestores(
     }
   }
 
-  private Predicate<Cluster.Replica> thisServer() {
-    Optional<HostId> self = engine.ddl().node().map(DdlNode::self);
-    return one -> one.local() || self.equals(Optional.of(new HostId(one.host(), one.port())));
-  }
-
   @Override
   public boolean has(TableName name) {
     return inCatalog(
@@ -170,7 +145,7 @@ record TableRestores(
   }
 
   /** The definition of the table that holds the rows: itself, or a view's inner table. */
-  private static CreateTable ofRows(CreateTable create) {
+  static CreateTable ofRows(CreateTable create) {
     return create.view().filter(CreateTable.Source.View::hasInnerTable).isPresent()
         ? create.from(Optional.empty())
         : create;
@@ -184,340 +159,33 @@ record TableRestores(
   @Override
   public Optional<String> check(Wanted wanted, Map<TableName, CreateTable> coming)
       throws IOException {
-    CreateTable create = wanted.create();
-    if (has(create.name())) {
-      ManagedStorage storage = registry.storage(create.name());
-      if (!storage
-          .create()
-          .view()
-          .map(CreateTable.Source.View::body)
-          .equals(create.view().map(CreateTable.Source.View::body))) {
-        throw unlike(storage.create(), create);
-      }
-      storage = Tables.holder(storage);
-      requireAlike(storage.create(), create);
-      if (storage.table().isPresent()) {
-        AbstractMergeTreeStorage table = AbstractMergeTreeStorage.of(storage);
-        table.state().refuseIfReadOnly("restore");
-        if (!storage.create().columns().equals(create.columns())
-            && !storedNames(table.definition()).containsAll(storedNames(definition(create)))) {
-          throw unlike(storage.create(), create);
-        }
-        if (wanted.mustBeEmpty()) {
-          requireFillable(table, wanted);
-        }
-      }
-      return replicated(create.name()).map(one -> place(one.state().entry()).id());
-    }
-    TableEntry planned =
-        registry.newTables().plan(create, MergeTreeFactory.ALLOWING_STORED, coming);
-    if (!Replication.of(create)) {
-      return Optional.empty();
-    }
-    Replication.Place place = place(ViewStorage.innerTable(planned).orElse(planned));
-    if (wanted.mustBeEmpty()) {
-      requireNoRows(place, wanted.key());
-    }
-    return Optional.of(place.id());
+    return new RestoreChecks(this).check(wanted, coming);
   }
 
   @Override
   public void requireChecks(CreateTable stored) {
-    Optional<ManagedStorage> table = find(stored.name());
-    if (table.isPresent() && !checks(stored).containsAll(checks(table.get().create()))) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_RESTORE_TABLE,
-          "the rows of the backup may violate a CHECK or a VARCHAR(n) of table %s; restore AS another table and use INSERT … SELECT, or set %s = 0",
-          stored.name().text(),
-          BackupSettings.REQUIRE_CHECKS);
-    }
+    new RestoreChecks(this).requireChecks(stored);
   }
 
   @Override
   public void checkUniqueKey(Wanted wanted) {
-    checkUniqueKey(
+    RestoreChecks.checkUniqueKey(
         existing(wanted).map(one -> one.storage().state().create()).orElse(wanted.create()),
         wanted);
   }
 
-  private static void checkUniqueKey(CreateTable table, Wanted wanted) {
-    if (!wanted.mustBeEmpty()
-        || !UniqueKey.holds(wanted.create())
-        || !wanted.create().primaryKey().equals(table.primaryKey())) {
-      UniqueKey.refuse(
-          table,
-          wanted.create().name(),
-          "a RESTORE beside other rows, or from another definition,");
-    }
-  }
-
   @Override
   public void checkRemovedParts(Wanted wanted, Set<String> parts) throws IOException {
-    Optional<AbstractMergeTreeStorage> table = existing(wanted).map(Table::storage);
-    if (table.isEmpty()) {
-      return;
-    }
-    RestoredParts earlier = table.get().restored(wanted.key());
-    Optional<String> removed =
-        earlier.removed().stream().filter(parts::contains).sorted().findFirst();
-    if (removed.isPresent()
-        && !(earlier.added().isEmpty() && wasEmptied(table.get(), wanted))
-        && table.get().state().restores().current().stream()
-            .noneMatch(one -> one.key().equals(wanted.key()) && one.closed())) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_RESTORE_TABLE,
-          "table %s got part %s from an earlier RESTORE of this backup, and its rows were removed since, or other rows have cancelled them. Leave the table out, restore AS another table, or bring them back with %s = 1",
-          table.get().name().text(),
-          removed.get(),
-          BackupSettings.ALLOW_REMOVED_PARTS);
-    }
-  }
-
-  private boolean wasEmptied(AbstractMergeTreeStorage table, Wanted wanted) {
-    return !hasRows(wanted) && !mayHaveCancelled(table, wanted);
-  }
-
-  /** A table may also be empty because its other rows have cancelled the restored ones. */
-  private static boolean mayHaveCancelled(AbstractMergeTreeStorage table, Wanted wanted) {
-    return !wanted.mustBeEmpty() && table.state().cancelsRows();
-  }
-
-  private static List<String> checks(CreateTable table) {
-    return table.constraints().stream()
-        .filter(one -> !one.assume())
-        .map(one -> one.expression().text())
-        .toList();
+    new RestoreChecks(this).checkRemovedParts(wanted, parts);
   }
 
   @Override
   public void checkNewUuid(CreateTable stored, boolean withData) {
-    if (resources.replication().isEmpty()
-        || engine.ddl().databases().find(stored.database().orElseThrow()).isPresent()) {
-      return;
-    }
-    boolean amongReplicas =
-        engine.distribution().clusters().all().stream()
-            .flatMap(cluster -> cluster.shards().stream())
-            .anyMatch(shard -> shard.replicas().size() > 1);
-    if ((amongReplicas && !withData)
-        || hasReplicasElsewhere(stored)
-        || peerUuids(stored.name())
-            .anyMatch(uuid -> hasReplicasElsewhere(withUuid(stored, uuid)))) {
-      throw EngineException.of(
-          ErrorCode.BAD_ARGUMENTS,
-          "its ZooKeeper path has the macro {uuid}, so with a new UUID it would be no replica of any other table; restore ON CLUSTER with all replicas, restore AS another name, or set %s = 1",
-          BackupSettings.ALLOW_SEPARATE);
-    }
+    new NewUuidCheck(this).check(stored, withData);
   }
 
-  /**
-   * Whether the table of a backup still has replicas, and this server has not just renamed its own.
-   */
-  private boolean hasReplicasElsewhere(CreateTable stored) {
-    Optional<UUID> uuid =
-        stored
-            .view()
-            .map(CreateTable.Source.View::innerUuid)
-            .orElseGet(stored::uuid)
-            .map(UUID::fromString);
-    if (uuid.isEmpty()
-        || registry.open().stream().anyMatch(table -> table.uuid().equals(uuid.get()))) {
-      return false;
-    }
-    Replication.Place place =
-        place(
-            new TableEntry(
-                stored.name(),
-                uuid.get(),
-                Replication.withPath(ofRows(stored), stored.name()),
-                false));
-    Coordinator session = place.ensemble().session();
-    session.sync();
-    return !session.children(place.paths().replicas()).isEmpty();
-  }
-
-  private static CreateTable withUuid(CreateTable create, UUID uuid) {
-    return create
-        .view()
-        .map(view -> create.from(Optional.of(view.withInnerUuidOf(uuid))))
-        .orElse(create)
-        .withUuid(uuid);
-  }
-
-  /**
-   * The UUIDs that a table has on the other servers of this one's shards. A table that was restored
-   * or created again no longer has that of its backup.
-   */
-  private Stream<UUID> peerUuids(TableName name) {
-    Predicate<Cluster.Replica> own = thisServer();
-    return engine.distribution().clusters().all().stream()
-        .flatMap(cluster -> cluster.shards().stream())
-        .map(Cluster.Shard::replicas)
-        .filter(replicas -> replicas.stream().anyMatch(own))
-        .flatMap(List::stream)
-        .filter(own.negate())
-        .distinct()
-        .flatMap(peer -> uuidOn(peer, name).stream());
-  }
-
-  /** A server that does not answer stops no restore: it may be the one that was lost. */
-  private Optional<UUID> uuidOn(Cluster.Replica peer, TableName name) {
-    try (ShardConnection connection = engine.distribution().services().connector().connect(peer)) {
-      return connection
-          .describe(name)
-          .map(ShardTable::identity)
-          .filter(id -> !id.isEmpty())
-          .map(UUID::fromString);
-    } catch (EngineException e) {
-      Cancellation.current().check();
-      System.getLogger(TableRestores.class.getName())
-          .log(
-              System.Logger.Level.WARNING,
-              "can''t ask {0} whether it has a replica of {1}: {2}",
-              peer.host(),
-              name.text(),
-              e.getMessage());
-      return Optional.empty();
-    }
-  }
-
-  private Replication.Place place(TableEntry table) {
+  Replication.Place place(TableEntry table) {
     return engine.requireReplication("restore table " + table.name().text()).place(table);
-  }
-
-  /** A new replica would get the rows of the others, beside those of the backup. */
-  private static void requireNoRows(Replication.Place place, String key) {
-    Coordinator session = place.ensemble().session();
-    session.sync();
-    List<String> holders =
-        session.children(place.paths().replicas()).stream()
-            .filter(name -> !session.children(place.paths().replica(name).parts()).isEmpty())
-            .toList();
-    if (!holders.isEmpty() && !RestoreIds.exist(session, place.paths(), key)) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_RESTORE_TABLE,
-          "the table would join the replicas %s at %s, which have rows. Restore AS another name; or"
-              + " join them with structure_only = 1; or, if they are gone, use SYSTEM DROP REPLICA",
-          holders,
-          place.paths().root());
-    }
-  }
-
-  /** All that says what parts hold; a replicated table may get those of a plain one. */
-  private static List<Object> structure(CreateTable create) {
-    return List.of(
-        create.columns().stream().map(column -> List.of(column.name(), column.type())).toList(),
-        create.engine().map(kind -> kind.name().replaceFirst("^Replicated", "")),
-        create.engine().stream()
-            .flatMap(kind -> kind.arguments().stream())
-            .dropWhile(Literal.class::isInstance)
-            .toList(),
-        create.indexes(),
-        create.partitionBy(),
-        create.primaryKey(),
-        create.orderBy(),
-        PartKeys.INDEX_GRANULARITY.in(create.settings()));
-  }
-
-  private static Set<String> storedNames(TableDefinition table) {
-    return table.storedColumns().stream().map(ColumnDefinition::name).collect(Collectors.toSet());
-  }
-
-  private static void requireAlike(CreateTable existing, CreateTable inBackup) {
-    if (!structure(existing).equals(structure(inBackup))) {
-      throw unlike(existing, inBackup);
-    }
-  }
-
-  private static EngineException unlike(CreateTable existing, CreateTable inBackup) {
-    return EngineException.of(
-        ErrorCode.CANNOT_RESTORE_TABLE,
-        "can't restore into %s: the backup has %s; use AS and another name",
-        existing.text(),
-        inBackup.named(false, inBackup.name(), Optional.empty()).text());
-  }
-
-  /** Refuses a table with other rows, or whose parts of an earlier run were changed since. */
-  static void requireFillable(AbstractMergeTreeStorage table, Wanted wanted) throws IOException {
-    requireReceipts(table, wanted);
-    Collection<PartName> added = table.restored(wanted.key()).added().values();
-    if (added.isEmpty() && wanted.mustBeEmpty()) {
-      requireEmpty(table);
-    }
-    if (added.stream().anyMatch(mutated(table))) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_RESTORE_TABLE,
-          "table %s has rows of an interrupted RESTORE of this backup, and was mutated since. TRUNCATE it, restore AS another table, or keep it as it is with SYSTEM ABANDON RESTORE %s",
-          table.name().text(),
-          table.name().text());
-    }
-  }
-
-  /** Refuses a table that cannot tell which of its rows an earlier run has added. */
-  static void requireReceipts(AbstractMergeTreeStorage table, Wanted wanted) throws IOException {
-    List<UnfinishedRestore> lost =
-        table.state().restores().current().stream()
-            .filter(one -> one.key().equals(wanted.key()) && one.hasLostReceipts())
-            .toList();
-    // A replica fetches its parts to look at the receipts.
-    if (lost.isEmpty() || !table.restored(wanted.key()).added().isEmpty()) {
-      return;
-    }
-    if (table.reader().visibleRowCount() > 0) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_RESTORE_TABLE,
-          "table %s may have rows of an interrupted RESTORE of this backup, whose record was lost with its znodes. TRUNCATE it, restore AS another table, or keep it as it is with SYSTEM ABANDON RESTORE %s",
-          table.name().text(),
-          table.name().text());
-    }
-    if (mayHaveCancelled(table, wanted) && lost.stream().noneMatch(UnfinishedRestore::closed)) {
-      throw EngineException.of(
-          ErrorCode.CANNOT_RESTORE_TABLE,
-          "other rows of table %s may have cancelled those of an interrupted RESTORE of this backup, whose record was lost with its znodes. Leave the table out, or run SYSTEM ABANDON RESTORE %s first to add all rows again",
-          table.name().text(),
-          table.name().text());
-    }
-  }
-
-  /** Tells the parts that a mutation or a patch has changed or will change. */
-  private static Predicate<PartName> mutated(AbstractMergeTreeStorage table) {
-    VirtualParts pending =
-        VirtualParts.of(
-            table.mutations().stream().flatMap(one -> one.toDo().stream()).distinct().toList());
-    List<PartName> names = table.state().partSet().active().stream().map(Part::name).toList();
-    Set<String> patched =
-        names.stream()
-            .flatMap(name -> name.patchedPartition().stream())
-            .collect(Collectors.toSet());
-    VirtualParts active = VirtualParts.of(names);
-    return part ->
-        pending.holding(part).isPresent()
-            || patched.contains(part.partition())
-            || active.holding(part).filter(now -> now.mutation() > part.maxBlock()).isPresent();
-  }
-
-  private static void requireEmpty(AbstractMergeTreeStorage storage) throws IOException {
-    TableState table = storage.state();
-    try (PartSnapshot snapshot = table.completeSnapshot()) {
-      long rows = storage.reader().visibleRowCount();
-      if (rows == 0) {
-        return;
-      }
-      LongStream.Builder written = LongStream.builder();
-      for (Part part : snapshot.parts()) {
-        table.directory().modifiedMillis(part.name() + "/checksums.txt").ifPresent(written);
-      }
-      throw EngineException.of(
-          ErrorCode.CANNOT_RESTORE_TABLE,
-          "table %s has %d rows%s; restore AS another table, or add to them by SETTINGS"
-              + " allow_non_empty_tables = 1",
-          table.name().text(),
-          rows,
-          written.build().min().stream()
-              .mapToObj(
-                  millis -> ", in parts written since " + Instant.ofEpochSecond(millis / 1000))
-              .collect(Collectors.joining()));
-    }
   }
 
   @Override
@@ -550,7 +218,7 @@ record TableRestores(
     return existing(wanted).map(Table::definition).orElseGet(() -> definition(wanted.create()));
   }
 
-  private TableDefinition definition(CreateTable create) {
+  TableDefinition definition(CreateTable create) {
     return TableDefinition.ofStored(
         ofRows(create), Replication.profile(create, engine.config().profile()));
   }
@@ -584,25 +252,7 @@ record TableRestores(
 
   @Override
   public void checkClears(CreateTable stored, List<Alter.Command> pending) {
-    for (int i = 0; i < pending.size(); i++) {
-      if (pending.get(i) instanceof Alter.ClearElement clear
-          && TableSnapshot.clearsUnknown(definition(stored), clear)
-          && pending.stream().skip(i).noneMatch(later -> takesName(later, clear.name()))) {
-        throw EngineException.of(
-            ErrorCode.CANNOT_RESTORE_TABLE,
-            "the backup has a pending %s, but that column was renamed or dropped. Set %s = 1; if it was renamed, it then has the values that were to be cleared",
-            clear.text(),
-            BackupSettings.SKIP_UNKNOWN_CLEARS);
-      }
-    }
-  }
-
-  /** A backup of ClickHouse has such commands among its mutations. */
-  private static boolean takesName(Alter.Command command, String column) {
-    return (command instanceof Alter.RenameColumn rename && rename.from().equals(column))
-        || (command instanceof Alter.DropElement drop
-            && drop.element() == Alter.Element.COLUMN
-            && drop.name().equals(column));
+    new RestoreChecks(this).checkClears(stored, pending);
   }
 
   @Override
@@ -706,9 +356,10 @@ record TableRestores(
       throws IOException {
     TableState table = storage.state();
     table.refuseIfReadOnly("restore");
-    checkUniqueKey(table.create(), wanted);
+    RestoreChecks.checkUniqueKey(table.create(), wanted);
     if (wanted.mustBeEmpty()) {
-      requireFillable(storage, wanted); // while a refusal still leaves the staged parts
+      RestoreChecks.requireFillable(
+          storage, wanted); // while a refusal still leaves the staged parts
     }
     table.using(
         () -> {
@@ -727,9 +378,9 @@ record TableRestores(
             table.directory().syncDirectory("");
             RestoredParts.Admission admission =
                 resuming -> {
-                  requireAlike(table.create(), wanted.create());
+                  RestoreChecks.requireAlike(table.create(), wanted.create());
                   if (wanted.mustBeEmpty() && !resuming) {
-                    requireEmpty(storage);
+                    RestoreChecks.requireEmpty(storage);
                   }
                   storage.forgetIdsBeforeRestore(
                       ready.keySet(), named(wanted), wanted.partial(), ReplicaWaits.FETCH_LIMIT);
