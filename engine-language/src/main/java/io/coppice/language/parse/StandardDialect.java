@@ -24,6 +24,10 @@ final class StandardDialect {
       Pattern.compile("(NATIONAL |N)?(VARCHAR2?|CHAR(ACTER)?( VARYING)?)");
   private static final Pattern DECIMAL = Pattern.compile("[0-9]*\\.[0-9]*|[0-9]{19,}");
   private static final int MAX_DIGITS = 38;
+
+  /** Those of the largest 128-bit integers. */
+  private static final int MAX_INTEGER_DIGITS = 39;
+
   private static final int FLOAT32_BITS = 24;
 
   private StandardDialect() {}
@@ -44,7 +48,8 @@ final class StandardDialect {
   static Optional<Expression> decimal(String written) {
     String digits = written.replace("_", "");
     return DECIMAL.matcher(digits).matches()
-            && digits.replaceFirst("^0+", "").replace(".", "").length() <= MAX_DIGITS
+            && digits.replaceFirst("^0+", "").replace(".", "").length()
+                <= (digits.contains(".") ? MAX_DIGITS : MAX_INTEGER_DIGITS)
         ? Optional.of(FunctionCall.of(StandardNodes.DECIMAL, new Literal.StringLiteral(digits)))
         : Optional.empty();
   }

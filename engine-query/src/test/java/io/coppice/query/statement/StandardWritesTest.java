@@ -266,6 +266,19 @@ class StandardWritesTest {
     return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
   }
 
+  /** Regression: a literal of 39 digits was a Float64. */
+  @Test
+  void theLargestIntegersAreExact() throws IOException {
+    String least = "-170141183460469231731687303715884105728";
+    String odd = "170141183460469231731687303715884105725";
+    run("CREATE TABLE t (n HUGEINT)", "INSERT INTO t VALUES (%s), (%s)".formatted(least, odd));
+    run("INSERT INTO t SELECT %s + 1".formatted(odd), "DELETE FROM t WHERE n > " + odd);
+    assertThat(session.query(String.class, "SELECT CAST(n AS VARCHAR) FROM t ORDER BY n"))
+        .containsExactly(least, odd);
+    assertThatThrownBy(() -> run("INSERT INTO t VALUES (" + least.substring(1) + ")"))
+        .isInstanceOf(EngineException.class);
+  }
+
   @Test
   void aScriptIsDividedInTheDialectOfEachStatement() throws IOException {
     Script script =
