@@ -125,6 +125,21 @@ public final class InsertRoute {
         .orElseGet(() -> AbstractMergeTreeStorage.of(table).positions());
   }
 
+  /**
+   * Fails a transaction whose snapshot has other views into a table than the present. It would take
+   * their positions for those of former views, and no rollback brings them back.
+   */
+  public void requireSameSources(ManagedStorage target) {
+    transaction()
+        .ifPresent(
+            open ->
+                open.write(
+                    all -> {
+                      all.requireSameSources(target);
+                      return all;
+                    }));
+  }
+
   /** Says that a producer's insert has left out rows which the tables had. */
   public void noteRepeated() {
     scope.ifPresent(

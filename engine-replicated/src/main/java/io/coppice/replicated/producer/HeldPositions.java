@@ -76,6 +76,9 @@ public final class HeldPositions {
     /** The version of the znode of all producers at the last read; empty before the first. */
     volatile Optional<Integer> rootVersion = Optional.empty();
 
+    /** When a read last found that version changed, by the monotonic clock. */
+    volatile long editSeenNanos = replica.time().monotonicNanos();
+
     /** That version when parts were last pulled that may come with positions. */
     volatile int versionAtPull = -1;
 
@@ -86,6 +89,10 @@ public final class HeldPositions {
       this.positions = new FollowedPositions(tenure);
       this.duty = tenure.duty("read the producers", Scheduler.Lane.COORDINATION, () -> read(this));
       this.edited = duty::wake;
+    }
+
+    int editCount() {
+      return Math.max(0, rootVersion.orElse(0));
     }
 
     boolean missesEdits() {
@@ -229,8 +236,23 @@ public final class HeldPositions {
       now.positionCount = read.size();
       now.tenure.changed(); // for the cleanup, which refreshes them
     }
+    if (version.get() != now.editCount()) {
+      now.editSeenNanos = replica.time().monotonicNanos();
+    }
     now.rootVersion = version;
     return now;
+  }
+
+  /**
+   * Whether a position may have been set back or dropped without this replica knowing it at some
+   * moment of the monotonic clock. Any edit or pause counts, and so does a new epoch. 1 RTT.
+   */
+  public boolean mayBeEditedSince(Tenure tenure, long nanos) {
+    int edits = znodes.version(tenure).orElse(0);
+    return following
+        .filter(now -> now.tenure.equals(tenure))
+        .filter(now -> now.editCount() == edits && now.editSeenNanos - nanos < 0)
+        .isEmpty();
   }
 
   /** Lists keys in the file before their rows arrive, so that a crash cannot hide a producer. */

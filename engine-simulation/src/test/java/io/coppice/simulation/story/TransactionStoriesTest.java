@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.sim.Fault;
+import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.simulation.EarlierRelease;
 import io.coppice.simulation.SimClient;
@@ -152,6 +153,76 @@ class TransactionStoriesTest extends TwoReplicas {
     allShow(5, 0);
   }
 
+  /** Regression: no part was dropped, so the transaction read the rows twice. */
+  @ParameterizedTest
+  @CsvSource({
+    "ALTER TABLE t DELETE WHERE x = 5, SET PRODUCER 'p' TO 0 IN",
+    "DELETE FROM t WHERE x = 5, DROP PRODUCER 'p' FROM"
+  })
+  void rowsThatAProducerSendsAgainAfterADeleteAreNotReadTwice(String delete, String edit) {
+    b.sql(named("t", 5, true));
+    b.sql("INSERT INTO t VALUES (0, 1, 0)");
+    b.sql("OPTIMIZE TABLE t FINAL");
+    world.settle();
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      a.sql(delete + " SETTINGS mutations_sync = 2");
+      a.sql("SYSTEM " + edit + " TABLE t");
+      client.sql(named("t", 5, true));
+      assertThatThrownBy(() -> client.sql(SUMS)).hasMessageContaining("must then begin again");
+      client.sql("COMMIT");
+    }
+    allShow(6, 0);
+  }
+
+  @Test
+  void aProducerReadsItsRowsBesideADeleteAfterAnEarlierEdit() {
+    b.sql("INSERT INTO t VALUES (0, 1, 0), (0, 2, 0)");
+    b.sql("SYSTEM SET PRODUCER 'p' TO 0 IN TABLE t");
+    seconds(5);
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      a.sql("ALTER TABLE t DELETE WHERE x = 2 SETTINGS mutations_sync = 2");
+      client.sql(named("t", 5, true));
+      assertThat(client.sql(SUMS)).containsExactly("8\t0");
+      client.sql("COMMIT");
+    }
+    allShow(6, 0);
+  }
+
+  /** Regression: a view made the producer look known, so only the new partition was checked. */
+  @Test
+  void aDroppedProducerWithAViewIsNotReadTwiceFromAnotherPartition() {
+    withView();
+    b.sql(named("t", 5, true));
+    world.settle();
+    b.sql("SYSTEM STOP REPLICATION QUEUES");
+    a.sql("TRUNCATE TABLE t");
+    a.sql("SYSTEM DROP PRODUCER 'p' FROM TABLE t");
+    seconds(5);
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      client.sql(named("t", 5, true).replace("(0, ", "(1, "));
+      assertThatThrownBy(() -> client.sql(SUMS)).hasMessageContaining("must then begin again");
+    }
+  }
+
+  /** Regression: the transaction read the rows from before the drop, and not its own. */
+  @Test
+  void aRepeatOfRowsThatCameAndWentAfterTheSnapshotIsNotReadWithoutThem() {
+    b.sql("INSERT INTO t VALUES (0, 1, 0)");
+    world.settle();
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      b.sql(named("t", 5, true));
+      b.sql("TRUNCATE TABLE t");
+      client.sql(named("t", 5, true));
+      assertThatThrownBy(() -> client.sql(SUMS)).hasMessageContaining("must then begin again");
+      client.sql("COMMIT");
+    }
+    allShow(0, 0);
+  }
+
   @Test
   void aMergeThatSpansDroppedRowsDoesNotLetThemBeReadTwice() {
     world.everywhere("SYSTEM STOP MERGES");
@@ -205,6 +276,36 @@ class TransactionStoriesTest extends TwoReplicas {
     allShow(5, 5);
     a.sql(named("t", 5, false));
     allShow(10, 5);
+  }
+
+  /** Regression: the transaction deleted the new view's position, which then got a retry twice. */
+  @ParameterizedTest
+  @ValueSource(strings = {"t", "former"})
+  void aTransactionLeavesThePositionOfALaterViewAlone(String source) {
+    withView();
+    world.everywhere(table("former"));
+    b.sql(named("t", 0, true));
+    world.everywhere("EXCHANGE TABLES t AND former");
+    String insert =
+        "INSERT INTO %s SETTINGS coppice_producer = 'q', coppice_producer_sequence = 0 VALUES (0, 1, 0)";
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      client.sql("INSERT INTO t VALUES (0, 7, 0)");
+      world.everywhere(
+          "CREATE MATERIALIZED VIEW later TO totals AS SELECT p, x * 100 AS x, v FROM " + source);
+      a.ensemble()
+          .beforeNext(
+              SimEnsemble.touching("/log/log-").and(SimEnsemble.touching("/totals/").negate()),
+              () -> {
+                a.ensemble().setReachable(false);
+                a.ensemble().expireSession();
+              });
+      refused(ErrorCode.UNKNOWN_STATUS_OF_INSERT, () -> a.sql(insert.formatted(source)));
+      a.ensemble().setReachable(true);
+      refused(ErrorCode.SERIALIZATION_ERROR, () -> client.sql(insert.formatted("t")));
+    }
+    b.sql(insert.formatted(source));
+    totalIs(source.equals("t") ? 101 : 100);
   }
 
   @Test

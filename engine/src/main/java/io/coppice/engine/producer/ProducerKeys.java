@@ -75,6 +75,7 @@ final class ProducerKeys {
   }
 
   private void match(ManagedStorage target, PositionStore store) throws IOException {
+    source.route().requireSameSources(target);
     Predicate<String> ofProducer = PositionKey.ofProducer(producer);
     TargetKeys found =
         new TargetKeys(

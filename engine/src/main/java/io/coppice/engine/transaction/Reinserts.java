@@ -3,22 +3,28 @@ package io.coppice.engine.transaction;
 import io.coppice.engine.insert.PartIds;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.insert.DedupIds;
+import io.coppice.replicated.producer.PositionChange;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
  * Tells whether a transaction may see an insert into a replicated table twice. Deduplication takes
  * an insert again whose rows another writer has dropped, while the snapshot still has them. That
  * spoils only reads, not the commit. The dropped ids are gone from ZooKeeper, so any drop in the
- * partition counts. Confined to one thread at a time.
+ * partition counts. A producer sends rows again only after an edit of its position, however they
+ * were removed. Confined to one thread at a time.
  */
 final class Reinserts {
   private final List<Part> snapshot;
 
   /** The partitions in which earlier attempts of the unchecked inserts would have their rows. */
   private final Set<String> unchecked = new HashSet<>();
+
+  /** Whether one of the unchecked inserts is a producer's. */
+  private boolean produced;
 
   private boolean found;
 
@@ -36,15 +42,23 @@ final class Reinserts {
         ids.all().stream().anyMatch(id -> id.unified().startsWith(DedupIds.ANY_PARTITION + "_")));
   }
 
+  /** Notes a part of a producer. One without rows so far may have been dropped with them. */
+  void note(String partition, PositionChange move) {
+    produced = true;
+    note(partition, move.before().filter(old -> old.first() < old.next()).isEmpty());
+  }
+
   /**
    * @param moves whether an earlier attempt may have put the rows into another partition
    */
-  void note(String partition, boolean moves) {
+  private void note(String partition, boolean moves) {
     unchecked.add(moves ? DedupIds.ANY_PARTITION : partition);
   }
 
   boolean needsCheck() {
-    return !found && !unchecked.isEmpty() && snapshot.stream().anyMatch(this::isConcerned);
+    return !found
+        && !unchecked.isEmpty()
+        && snapshot.stream().anyMatch(part -> produced || isConcerned(part));
   }
 
   private boolean isConcerned(Part part) {
@@ -52,9 +66,17 @@ final class Reinserts {
         || unchecked.contains(part.name().partition());
   }
 
-  /** Checks the inserts that were noted since the last call. */
-  void check(Predicate<Part> dropped) {
-    found = found || snapshot.stream().filter(this::isConcerned).anyMatch(dropped);
+  /**
+   * Checks the inserts that were noted since the last call.
+   *
+   * @param setBack whether a position may have gone back to rows that the snapshot has
+   */
+  void check(Predicate<Part> dropped, BooleanSupplier setBack) {
+    found =
+        found
+            || snapshot.stream().filter(this::isConcerned).anyMatch(dropped)
+            || (produced && setBack.getAsBoolean());
+    produced = false;
     unchecked.clear();
   }
 

@@ -228,10 +228,7 @@ public final class ReplicaStaging implements TableInsert.Commit {
                 int i = fresh.get(k);
                 parts.set(i, names.get(k));
                 String partition = names.get(k).partition();
-                // A producer that is new to the table may have been dropped with its rows.
-                blocks
-                    .position()
-                    .ifPresent(move -> writes.reinserts.note(partition, move.before().isEmpty()));
+                blocks.position().ifPresent(move -> writes.reinserts.note(partition, move));
                 if (!ids.isEmpty()) {
                   writes.reinserts.note(partition, ids.get(i));
                   String suffix = writes.nextSuffix(znodes.note(ids.get(i)), session.sessionId());

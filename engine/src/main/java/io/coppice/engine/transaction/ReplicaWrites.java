@@ -54,7 +54,9 @@ final class ReplicaWrites {
 
   private final HeldTable held;
   private final TableContents snapshot;
+  private final VersionStore.Version version;
   private final long transaction;
+  private final long begunNanos;
   private final Map<String, SplitClaim> splits = new HashMap<>();
   private final List<ClaimZnodes> claims = new ArrayList<>();
 
@@ -72,8 +74,12 @@ final class ReplicaWrites {
 
   /**
    * @param transaction its number among those of the engine
+   * @param begunNanos when it took its snapshot, by the monotonic clock
    */
-  ReplicaWrites(ReplicatedStorage storage, VersionStore.Version version, long transaction) {
+  ReplicaWrites(
+      ReplicatedStorage storage, VersionStore.Version version, long transaction, long begunNanos) {
+    this.version = version;
+    this.begunNanos = begunNanos;
     this.storage = storage;
     this.transaction = transaction;
     this.table = storage.state();
@@ -163,14 +169,19 @@ final class ReplicaWrites {
     }
   }
 
-  /** A position names no parts, so any that has come since the snapshot may have its rows. */
+  /**
+   * A position names no parts, so any that has come since the snapshot may have its rows, even if
+   * it has gone again.
+   */
   private void noteRepeat(StagedPositions.Repeat repeat) {
     boolean fetched =
         Optional.ofNullable(storage.positions().held().get(repeat.key()))
             .filter(position -> position.isKnown() && position.next() >= repeat.next())
             .isPresent();
     if (repeat.next() > 0
-        && !(fetched && table.partSet().active().stream().allMatch(snapshot::hasBlocksOf))) {
+        && !(fetched
+            && table.partSet().active().stream().allMatch(snapshot::hasBlocksOf)
+            && snapshot.isNoOlderThan(table.partSet().lastRemoval()))) {
       lacksRepeated = true;
     }
   }
@@ -247,16 +258,25 @@ final class ReplicaWrites {
    */
   private boolean mayShowTwice() {
     if (reinserts.needsCheck()) {
-      List<PartName> coming;
       try {
-        coming = ReplicaWaits.during(storage.protocol(), ReplicaWrites::comingDrops);
+        List<PartName> coming = ReplicaWaits.during(storage.protocol(), ReplicaWrites::comingDrops);
+        reinserts.check(
+            part -> part.isDropped() || !coming.stream().allMatch(part.name()::disjoint),
+            this::mayBeSetBack);
       } catch (EngineException e) {
         Cancellation.current().check();
         return true;
       }
-      reinserts.check(part -> part.isDropped() || !coming.stream().allMatch(part.name()::disjoint));
     }
     return reinserts.found();
+  }
+
+  /** Whether both the rows and the producers may have been changed since the snapshot. */
+  private boolean mayBeSetBack() {
+    return !table.publisher().isCurrent(version)
+        && ReplicaWaits.during(
+            storage.protocol(),
+            tenure -> storage.protocol().positions().mayBeEditedSince(tenure, begunNanos));
   }
 
   private static List<PartName> comingDrops(Tenure tenure) {

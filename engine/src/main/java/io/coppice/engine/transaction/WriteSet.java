@@ -47,10 +47,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * The snapshot of a transaction, and all that it has written. Confined to one thread at a time, but
@@ -260,6 +262,24 @@ public final class WriteSet {
         .equals(Optional.of(entries(route.routes(), route.version())))) {
       throw TransactionErrors.redefined(name);
     }
+  }
+
+  /** Throws unless the same tables and views lead to a table as in the snapshot. */
+  public void requireSameSources(ManagedStorage target) {
+    Routes now = snapshots.catalog().routes();
+    if (!now.equals(catalog.routes())
+        && !leadingTo(now, target).equals(leadingTo(catalog.routes(), target))) {
+      throw TransactionErrors.conflict(
+          target.name(), "the views that feed it have changed after the transaction began");
+    }
+  }
+
+  private static Set<TableEntry> leadingTo(Routes routes, ManagedStorage target) {
+    return routes.sources().stream()
+        .flatMap(source -> routes.reached(source).stream())
+        .filter(one -> routes.reached(one).stream().anyMatch(end -> end.storage().equals(target)))
+        .map(TableVersion::entry)
+        .collect(Collectors.toSet());
   }
 
   /** Throws unless a table still has the name, the definition and the rows of the snapshot. */
