@@ -231,6 +231,7 @@ public final class SqlViewQueries implements ViewQueries {
         context -> {
           ExpectedTables.of(context, Query.of(query));
           context.snapshot().readWithoutRights();
+          context.snapshot().noteKept();
           ViewQuery view = ViewQuery.of(context, query);
           try (Rows result = view.planner().plan(view.body())) {
             TargetRows.pass(view.context(), result, target, 0, outside);

@@ -48,6 +48,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -112,7 +113,10 @@ public final class ReadGuard {
    * of the snapshot, while a dictionary or a system table has later rows.
    */
   public static void requireRightsApplyInTransaction(Context context, TableName name) {
-    requireRestored(context, name);
+    // A materialized view reads only the new block of its source.
+    if (context.scope().newRows().filter(rows -> rows.source().equals(name)).isEmpty()) {
+      requireRestored(context, () -> List.of(name));
+    }
     Transaction open = context.snapshot().transaction().orElse(null);
     if (open == null) {
       // A DIRECT dictionary reads with its own rights, as a definer's view does.
@@ -169,7 +173,7 @@ public final class ReadGuard {
   /**
    * A filter that misses rows of its tables may show hidden ones, and a kept result stays wrong.
    */
-  private static void requireRestored(Context context, TableName name) {
+  static void requireRestored(Context context, Supplier<List<TableName>> names) {
     if (context.snapshot().isKept()
         || (!context.scope().within().isEmpty()
             && context
@@ -181,8 +185,10 @@ public final class ReadGuard {
       // A policy is no table. Views and dictionaries stay usable while rows are added.
       boolean ofPolicy =
           context.scope().within().stream().anyMatch(outer -> context.find(outer).isEmpty());
-      ExpectedTables.in(snapshot.catalog(), context, Query.of(Trees.all(name)))
-          .forEach(table -> snapshot.requireRestored(table, ofPolicy));
+      for (TableName name : names.get()) {
+        ExpectedTables.in(snapshot.catalog(), context, Query.of(Trees.all(name)))
+            .forEach(table -> snapshot.requireRestored(table, ofPolicy));
+      }
     }
   }
 

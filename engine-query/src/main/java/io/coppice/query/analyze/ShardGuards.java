@@ -78,6 +78,7 @@ public final class ShardGuards {
   /** Shards with the guards of the tables that they read. */
   static Relation around(Context context, DistributedSource shards, Analysis analysis)
       throws IOException {
+    ReadGuard.requireRestored(context, () -> namesOnShards(context, shards.table()));
     for (TableName name : requireSome(context, shards.table())) {
       ReadGuard.requireRestrictionsApply(context, name);
       ReadGuard.requireDeletedRows(context, name);
@@ -107,6 +108,19 @@ public final class ShardGuards {
           .ifPresent(guard -> shards.guardedBy(guard, true));
     }
     return shards;
+  }
+
+  /** The tables that the shards read, also through a table function. */
+  private static List<TableName> namesOnShards(Context context, ShardedTable table) {
+    if (table.remote() instanceof Select.Source.Function function) {
+      ShardAccess local = new ShardAccess(context);
+      return table.cluster().shards().stream()
+          .flatMap(shard -> shard.replicas().stream())
+          .flatMap(replica -> local.namedBy(function.call(), replica).stream())
+          .distinct()
+          .toList();
+    }
+    return AccessPaths.onShards(table.cluster(), ((Select.Source.Table) table.remote()).name());
   }
 
   static boolean readsOthers(Storage table) {

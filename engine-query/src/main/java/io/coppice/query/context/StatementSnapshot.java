@@ -91,7 +91,7 @@ public final class StatementSnapshot implements AutoCloseable {
     checking = any -> {};
   }
 
-  /** Says that the result is kept: the statement loads a dictionary, or refreshes a view. */
+  /** Says that the result is kept: the statement loads a dictionary, or fills a view. */
   public void noteKept() {
     kept = true;
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.backup.BackupConfig;
 import io.coppice.backup.store.Destinations;
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.query.Session;
@@ -26,7 +27,11 @@ class FiltersDuringRestoreTest {
   private Engine engine = open();
 
   private Engine open() {
-    Engine opened = Engine.open(EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0));
+    Engine opened =
+        Engine.open(
+            EngineConfig.on(new SimDisk(1))
+                .withBackgroundThreads(0)
+                .withClusters(Cluster.of("c", Cluster.Shard.of(Cluster.Replica.thisEngine()))));
     opened
         .backups()
         .configure(BackupConfig.DEFAULT.withDestinations(Destinations.NONE.withDisk("b", backups)));
@@ -66,6 +71,50 @@ class FiltersDuringRestoreTest {
     backUp(POLICY);
     run(new Session(engine), RESTORE + " SETTINGS structure_only = 1");
     requireRefusedUntilFilled(RESTORE + " SETTINGS allow_non_empty_tables = 1,", false);
+  }
+
+  /** Regression: the policy read an empty list, and showed all rows. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "default.z",
+        "'default', lower('Z')",
+        "merge('default', '^z')",
+        "view(SELECT k FROM default.z)"
+      })
+  void norDoesAPolicyThatReadsShards(String table) throws IOException {
+    backUp(POLICY.replace("default.z", "cluster(c, " + table + ")"));
+    String query = "SELECT arraySort(groupArray(k)) FROM t";
+    Session owner = new Session(engine);
+    assertThatThrownBy(() -> run(owner, RESTORE)).hasMessageContaining("pending mutations");
+    Session ann = Session.of(engine, "ann", "secret");
+    assertThatThrownBy(() -> run(ann, query)).hasMessageContaining("RESTORE was unfinished");
+    run(owner, RESTORE + " SETTINGS coppice_skip_mutations = 1");
+    assertThat(run(ann, query)).isEqualTo("[0,1,2,4]");
+  }
+
+  /** Regression: the view read an empty list, and its target kept the forbidden row. */
+  @Test
+  void norDoesAMaterializedView() throws IOException {
+    backUp(
+        "CREATE TABLE s (k UInt64) ORDER BY k; CREATE MATERIALIZED VIEW v ORDER BY k AS SELECT k FROM s WHERE k NOT IN (SELECT k FROM z)");
+    String insert = "INSERT INTO s VALUES (2), (3)";
+    Session owner = new Session(engine);
+    run(owner, RESTORE + " SETTINGS structure_only = 1");
+    assertThatThrownBy(() -> run(owner, RESTORE)).hasMessageContaining("pending mutations");
+    assertThatThrownBy(() -> run(owner, insert)).hasMessageContaining("RESTORE was unfinished");
+    run(owner, RESTORE + " SETTINGS coppice_skip_mutations = 1");
+    assertThat(run(owner, insert, "SELECT k FROM v")).isEqualTo("2");
+  }
+
+  @Test
+  void aViewNeedsOnlyTheNewRowsOfItsSource() throws IOException {
+    backUp("CREATE MATERIALIZED VIEW v ORDER BY k AS SELECT k FROM z");
+    Session owner = new Session(engine);
+    assertThatThrownBy(() -> run(owner, RESTORE)).hasMessageContaining("pending mutations");
+    run(owner, "BEGIN");
+    run(new Session(engine), RESTORE + " SETTINGS coppice_skip_mutations = 1");
+    assertThat(run(owner, "INSERT INTO z VALUES (8)", "COMMIT", "SELECT k FROM v")).isEqualTo("8");
   }
 
   private void backUp(String filter) throws IOException {

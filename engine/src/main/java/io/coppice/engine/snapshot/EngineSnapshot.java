@@ -257,7 +257,7 @@ public final class EngineSnapshot implements AutoCloseable {
     if (state.restoredRows().mayBeMissing(state.publisher().contentsIn(version), inUse)) {
       throw new EngineException(
           ErrorCode.CANNOT_RESTORE_TABLE,
-          "a row policy, a definer's view, a dictionary or a refresh needs a table whose RESTORE was unfinished when the statement or its transaction began. Try again after the RESTORE, or after SYSTEM ABANDON RESTORE");
+          "a row policy, a definer's view, a dictionary or a materialized view needs a table whose RESTORE was unfinished when the statement or its transaction began. Try again after the RESTORE, or after SYSTEM ABANDON RESTORE");
     }
   }
 
