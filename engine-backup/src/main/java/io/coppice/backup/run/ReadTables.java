@@ -14,12 +14,12 @@ import io.coppice.language.statement.TableName;
 import io.coppice.parts.expression.Regex;
 import io.coppice.parts.function.FunctionCatalog;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds the tables that a read of a table, view or dictionary may read. Any other server counts as
@@ -42,61 +42,73 @@ final class ReadTables {
   /**
    * @param candidates the tables that a pattern or a computed name is compared with
    */
-  static Set<TableName> of(CreateTable given, String database, Set<TableName> candidates) {
-    Optional<CreateTable.Source.View> view = given.view();
+  static Set<TableName> of(CreateTable create, String database, Set<TableName> candidates) {
+    Optional<CreateTable.Source.View> view = create.view();
     if (view.isPresent() && view.get().materialized()) { // a read does not run its query
       return view.get().to().map(to -> Set.of(to.in(database))).orElse(Set.of());
     }
-    CreateTable create = onThisServer(given);
-    ReadTables tables =
-        new ReadTables(
-            candidates,
-            create
-                .dictionary()
-                .flatMap(one -> one.source().option("DB"))
-                .filter(name -> !name.isEmpty())
-                .orElse(database));
+    ReadTables tables = new ReadTables(candidates, database);
     tables.read.addAll(TableReferences.in(create, database));
     create.engine().ifPresent(tables::addEngine);
-    view.map(CreateTable.Source.View::body).or(() -> query(create)).ifPresent(tables::addFunctions);
+    view.map(CreateTable.Source.View::body).ifPresent(body -> tables.addFunctions(body, false));
+    create
+        .dictionary()
+        .ifPresent(
+            one ->
+                tables
+                    .query(one)
+                    .ifPresent(query -> tables.addUnbound(query, one.remoteAddress().isPresent())));
     return tables.read;
   }
 
-  private static CreateTable onThisServer(CreateTable create) {
-    Optional<DictionaryClauses> remote =
-        create.dictionary().filter(one -> one.remoteAddress().isPresent());
-    if (remote.isEmpty()) {
-      return create;
-    }
-    Map<String, Expression> options = new LinkedHashMap<>(remote.get().source().options());
-    options.keySet().removeAll(Set.of("HOST", "PORT"));
-    return create.from(Optional.of(remote.get().withSourceOptions(options)));
+  /** Adds the tables of a dictionary's query, whose names are resolved only when it runs. */
+  private void addUnbound(Query.Body query, boolean onShards) {
+    String text = query.text(0);
+    read.addAll(
+        TableReferences.in(Parser.expression("(" + text + ")"), database, candidates::contains));
+    addFunctions(query, onShards);
+    Parser.replacingCalls(
+        Query.of(query),
+        call -> {
+          if (TableReferences.mayLookUp(call.name()) && hasComputedName(call, text)) {
+            read.addAll(candidates);
+          }
+          return call;
+        });
+  }
+
+  private static boolean hasComputedName(FunctionCall call, String statement) {
+    return !call.arguments().isEmpty()
+        && text(call.arguments().get(0).bare())
+            .filter(name -> !TableReferences.isAlias(name, statement))
+            .isEmpty();
   }
 
   private void addEngine(Definition engine) {
     if (engine.name().equals("Merge")) {
-      addMerge(engine.arguments());
+      addMerge(engine.arguments(), false);
     } else if (engine.name().equals("Distributed")) {
       addShards(engine.arguments(), false);
     }
   }
 
-  private void addFunctions(Query.Body query) {
-    QueryTables.of(query).functions().forEach(this::addFunction);
+  private void addFunctions(Query.Body query, boolean onShards) {
+    QueryTables.of(query).functions().forEach(call -> addFunction(call, onShards));
   }
 
-  private void addFunction(FunctionCall call) {
+  private void addFunction(FunctionCall call, boolean onShards) {
     List<Expression> arguments = call.arguments();
     if (call.name().equalsIgnoreCase("merge") && !arguments.isEmpty()) {
-      addMerge(arguments);
-    } else if (call.name().equals("sharedTable")) {
+      addMerge(arguments, onShards);
+    } else if (call.name().equals("sharedTable")
+        || (call.name().equals("dictionary") && hasComputedName(call, ""))) {
       read.addAll(candidates);
     } else if (OF_SHARDS.contains(call.name()) && arguments.size() > 1) {
       if (arguments.get(1).bare() instanceof FunctionCall inner
           && !FunctionCatalog.ordinary(inner.name())) {
         Expression query = Parser.expression("(SELECT * FROM " + inner.text() + ")");
         read.addAll(TableReferences.in(query, database, any -> false));
-        addFunction(inner);
+        addFunction(inner, true);
       } else {
         addShards(arguments, true);
       }
@@ -125,9 +137,10 @@ final class ReadTables {
     add(matchingName(ofTable), matchingName(table));
   }
 
-  private void addMerge(List<Expression> arguments) {
+  private void addMerge(List<Expression> arguments, boolean onShards) {
+    Predicate<String> current = onShards ? any -> true : database::equals;
     add(
-        arguments.size() == 1 ? database::equals : databases(arguments.get(0).bare()),
+        arguments.size() == 1 ? current : databases(arguments.get(0).bare(), current),
         matching(arguments.get(arguments.size() - 1)));
   }
 
@@ -147,19 +160,45 @@ final class ReadTables {
             || call.name().equalsIgnoreCase("database"));
   }
 
-  private static Optional<Query.Body> query(CreateTable create) {
-    return create
-        .dictionary()
-        .filter(one -> one.source().name().equals("CLICKHOUSE"))
-        .flatMap(one -> one.source().option("QUERY"))
-        .map(text -> Parser.statement(text) instanceof Query query ? query.body() : null);
+  /** A query that reads what a dictionary's source does. */
+  private Optional<Query.Body> query(DictionaryClauses dictionary) {
+    DictionaryClauses.Clause source = dictionary.source();
+    if (!source.name().equals("CLICKHOUSE")) {
+      return Optional.empty();
+    }
+    String in = source.option("DB").filter(name -> !name.isEmpty()).orElse(database);
+    if (source.option("QUERY").isPresent()) {
+      return parsed(source.option("QUERY").get())
+          .map(query -> QueryTables.of(query).in(in, any -> false));
+    }
+    String items =
+        Stream.concat(
+                dictionary.attributes().stream()
+                    .flatMap(one -> one.expression().stream())
+                    .map(
+                        one ->
+                            one instanceof Literal.StringLiteral text ? text.value() : one.text()),
+                source.option("WHERE").stream())
+            .filter(text -> !text.isBlank())
+            .map(text -> ", " + Parser.expression(text).text())
+            .collect(Collectors.joining());
+    return source
+        .option("TABLE")
+        .flatMap(table -> parsed("SELECT 1" + items + " FROM " + TableName.of(in, table).text()));
   }
 
-  private Predicate<String> databases(Expression argument) {
+  private static Optional<Query.Body> parsed(String text) {
+    return Parser.statement(text) instanceof Query query
+        ? Optional.of(query.body())
+        : Optional.empty();
+  }
+
+  private static Predicate<String> databases(Expression argument, Predicate<String> current) {
     if (argument instanceof FunctionCall call && call.name().equalsIgnoreCase("REGEXP")) {
       return matching(call.arguments().get(0));
     }
-    return matchingName(text(argument).map(name -> name.isEmpty() ? database : name));
+    Optional<String> name = text(argument);
+    return name.equals(Optional.of("")) ? current : matchingName(name);
   }
 
   /** A pattern that is computed may match any name. */

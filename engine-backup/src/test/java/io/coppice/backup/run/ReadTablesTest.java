@@ -33,6 +33,7 @@ class ReadTablesTest {
           remote('other', view(SELECT * FROM d.z))          | d.z
           remote('other', cluster(c, e.t))                  | e.t
           cluster(c, dictionary('e.x'))                     | e.x
+          cluster(c, merge('^t'))                           | d.t e.t
           cluster(c, '', t)                                 | d.t e.t
           cluster(c, d, lower('T'))                         | d.t d.z
           merge(lower('E'), '^t')                           | d.t e.t
@@ -49,7 +50,7 @@ class ReadTablesTest {
           """
           DB 'e' TABLE 't'                          | e.t
           DB 'd' QUERY 'SELECT * FROM z'            | d.z
-          DB 'e' QUERY 'SELECT * FROM merge(''t'')' | e.t
+          DB 'e' QUERY 'SELECT * FROM merge(''t'')' | d.t e.t
           """)
   void aDictionaryReadsTheTablesOfItsHost(String options, String expected) {
     reads(

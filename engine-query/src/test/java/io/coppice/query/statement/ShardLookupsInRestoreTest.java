@@ -15,6 +15,7 @@ import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A pending mutation of t looks up a dictionary whose source m reads a shard of this engine. */
@@ -48,6 +49,10 @@ class ShardLookupsInRestoreTest {
   }
 
   private void backUpAndEmpty(String source) throws IOException {
+    backUpAndEmpty(source, "", "DB 'd' TABLE 'm'");
+  }
+
+  private void backUpAndEmpty(String source, String attribute, String options) throws IOException {
     engine
         .backups()
         .configure(
@@ -61,7 +66,8 @@ class ShardLookupsInRestoreTest {
         "INSERT INTO d.t VALUES (1, 5)",
         "INSERT INTO d.z VALUES (1, 6)",
         "CREATE " + source,
-        "CREATE DICTIONARY d.x (k UInt64, v UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(DB 'd' TABLE 'm')) LAYOUT(HASHED()) LIFETIME(0)",
+        "CREATE DICTIONARY d.x (k UInt64, v UInt64 %s) PRIMARY KEY k SOURCE(CLICKHOUSE(%s)) LAYOUT(HASHED()) LIFETIME(0)"
+            .formatted(attribute, options),
         "SYSTEM STOP MERGES d.t",
         "SYSTEM STOP MERGES d.z",
         "ALTER TABLE d.t UPDATE v = dictGet('d.x', 'v', k) WHERE 1 SETTINGS mutations_sync = 0",
@@ -93,6 +99,39 @@ class ShardLookupsInRestoreTest {
   void theSourceIsFilledFirst(String source) throws IOException {
     backUpAndEmpty(source);
     assertThat(run(IN_USE, "SELECT v FROM d.t")).isEqualTo("7");
+  }
+
+  /** Regression: the mutation stored the defaults of the empty dictionary. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '"',
+      textBlock =
+          """
+          EXPRESSION (SELECT max(v) FROM d.z) | TABLE 'm'
+          ""                                  | TABLE 'm' WHERE 'v IN (SELECT v FROM merge(''^z''))'
+          ""                                  | TABLE 'm' WHERE '(k, v) IN z'
+          ""                                  | DB 'default' QUERY 'SELECT k, v FROM merge(''^z'')'
+          """)
+  void eachClauseOfADictionaryMayNameTheSource(String attribute, String options)
+      throws IOException {
+    backUpAndEmpty("VIEW d.m AS SELECT toUInt64(1) AS k, toUInt64(7) AS v", attribute, options);
+    assertThat(run(IN_USE, "SELECT v FROM d.t")).isEqualTo("7");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SELECT k, v FROM dictionary(concat(''d'', ''.m''))",
+        "SELECT toUInt64(1) AS k, dictGet(concat(''d'', ''.m''), ''v'', k) AS v",
+        "WITH ''d.m'' AS n SELECT toUInt64(1) AS k, dictGet(n, ''v'', k) AS v"
+      })
+  void aComputedDictionaryMayReadTheMutatedTable(String query) throws IOException {
+    backUpAndEmpty(
+        "DICTIONARY d.m (k UInt64, v UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 'z')) LAYOUT(DIRECT())",
+        "",
+        "QUERY '" + query + "'");
+    assertThatThrownBy(() -> run(IN_USE)).hasMessageContaining("own rows");
   }
 
   @Test
