@@ -465,8 +465,13 @@ public final class TableReferences {
         dictionary.settings());
   }
 
-  /** An option of a dictionary that may hold an expression as a string. */
+  /** An option of a dictionary that is an expression, or holds one as a string. */
   private Expression inString(Expression option) {
+    if (!(option instanceof Literal)) { // its lookups are renamed already
+      Query.Body query = query("SELECT " + option.text());
+      Query.Body changed = withTables(query, any -> false, any -> false);
+      return changed.equals(query) ? option : ((Select) changed).items().get(0);
+    }
     if (!(option instanceof Literal.StringLiteral string) || string.value().isBlank()) {
       return option;
     }
