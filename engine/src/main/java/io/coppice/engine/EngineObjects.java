@@ -235,6 +235,14 @@ public final class EngineObjects {
     };
   }
 
+  /**
+   * The dictionaries and Join tables for the mutations that a RESTORE runs on one table. Each is
+   * loaded once, and fails if it reads a table that may still lack restored rows.
+   */
+  public StoredObjects forRestore() {
+    return asOf(tables.snapshots().catalog(), lookups::forRestore);
+  }
+
   private record Found(Supplier<LookupShape> shapes, Supplier<LookupRows> loader)
       implements StoredObjects.Lookup {
     @Override

@@ -10,6 +10,7 @@ import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.snapshot.EngineSnapshot;
 import io.coppice.engine.table.HeldTable;
+import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.DictionaryDefinition;
 import io.coppice.engine.view.DictionaryStorage;
 import io.coppice.engine.view.ManagedStorage;
@@ -235,14 +236,28 @@ public final class Lookups {
    */
   public LookupRows rows(TableVersion table, EngineSnapshot snapshot) {
     if (table.present().isPresent()) {
+      if (snapshot.isOfRestore()) {
+        snapshot.requireRestored(table, true);
+      }
       return ofJoin(table, snapshot);
     }
-    if (!isDirect(table.storage()) && isOpen(table)) {
+    if (!isDirect(table.storage()) && isOpen(table) && !snapshot.isOfRestore()) {
       LookupRows rows = rows(table.storage());
       snapshot.noteLoaded(table);
       return rows;
     }
     return loadIn(snapshot, () -> load(table, List.of(), Optional.of(snapshot)));
+  }
+
+  /** The rows for the mutations of a RESTORE. See {@link EngineSnapshot#readForRestore}. */
+  LookupRows forRestore(TableVersion table) {
+    VersionStore.Version version = resources.versions().pin();
+    try (EngineSnapshot now = tables.snapshots().open(version, any -> Optional.empty())) {
+      now.readForRestore();
+      return rows(now.catalog().routes().of(table.storage()), now);
+    } finally {
+      resources.versions().unpin(version);
+    }
   }
 
   private LookupRows loadIn(EngineSnapshot snapshot, Supplier<LookupRows> load) {

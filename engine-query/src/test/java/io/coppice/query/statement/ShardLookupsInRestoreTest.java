@@ -134,6 +134,42 @@ class ShardLookupsInRestoreTest {
     assertThatThrownBy(() -> run(IN_USE)).hasMessageContaining("own rows");
   }
 
+  /** Regression: no text named the source, so the mutation stored what it read too early. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "(SELECT max(v) FROM d.z)",
+        "dictGet('d.y', 'v', toUInt64(a))",
+        "(SELECT max(v) FROM cluster(c, d.z))"
+      })
+  void aSourceThatOnlyTheLookupFindsIsNotReadBeforeItIsFilled(String body) throws IOException {
+    backUpAndEmpty(VIEW + "d.z");
+    run(
+        "CREATE DICTIONARY d.y (k UInt64, v UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(DB 'd' TABLE 'z')) LAYOUT(HASHED()) LIFETIME(0)",
+        "CREATE FUNCTION f AS a -> " + body,
+        "CREATE DICTIONARY d.w (k UInt64, v UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(QUERY 'SELECT 1, f(1)')) LAYOUT(HASHED()) LIFETIME(0)",
+        "CREATE OR REPLACE VIEW d.m AS SELECT k, v FROM d.w",
+        "SELECT dictGet('d.w', 'v', 1)");
+    String both = IN_USE.replace("DATABASE d", "TABLE d.j, TABLE d.t, TABLE d.z");
+    assertThatThrownBy(() -> run(both)).hasMessageContaining("Restore that table first");
+    run(both.replace("TABLE d.t, ", ""));
+    run(IN_USE.replace("DATABASE d", "TABLE d.t"));
+    assertThat(run("SELECT v FROM d.t UNION ALL SELECT v FROM d.z")).isEqualTo("7\n7");
+  }
+
+  /** Regression: the copy read the original's table. */
+  @Test
+  void anExpressionOfADictionaryFollowsItsDatabase() throws IOException {
+    backUpAndEmpty(VIEW + "d.z");
+    run(
+        RESTORE,
+        "CREATE DICTIONARY d.y (k UInt64, v UInt64 EXPRESSION (SELECT max(v) FROM d.z)) PRIMARY KEY k SOURCE(CLICKHOUSE(DB 'd' TABLE 't')) LAYOUT(HASHED()) LIFETIME(0)",
+        "BACKUP DATABASE d TO Disk('b', 'two')",
+        "RESTORE DATABASE d AS r FROM Disk('b', 'two')",
+        "INSERT INTO d.z VALUES (2, 100)");
+    assertThat(run("SELECT dictGet('r.y', 'v', 1), dictGet('d.y', 'v', 1)")).isEqualTo("7\t100");
+  }
+
   @Test
   void aLookupOfOwnRowsIsRefused() throws IOException {
     backUpAndEmpty(DISTRIBUTED + "(c, d, t)");

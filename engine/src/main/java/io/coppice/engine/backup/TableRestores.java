@@ -38,6 +38,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
 import io.coppice.merge.mutate.MutationTask;
+import io.coppice.parts.expression.StoredObjects;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.protocol.Progress;
@@ -366,12 +367,13 @@ record TableRestores(
           Map<PartName, String> ready = new LinkedHashMap<>();
           PartAdaptation adaptation = new PartAdaptation(table);
           TableDefinition original = definition(wanted.create());
+          StoredObjects objects = engine.objects().forRestore();
           try {
             for (StagedPart part : parts) {
               String directory = table.temporary();
               ready.put(part.name(), directory);
               Scratch place = part.scratch().orElse(scratch);
-              String path = mutated(table, original, part, place);
+              String path = mutated(table, objects, original, part, place);
               table.disks().take(table.definition(), place.disk(), path, directory);
               adaptation.redefined(wanted.create(), original, directory, part.name());
             }
@@ -399,7 +401,11 @@ record TableRestores(
    * @param original has the defaults and aliases of the backup, which its mutations mean
    */
   private static String mutated(
-      TableState table, TableDefinition original, StagedPart part, Scratch scratch)
+      TableState table,
+      StoredObjects objects,
+      TableDefinition original,
+      StagedPart part,
+      Scratch scratch)
       throws IOException {
     List<Alter.Command> defaults =
         PartAdaptation.keepingDefaults(original, table.definition(), scratch.disk(), part.path());
@@ -421,7 +427,7 @@ record TableRestores(
     try {
       return place
           + "/"
-          + new PartCopier(table)
+          + new PartCopier(table, () -> objects)
               .follow(
                   scratch.disk().within(place),
                   part.name(),

@@ -44,6 +44,7 @@ public final class EngineSnapshot implements AutoCloseable {
   private final Map<ReplicatedTable, MoveWatch.Mark> moveMarks;
   private volatile boolean tooOld;
   private volatile boolean withoutRights;
+  private volatile boolean ofRestore;
 
   // These four are set before the snapshot is used.
   private Optional<LaterAccess> laterAccess = Optional.empty();
@@ -97,6 +98,18 @@ public final class EngineSnapshot implements AutoCloseable {
   /** Counts all further reads as those of a write's definitions, such as defaults and views. */
   public void readWithoutRights() {
     withoutRights = true;
+  }
+
+  /**
+   * Says that a RESTORE computes rows from it. It then uses no earlier load of a dictionary, and no
+   * table that a RESTORE has yet to add rows to.
+   */
+  public void readForRestore() {
+    ofRestore = true;
+  }
+
+  public boolean isOfRestore() {
+    return ofRestore;
   }
 
   /** Notes a dictionary whose present rows the statement has got. */
@@ -254,7 +267,14 @@ public final class EngineSnapshot implements AutoCloseable {
       return;
     }
     TableState state = table.storage().table().orElseThrow().storage().state();
-    if (state.restoredRows().mayBeMissing(state.publisher().contentsIn(version), inUse)) {
+    if (state
+        .restoredRows()
+        .mayBeMissing(state.publisher().contentsIn(version), inUse || ofRestore)) {
+      if (ofRestore) {
+        throw new EngineException(
+            ErrorCode.CANNOT_RESTORE_TABLE,
+            "a lookup needs a table whose RESTORE is unfinished. Restore that table first, and then this one alone");
+      }
       throw new EngineException(
           ErrorCode.CANNOT_RESTORE_TABLE,
           "a row policy, a definer's view, a dictionary or a materialized view needs a table whose RESTORE was unfinished when the statement or its transaction began. Try again after the RESTORE, or after SYSTEM ABANDON RESTORE");

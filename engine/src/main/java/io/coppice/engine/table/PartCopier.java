@@ -12,6 +12,7 @@ import io.coppice.language.statement.Alter;
 import io.coppice.merge.mutate.MutationChain;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
+import io.coppice.parts.expression.StoredObjects;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
@@ -24,13 +25,21 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 
 /** Copies parts and applies the changes that they have missed. Thread-safe. */
 public final class PartCopier {
   private final TableState table;
+  private final Supplier<StoredObjects> objects;
 
   public PartCopier(TableState table) {
+    this(table, table::objects);
+  }
+
+  /** Takes the rows of lookups from other objects than the present ones. */
+  public PartCopier(TableState table, Supplier<StoredObjects> objects) {
     this.table = table;
+    this.objects = objects;
   }
 
   /** The commands that a copy of a part needs: mutations do not follow it out of the table. */
@@ -108,7 +117,7 @@ public final class PartCopier {
             table.allocator());
     Surroundings surroundings =
         new Surroundings(table.resources().config().time(), new SplittableRandom(), ZoneOffset.UTC)
-            .among(table.objects());
+            .among(objects.get());
     MutationOptions options = MutationOptions.of(table.create().settings());
     try (MutationChain task =
         new MutationChain(
