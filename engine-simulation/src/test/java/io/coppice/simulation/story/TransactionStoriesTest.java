@@ -260,6 +260,23 @@ class TransactionStoriesTest extends TwoReplicas {
     allShow(5, 0);
   }
 
+  /** Regression: the commit had the last row without the first. */
+  @Test
+  void aProducerThatBeginsAgainLaterFailsTheCommitOfItsRepeat() {
+    b.sql(produce("t", 0, "(0, 1, 0), (0, 2, 0)"));
+    world.settle();
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      client.sql(produce("t", 0, "(0, 1, 0), (0, 2, 0)"));
+      b.sql("TRUNCATE TABLE t");
+      b.sql("SYSTEM DROP PRODUCER 'p' FROM TABLE t");
+      b.sql(produce("t", 1, "(0, 2, 0)"));
+      client.sql(produce("t", 2, "(0, 4, 0)"));
+      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("forgotten an insert");
+    }
+    allShow(2, 0);
+  }
+
   @Test
   void aRepeatedInsertMayLeaveTheWindowBeforeTheCommit() {
     world.everywhere("ALTER TABLE t MODIFY SETTING replicated_deduplication_window = 1");

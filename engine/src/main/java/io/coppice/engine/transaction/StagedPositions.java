@@ -29,6 +29,9 @@ final class StagedPositions implements PositionStore {
   private final Map<String, PositionChange> changes = new ConcurrentSkipListMap<>();
   private final Set<Repeat> repeats = new CopyOnWriteArraySet<>();
 
+  /** The number at which each producer had begun when its position was first read. */
+  private final Map<String, Long> firsts = new ConcurrentSkipListMap<>();
+
   /** An insert that has repeated rows of a producer, and the quorum that it has waited for. */
   record Repeat(String key, long next, ReplicatedInsert asked) {}
 
@@ -49,8 +52,22 @@ final class StagedPositions implements PositionStore {
 
   /** Whether a position was set back after an insert had repeated the rows before it. */
   boolean isAnyRepeatUndone() {
-    return repeats.stream()
-        .anyMatch(one -> stored.read(one.key()).map(Position::next).orElse(0L) < one.next());
+    return repeats.stream().anyMatch(this::isUndone);
+  }
+
+  /** A producer that has begun again at a later number lacks rows too. */
+  private boolean isUndone(Repeat repeat) {
+    Position now = stored.read(repeat.key()).orElse(Position.NONE);
+    return now.next() < repeat.next()
+        || (repeat.next() > 0
+            && now.isKnown()
+            && now.first() > firsts.getOrDefault(repeat.key(), Long.MAX_VALUE));
+  }
+
+  private void noteRead(String key, Position found) {
+    if (found.next() > 0) {
+      firsts.putIfAbsent(key, found.first());
+    }
   }
 
   @Override
@@ -72,7 +89,13 @@ final class StagedPositions implements PositionStore {
 
   @Override
   public Optional<Position> read(String key) {
-    return remembered(key).or(() -> stored.read(key));
+    Optional<Position> staged = remembered(key);
+    if (staged.isPresent()) {
+      return staged;
+    }
+    Optional<Position> found = stored.read(key);
+    found.ifPresent(position -> noteRead(key, position));
+    return found;
   }
 
   @Override
@@ -82,6 +105,7 @@ final class StagedPositions implements PositionStore {
 
   private SortedMap<String, Position> staged(
       SortedMap<String, Position> found, Predicate<String> keys) {
+    found.forEach(this::noteRead);
     SortedMap<String, Position> all = new TreeMap<>(found);
     changes.values().stream()
         .filter(change -> keys.test(change.key()))
