@@ -47,6 +47,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transactions on a plain table that deduplicates, and on its view. */
@@ -582,6 +583,94 @@ class DeduplicatedTransactionsTest {
     }
     run(B);
     fails(ErrorCode.SERIALIZATION_ERROR, "SELECT count() FROM t");
+  }
+
+  /** Runs statements in one other session. */
+  private void runInOther(String... statements) throws IOException {
+    Session first = own;
+    own = new Session(engine);
+    run(statements);
+    own = first;
+  }
+
+  /** Regression: the view's target showed the rows twice, and a copy of them was committed. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "SELECT 1 | BEGIN; TRUNCATE TABLE t; TRUNCATE TABLE w; COMMIT",
+        "SELECT 1 | DELETE FROM w WHERE 1; TRUNCATE TABLE t",
+        "SELECT 1 | DELETE FROM w WHERE 1 SETTINGS lightweight_delete_mode = 'lightweight_update_force'; TRUNCATE TABLE t",
+        "ALTER TABLE t DELETE WHERE 1 SETTINGS mutations_sync = 1 | TRUNCATE TABLE w; TRUNCATE TABLE t"
+      })
+  void aViewShowsNoDroppedRowsBesideTheirRepeat(String before, String drop) throws IOException {
+    run(
+        "DROP TABLE w",
+        "CREATE TABLE w (k Int32) ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1");
+    run("CREATE TABLE u AS w", "CREATE MATERIALIZED VIEW m TO w AS SELECT k FROM t", B, before);
+    Session second = new Session(engine);
+    second.update("BEGIN");
+    run("BEGIN");
+    runInOther(drop);
+    run(B);
+    fails(ErrorCode.SERIALIZATION_ERROR, "INSERT INTO u SELECT * FROM w");
+    own = second;
+    run(B);
+    fails(ErrorCode.SERIALIZATION_ERROR, "ALTER TABLE u REPLACE PARTITION tuple() FROM w");
+    run("ROLLBACK", "BEGIN", B);
+    requireBoth("[4]");
+  }
+
+  @Test
+  void aViewThatHasKeptItsRowsStaysReadable() throws IOException {
+    run(B, "BEGIN");
+    runBeside("TRUNCATE TABLE t", "OPTIMIZE TABLE w FINAL");
+    run(B);
+    assertThat(rows("w")).isEqualTo("[4,4]");
+  }
+
+  /** Regression: no part had the rows, so the snapshot's sum counted the insert twice. */
+  @ParameterizedTest
+  @ValueSource(strings = {"TRUNCATE TABLE s", "BEGIN; TRUNCATE TABLE s; COMMIT"})
+  void aCancelledInsertIsNotReadTwice(String drop) throws IOException {
+    run(SUMS.replace("ORDER BY", "PARTITION BY k ORDER BY"), "INSERT INTO s VALUES (5, 5)");
+    run(UP, DOWN, MERGE, "ALTER TABLE s DROP PARTITION ID 'none'"); // removes empty parts
+    restart();
+    run("BEGIN");
+    runInOther(drop);
+    run(UP);
+    fails(ErrorCode.SERIALIZATION_ERROR, "SELECT sum(v) FROM s");
+  }
+
+  @Test
+  void aLaterInsertThatIsDroppedLeavesItsRepeatReadable() throws IOException {
+    run("INSERT INTO t VALUES (1)", "BEGIN");
+    runBeside(B, "TRUNCATE TABLE t", "TRUNCATE TABLE w");
+    run(B);
+    requireBoth("[1,4]");
+  }
+
+  /** Regression: the commit's part spanned the deleted block, so its merge looked like a drop. */
+  @Test
+  void aMergeLeavesTheRepeatOfADeletedInsertReadable() throws IOException {
+    run(B, "INSERT INTO t VALUES (6)", "BEGIN", "DELETE FROM t WHERE k = 4");
+    runBeside("OPTIMIZE TABLE t FINAL");
+    run("COMMIT", "BEGIN");
+    runBeside("OPTIMIZE TABLE t FINAL");
+    run(B);
+    assertThat(rows("t")).isEqualTo("[4,6]");
+  }
+
+  /** Regression: the commit repeated the merge without the TTL, and the deleted row came back. */
+  @Test
+  void aCommitBringsNoRowsBackThatARemovedTtlHasExpired() throws IOException {
+    run("CREATE TABLE s (k Int32, d Date) ORDER BY k");
+    run("INSERT INTO s VALUES (1, '2001-01-01'), (2, '2100-01-01')");
+    run("BEGIN", "ALTER TABLE s UPDATE d = '2100-01-02' WHERE k = 2");
+    runBeside("ALTER TABLE s MODIFY TTL d SETTINGS materialize_ttl_after_modify = 0", MERGE);
+    runBeside("ALTER TABLE s REMOVE TTL", "DELETE FROM s WHERE k = 1");
+    fails(ErrorCode.SERIALIZATION_ERROR, "COMMIT");
+    assertThat(rows("s")).isEqualTo("[2]");
   }
 
   @Test

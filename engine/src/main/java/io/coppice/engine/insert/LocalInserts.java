@@ -10,6 +10,7 @@ import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.DeduplicationLog;
 import io.coppice.engine.table.AddedChecks;
 import io.coppice.engine.table.PartCopier;
+import io.coppice.engine.table.TableContents;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.version.JointPublications;
@@ -73,7 +74,7 @@ public final class LocalInserts {
     this.parts = table.partSet();
     this.afterCommit = afterCommit;
     this.deduplication = new DeduplicationLog(table.disks().home(), remembered());
-    this.forgotten = new ForgottenIds(parts);
+    this.forgotten = new ForgottenIds(table);
     deduplication.watch(forgotten::add);
     if (!table.readOnly()) {
       table.cancelled().load();
@@ -358,6 +359,11 @@ public final class LocalInserts {
   /** Whether one of some parts has the rows of an insert whose ids a drop has taken. */
   public boolean haveDropped(List<Part> ofSnapshot, List<PartIds> ids) {
     return forgotten.anyIn(ofSnapshot, ids);
+  }
+
+  /** The same for an insert whose rows were cancelled or deleted before a snapshot. */
+  public boolean haveDroppedEmptied(TableContents snapshot, List<PartIds> ids) {
+    return forgotten.anyEmptiedIn(snapshot, ids);
   }
 
   /** Whether it has an id of one of some inserted parts. */

@@ -6,6 +6,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * The definition, parts, patches and pending ALTERs of a MergeTree table at one moment. Immutable.
@@ -25,17 +26,31 @@ public final class TableContents {
   /** Whether the replica may lack a part of a transaction. */
   final boolean behind;
 
+  /** The last block number that the table had given. */
+  private final long lastBlock;
+
+  private final long entryVersion;
+
   TableContents(
       TableState.Present schema,
       PartSet.Version active,
       Set<PartName> hidden,
       boolean restoring,
-      boolean behind) {
+      boolean behind,
+      long lastBlock,
+      long entryVersion) {
+    this.entryVersion = entryVersion;
+    this.lastBlock = lastBlock;
     this.behind = behind;
     this.schema = schema;
     this.active = active;
     this.hidden = Set.copyOf(hidden);
     this.restoring = restoring;
+  }
+
+  /** What {@link TableState#entryVersion} was. */
+  public long entryVersion() {
+    return entryVersion;
   }
 
   /** A mutation does not reveal a part. */
@@ -59,6 +74,14 @@ public final class TableContents {
   /** The same for a part that is known by its name and its {@link Part#change}. */
   public boolean hasRowsOf(PartName part, long change) {
     return isNoOlderThan(change) && hidden.stream().allMatch(part::disjoint);
+  }
+
+  /** Tells the inserted parts that may be older than these contents, and have no rows in them. */
+  public Predicate<PartName> emptied() {
+    List<Part> filled =
+        active.parts().stream().filter(part -> part.loaded().orElseThrow().rowCount() > 0).toList();
+    return part ->
+        part.minBlock() <= lastBlock && WithheldParts.overlapping(filled, part).isEmpty();
   }
 
   /** Whether a replica's part is one of those shown here, or they have each of its blocks. */

@@ -6,6 +6,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSet;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.replicated.transaction.Readers;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -55,7 +56,14 @@ public final class TablePublisher {
   }
 
   private TableContents contents(TableState.Present with) {
-    return new TableContents(with, withholding.shown(), hidden, table.hooks().restoring(), behind);
+    return new TableContents(
+        with,
+        withholding.shown(),
+        hidden,
+        table.hooks().restoring(),
+        behind,
+        table.lastBlock(),
+        table.entryVersion());
   }
 
   /** The table as the transactions of replicas need it. */
@@ -204,6 +212,19 @@ public final class TablePublisher {
   /** The contents that open transactions see. */
   List<TableContents> pinned() {
     return store.pinned().stream().map(this::contentsIn).distinct().toList();
+  }
+
+  /** The same, and those that new transactions still get while a commit is not published. */
+  public List<TableContents> ofTransactions() {
+    List<TableContents> all = new ArrayList<>();
+    store.atomically(
+        () -> {
+          all.addAll(pinned());
+          if (paused) {
+            all.add(contentsIn(store.current()));
+          }
+        });
+    return all;
   }
 
   long lastChange() {

@@ -112,8 +112,7 @@ public final class TableState {
   private long historyStart;
 
   /** Counts the changes of the name and of the definition. */
-  @GuardedBy("lock")
-  private long entryVersion;
+  private final AtomicLong entryVersion = new AtomicLong();
 
   @GuardedBy("lock")
   private int users;
@@ -289,22 +288,12 @@ public final class TableState {
 
   /** A number that grows with each rename and ALTER, also if a later one undoes it. */
   public long entryVersion() {
-    lock.lock();
-    try {
-      return entryVersion;
-    } finally {
-      lock.unlock();
-    }
+    return entryVersion.get();
   }
 
   /** Counts renames that have led back to the table's name. */
   public void renamedBack() {
-    lock.lock();
-    try {
-      entryVersion++;
-    } finally {
-      lock.unlock();
-    }
+    entryVersion.incrementAndGet();
   }
 
   public CreateTable create() {
@@ -430,6 +419,10 @@ public final class TableState {
 
   public long nextBlock() {
     return lastBlock.incrementAndGet();
+  }
+
+  long lastBlock() {
+    return lastBlock.get();
   }
 
   public Refills refills() {
@@ -689,7 +682,7 @@ public final class TableState {
 
   @GuardedBy("lock")
   private void adopt(TableEntry other, TableDefinition changed) {
-    entryVersion += entry.equals(other) ? 0 : 1;
+    entryVersion.addAndGet(entry.equals(other) ? 0 : 1);
     entry = other;
     definition = changed;
     disks.adopt(other.create().settings());

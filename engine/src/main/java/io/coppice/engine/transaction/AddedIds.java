@@ -59,7 +59,10 @@ final class AddedIds {
 
   private final Runnable stopWatching;
 
-  /** Whether it has stored rows that its snapshot has too, and another writer has dropped since. */
+  /**
+   * Whether it has stored an insert that its snapshot has too, and another writer has dropped
+   * since.
+   */
   private boolean reinserted;
 
   private boolean deletes;
@@ -246,7 +249,8 @@ final class AddedIds {
     reinserted =
         reinserted
             || table.haveDropped(
-                writes.original().stream().filter(part -> counts(part.name())).toList(), ids);
+                writes.original().stream().filter(part -> counts(part.name())).toList(), ids)
+            || table.haveDroppedEmptied(writes.snapshot, ids);
     TableInsert.Committed known = sifted.named(holders);
     return new TableInsert.Committed(
         sifted.named(names).parts(), known.holders(), 0, known.holdersById());
@@ -275,12 +279,8 @@ final class AddedIds {
     return List.copyOf(all.values());
   }
 
-  /** Throws if a read would give the rows of an insert twice. */
-  void requireReadable() {
-    if (reinserted) {
-      throw writes.conflict(
-          "another writer has dropped rows meanwhile, which the transaction has inserted again");
-    }
+  boolean hasReinserted() {
+    return reinserted;
   }
 
   /** Throws if the table has got one of the ids since its statement. */

@@ -208,6 +208,10 @@ final class TableCommit implements AutoCloseable {
             .equals(Mutations.through(sources.get(0).name(), 0))) {
       return left.stream().findFirst();
     }
+    if (writes.snapshot.entryVersion() != table.entryVersion()) {
+      // The merge may have followed a TTL that is gone again.
+      throw TransactionErrors.redefined(table.name());
+    }
     if (!writes.snapshot.isNoOlderThan(table.partSet().lastRemoval())) {
       throw writes.conflict("a part was taken out after the transaction began");
     }

@@ -116,6 +116,20 @@ final class TableWrites {
     return !had && held.storedParts().stream().map(Part::name).allMatch(inserted::disjoint);
   }
 
+  /** Whether it sees rows of the snapshot that another writer may have removed since. */
+  boolean showsRemovedRows() {
+    PartSet parts = table.partSet();
+    List<Part> shown = original().stream().filter(old -> successor(old).isPresent()).toList();
+    List<Part> laterPatches =
+        Patches.among(parts.active()).stream().filter(Predicate.not(snapshot::hasRowsOf)).toList();
+    return shown.stream()
+        .anyMatch(
+            old ->
+                old.isDropped()
+                    || parts.covering(old.name()).filter(snapshot::hasRowsOf).isEmpty()
+                    || !Patches.of(old.name(), laterPatches, Long.MAX_VALUE).isEmpty());
+  }
+
   /** Whether a mutation that came after the snapshot may have passed over an active part. */
   boolean hasLaterMutation(Part part) {
     // Only the name tells, because KILL MUTATION removes the entries of finished mutations too.
@@ -373,7 +387,6 @@ final class TableWrites {
     PartitionCommands.checkAlike(from.table, table);
     Predicate<PartName> meant = meant(partition);
     from.requireMutated(meant);
-    from.ids.requireReadable();
     List<Part> copies = new ArrayList<>();
     try (HeldTable source = from.hold()) {
       for (Part part : source.storedParts()) {

@@ -132,10 +132,23 @@ public final class WriteSet {
     if (writes == null) {
       return replicas.hold(table);
     }
-    writes.ids.requireReadable();
+    requireReadable(writes);
     List<HeldTable> held = new ArrayList<>();
     writes.table.using(() -> held.add(writes.hold()));
     return Optional.of(held.get(0));
+  }
+
+  /**
+   * Throws if a read may show dropped rows beside their repeat. The targets of views cannot tell by
+   * their own ids, because these name the source's part.
+   */
+  private void requireReadable(TableWrites read) {
+    if (tables.values().stream()
+            .anyMatch(one -> one.ids.hasReinserted() && (one.equals(read) || feeds(one, read)))
+        && read.showsRemovedRows()) {
+      throw read.conflict(
+          "another writer has dropped rows meanwhile, which the transaction has inserted again");
+    }
   }
 
   /**
@@ -391,8 +404,10 @@ public final class WriteSet {
         } else if (command instanceof Alter.ReplacePartition copy) {
           context.ddl().gate().admitParts(name);
           UniqueKey.refuse(writes.table, "copying a partition");
+          TableWrites from = writes(changeable(copy.from()));
+          requireReadable(from);
           writes.replace(
-              writes(changeable(copy.from())),
+              from,
               copy.partition(),
               ChangeKeys.ALLOW_REPLACE_PARTITION_FROM_EMPTY_SOURCE.in(settings));
         } else {
