@@ -223,6 +223,46 @@ class TransactionStoriesTest extends TwoReplicas {
     allShow(0, 0);
   }
 
+  /** Regression: once the empty parts were removed, nothing told of the repeated rows. */
+  @ParameterizedTest
+  @CsvSource({
+    "0, OPTIMIZE TABLE t FINAL, 3",
+    "0, ALTER TABLE t DELETE WHERE 1, 0",
+    "2, ALTER TABLE t DELETE WHERE x < 2, 2"
+  })
+  void aRepeatOfRowsThatLeftAnEmptyPartIsNotReadWithoutThem(
+      int partition, String removal, int left) {
+    world.everywhere("DROP TABLE t SYNC");
+    world.everywhere(table("t").replace("MergeTree", "SummingMergeTree"));
+    b.sql("INSERT INTO t VALUES (0, 1, 1), (1, 1, 1), (1, 2, 1)");
+    String insert = produce("t", 0, "(%d, 1, -1)".formatted(partition));
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      b.sql(insert);
+      b.sql(removal);
+      seconds(100);
+      assertThat(b.sql("SELECT name FROM system.parts WHERE active AND rows = 0")).isEmpty();
+      client.sql(insert);
+      assertThatThrownBy(() -> client.sql(SUMS)).hasMessageContaining("must then begin again");
+      client.sql("COMMIT");
+    }
+    allShow(left, 0);
+  }
+
+  @Test
+  void aRepeatIsReadBesideAMergeAfterAnEarlierMutation() {
+    b.sql(named("t", 5, true));
+    b.sql("ALTER TABLE t UPDATE v = 1 WHERE 1 SETTINGS mutations_sync = 2");
+    b.sql("INSERT INTO t VALUES (1, 1, 0)");
+    world.settle();
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      b.sql("OPTIMIZE TABLE t FINAL");
+      client.sql(named("t", 5, true));
+      assertThat(client.sql(SUMS)).containsExactly("6\t0");
+    }
+  }
+
   @Test
   void aMergeThatSpansDroppedRowsDoesNotLetThemBeReadTwice() {
     world.everywhere("SYSTEM STOP MERGES");

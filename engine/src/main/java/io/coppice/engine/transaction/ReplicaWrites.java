@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The rows, deduplication ids and positions that a transaction adds to one replicated table.
@@ -178,12 +179,31 @@ final class ReplicaWrites {
         Optional.ofNullable(storage.positions().held().get(repeat.key()))
             .filter(position -> position.isKnown() && position.next() >= repeat.next())
             .isPresent();
-    if (repeat.next() > 0
-        && !(fetched
-            && table.partSet().active().stream().allMatch(snapshot::hasBlocksOf)
-            && snapshot.isNoOlderThan(table.partSet().lastRemoval()))) {
+    if (repeat.next() > 0 && !(fetched && isOnlyMerged())) {
       lacksRepeated = true;
     }
+  }
+
+  /**
+   * Whether the table has at most merged the parts of the snapshot. A part that a merge or a
+   * mutation has emptied leaves no trace, so the parts of the snapshot must tell of both.
+   */
+  private boolean isOnlyMerged() {
+    List<Part> active = table.partSet().active();
+    Set<PartName> names = active.stream().map(Part::name).collect(Collectors.toSet());
+    return active.stream().allMatch(snapshot::hasBlocksOf)
+        && snapshot.isNoOlderThan(table.partSet().lastRemoval())
+        && TableWrites.withRows(held).stream()
+            .map(Part::name)
+            .filter(old -> !names.contains(old))
+            .allMatch(old -> names.stream().anyMatch(now -> now.covers(old) && !isMutated(now)));
+  }
+
+  /** A merge has the mutation of one of its sources. */
+  private boolean isMutated(PartName now) {
+    return held.storedParts().stream()
+        .map(Part::name)
+        .noneMatch(old -> now.covers(old) && old.mutation() == now.mutation());
   }
 
   /** Waits until the rows that the table had already have the quorum of the whole transaction. */
