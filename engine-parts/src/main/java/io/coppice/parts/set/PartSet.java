@@ -151,6 +151,7 @@ public final class PartSet {
   private long change;
 
   private volatile long lastRemoval;
+  private volatile long lastEmptyPart;
 
   @GuardedBy("lock")
   private long lastDrop;
@@ -774,6 +775,15 @@ public final class PartSet {
     return lastRemoval;
   }
 
+  /**
+   * As {@link #lastRemoval}, but any new part without rows counts too. It leaves no other trace
+   * once it is cleaned away.
+   */
+  @Internal
+  public long lastRemovalOrEmptyPart() {
+    return Math.max(lastRemoval, lastEmptyPart);
+  }
+
   /** As {@link #lastRemoval}, but a part {@linkplain Part#ofDrop of a drop} counts too. */
   public long lastDrop() {
     lock.lock();
@@ -1273,6 +1283,9 @@ public final class PartSet {
         // What nothing takes the place of is dropped: nobody waits for it or for what it was
         // before.
         boolean dropped = part.loaded().orElseThrow().rowCount() == 0;
+        if (dropped) {
+          lastEmptyPart = change;
+        }
         for (Part other : coveredBy(name)) {
           if (other.state() == PartState.ACTIVE) {
             other.dropped = dropped;

@@ -232,8 +232,7 @@ class TransactionStoriesTest extends TwoReplicas {
   })
   void aRepeatOfRowsThatLeftAnEmptyPartIsNotReadWithoutThem(
       int partition, String removal, int left) {
-    world.everywhere("DROP TABLE t SYNC");
-    world.everywhere(table("t").replace("MergeTree", "SummingMergeTree"));
+    sumInT();
     b.sql("INSERT INTO t VALUES (0, 1, 1), (1, 1, 1), (1, 2, 1)");
     String insert = produce("t", 0, "(%d, 1, -1)".formatted(partition));
     try (SimClient client = b.connect()) {
@@ -260,6 +259,65 @@ class TransactionStoriesTest extends TwoReplicas {
       b.sql("OPTIMIZE TABLE t FINAL");
       client.sql(named("t", 5, true));
       assertThat(client.sql(SUMS)).containsExactly("6\t0");
+    }
+  }
+
+  /** Regression: the view's target showed the deleted row beside its repeat. */
+  @Test
+  void aViewShowsNoDeletedRowsBesideTheirRepeat() {
+    withView();
+    b.sql("INSERT INTO totals VALUES (0, 1, 0)");
+    b.sql(named("t", 5, false));
+    b.sql("OPTIMIZE TABLE totals FINAL");
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      b.sql("ALTER TABLE totals DELETE WHERE x = 5 SETTINGS mutations_sync = 2");
+      b.sql("TRUNCATE TABLE t");
+      client.sql(named("t", 5, false));
+      assertThatThrownBy(() -> client.sql("SELECT sum(x) FROM totals"))
+          .hasMessageContaining("must then begin again");
+    }
+  }
+
+  private void sumInT() {
+    world.everywhere("DROP TABLE t SYNC");
+    world.everywhere(table("t").replace("MergeTree", "SummingMergeTree"));
+  }
+
+  /** Regression: no part had the rows, so the snapshot's sum counted the insert twice. */
+  @Test
+  void aCancelledInsertIsNotReadTwice() {
+    sumInT();
+    String up = "INSERT INTO t VALUES (0, 1, 1)";
+    b.sql("INSERT INTO t VALUES (1, 1, 5)");
+    b.sql(up);
+    b.sql("INSERT INTO t VALUES (0, 1, -1)");
+    b.sql("OPTIMIZE TABLE t FINAL");
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      b.sql("TRUNCATE TABLE t");
+      client.sql(up);
+      assertThatThrownBy(() -> client.sql("SELECT sum(v) FROM t"))
+          .hasMessageContaining("must then begin again");
+    }
+  }
+
+  /** Regression: the read missed a confirmed insert once the empty part was removed. */
+  @Test
+  void aConsistentReadKnowsOfRowsThatCameAndWereCancelled() {
+    sumInT();
+    b.sql("INSERT INTO t VALUES (0, 1, 1)");
+    world.settle();
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      b.sql(
+          "INSERT INTO t SETTINGS insert_quorum = 2, insert_quorum_parallel = 0 VALUES (0, 1, -1)");
+      b.sql("OPTIMIZE TABLE t FINAL");
+      seconds(100);
+      assertThat(b.sql("SELECT name FROM system.parts WHERE active AND rows = 0")).isEmpty();
+      refused(
+          ErrorCode.REPLICA_IS_NOT_IN_QUORUM,
+          () -> client.sql("SELECT sum(v) FROM t SETTINGS select_sequential_consistency = 1"));
     }
   }
 

@@ -246,7 +246,7 @@ public final class TablePublisher {
                 : then.active.has(part);
     return isCurrent(version)
         || (contentsIn(store.current()).visible().stream().allMatch(known)
-            && then.isNoOlderThan(table.partSet().lastRemoval()));
+            && then.isNoOlderThan(table.partSet().lastRemovalOrEmptyPart()));
   }
 
   /** Whether the table has not changed since a version. */

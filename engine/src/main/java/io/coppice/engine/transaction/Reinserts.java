@@ -19,6 +19,7 @@ import java.util.function.Predicate;
  */
 final class Reinserts {
   private final List<Part> snapshot;
+  private final boolean cancels;
 
   /** The partitions in which earlier attempts of the unchecked inserts would have their rows. */
   private final Set<String> unchecked = new HashSet<>();
@@ -30,8 +31,10 @@ final class Reinserts {
 
   /**
    * @param snapshot its parts that have rows
+   * @param cancels whether rows can cancel each other, so that no part tells of their drop
    */
-  Reinserts(List<Part> snapshot) {
+  Reinserts(List<Part> snapshot, boolean cancels) {
+    this.cancels = cancels;
     this.snapshot = snapshot;
   }
 
@@ -52,7 +55,7 @@ final class Reinserts {
    * @param moves whether an earlier attempt may have put the rows into another partition
    */
   private void note(String partition, boolean moves) {
-    unchecked.add(moves ? DedupIds.ANY_PARTITION : partition);
+    unchecked.add(moves || cancels ? DedupIds.ANY_PARTITION : partition);
   }
 
   boolean needsCheck() {

@@ -37,7 +37,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * The rows, deduplication ids and positions that a transaction adds to one replicated table.
@@ -93,7 +92,7 @@ final class ReplicaWrites {
                     TransactionErrors.conflict(
                         table.name(), "a part was set aside after the transaction began"));
     this.schema = held.schema();
-    this.reinserts = new Reinserts(TableWrites.withRows(held));
+    this.reinserts = new Reinserts(TableWrites.withRows(held), table.cancelsRows());
     this.ids = new StagedIds(replica().paths());
     this.files = PrivateParts.after(storage, schema, held.storedParts());
     this.added = new AddedRows(storage, schema, files);
@@ -179,31 +178,15 @@ final class ReplicaWrites {
         Optional.ofNullable(storage.positions().held().get(repeat.key()))
             .filter(position -> position.isKnown() && position.next() >= repeat.next())
             .isPresent();
-    if (repeat.next() > 0 && !(fetched && isOnlyMerged())) {
+    if (repeat.next() > 0 && !(fetched && hasSameBlocks())) {
       lacksRepeated = true;
     }
   }
 
-  /**
-   * Whether the table has at most merged the parts of the snapshot. A part that a merge or a
-   * mutation has emptied leaves no trace, so the parts of the snapshot must tell of both.
-   */
-  private boolean isOnlyMerged() {
-    List<Part> active = table.partSet().active();
-    Set<PartName> names = active.stream().map(Part::name).collect(Collectors.toSet());
-    return active.stream().allMatch(snapshot::hasBlocksOf)
-        && snapshot.isNoOlderThan(table.partSet().lastRemoval())
-        && TableWrites.withRows(held).stream()
-            .map(Part::name)
-            .filter(old -> !names.contains(old))
-            .allMatch(old -> names.stream().anyMatch(now -> now.covers(old) && !isMutated(now)));
-  }
-
-  /** A merge has the mutation of one of its sources. */
-  private boolean isMutated(PartName now) {
-    return held.storedParts().stream()
-        .map(Part::name)
-        .noneMatch(old -> now.covers(old) && old.mutation() == now.mutation());
+  /** Whether no parts have come since the snapshot, not even such as have gone again. */
+  private boolean hasSameBlocks() {
+    return table.partSet().active().stream().allMatch(snapshot::hasBlocksOf)
+        && snapshot.isNoOlderThan(table.partSet().lastRemovalOrEmptyPart());
   }
 
   /** Waits until the rows that the table had already have the quorum of the whole transaction. */
@@ -263,12 +246,21 @@ final class ReplicaWrites {
         note, SipHash.hash128(unique.getBytes(StandardCharsets.UTF_8)).low());
   }
 
-  /** The rows that a statement sees which begins now. The caller closes them. */
-  HeldTable hold() throws IOException {
+  /**
+   * The rows that a statement sees which begins now. The caller closes them.
+   *
+   * @param sources the tables whose views feed this one. Its own ids name their parts, so they tell
+   *     of no repeat.
+   */
+  HeldTable hold(List<ReplicaWrites> sources) throws IOException {
     List<Part> all = new ArrayList<>(added.parts());
     all.addAll(held.storedParts());
     all.sort(Comparator.comparing(Part::name));
-    boolean doubtful = lacksRepeated || mayShowTwice();
+    boolean doubtful =
+        lacksRepeated
+            || mayShowTwice()
+            || (!table.publisher().isCurrent(version)
+                && sources.stream().anyMatch(ReplicaWrites::mayShowTwice));
     return held.with(all, files.read(), doubtful);
   }
 

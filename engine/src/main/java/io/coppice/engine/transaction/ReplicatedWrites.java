@@ -100,11 +100,15 @@ final class ReplicatedWrites {
   }
 
   /** The rows of a table, if it was written to. The caller closes them. */
-  Optional<HeldTable> hold(TableVersion table) throws IOException {
+  Optional<HeldTable> hold(TableVersion table, Routes routes) throws IOException {
     ReplicaWrites writes = tables.get(table.entry().uuid());
     List<HeldTable> held = new ArrayList<>();
     if (writes != null) {
-      writes.table.using(() -> held.add(writes.hold()));
+      List<ReplicaWrites> sources =
+          tables.values().stream()
+              .filter(one -> WriteSet.feeds(routes, one.storage, writes.storage))
+              .toList();
+      writes.table.using(() -> held.add(writes.hold(sources)));
     }
     return held.stream().findFirst();
   }

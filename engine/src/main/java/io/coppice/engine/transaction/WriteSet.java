@@ -130,7 +130,7 @@ public final class WriteSet {
   public Optional<HeldTable> hold(TableVersion table) throws IOException {
     TableWrites writes = tables.get(table.entry().uuid());
     if (writes == null) {
-      return replicas.hold(table);
+      return replicas.hold(table, catalog.routes());
     }
     requireReadable(writes);
     List<HeldTable> held = new ArrayList<>();
@@ -501,9 +501,13 @@ public final class WriteSet {
   }
 
   private boolean feeds(TableWrites source, TableWrites target) {
+    return feeds(catalog.routes(), source.storage, target.storage);
+  }
+
+  static boolean feeds(Routes routes, ManagedStorage source, ManagedStorage target) {
     return !source.equals(target)
-        && catalog.routes().reached(catalog.routes().of(source.storage)).stream()
-            .anyMatch(one -> target.storage.equals(Tables.holder(one.storage())));
+        && routes.reached(routes.of(source)).stream()
+            .anyMatch(one -> target.equals(Tables.holder(one.storage())));
   }
 
   private void requireSameDefinitions() {
