@@ -273,6 +273,21 @@ public final class InsertRoute {
     return routes.touches(version, tables);
   }
 
+  /** Whether an insert may write or read a table. */
+  public boolean needs(Storage table) {
+    return routes.neededBy(version).contains(table);
+  }
+
+  /** Whether an insert may be refused for a table that a RESTORE keeps closed. */
+  public boolean awaitsRestore() {
+    for (ManagedStorage one : routes.neededBy(version)) {
+      if (one instanceof AbstractMergeTreeStorage table && table.state().isClosedByRestore()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Whether the catalog is unchanged since this route was taken. */
   boolean current() {
     return context.tables().isCurrent(routes);

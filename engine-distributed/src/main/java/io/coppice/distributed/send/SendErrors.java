@@ -65,6 +65,7 @@ public final class SendErrors {
           ErrorCode.QUOTA_REQUIRES_CLIENT_KEY,
           ErrorCode.TABLE_IS_PERMANENTLY_READ_ONLY,
           ErrorCode.READONLY,
+          ErrorCode.CANNOT_RESTORE_TABLE,
           ErrorCode.INVALID_SHARD_ID,
           ErrorCode.CLUSTER_DOESNT_EXIST);
 

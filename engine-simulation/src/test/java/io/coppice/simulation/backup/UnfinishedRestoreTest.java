@@ -115,6 +115,17 @@ class UnfinishedRestoreTest {
     refused(ErrorCode.CANNOT_RESTORE_TABLE, first, RESTORE);
   }
 
+  /** The table looked empty, so it was closed and refused the acknowledged row. */
+  @Test
+  void itDoesNotBeginBesideRowsThatWaitOnAnotherReplica() {
+    cluster.machines.forEach(machine -> machine.sql(RESTORE + " SETTINGS structure_only = 1"));
+    last.sql(
+        "INSERT INTO d.b SETTINGS async_insert = 1, wait_for_async_insert = 0, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_max_ms = 600000 VALUES (9)");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, RESTORE)).contains("has 1 rows");
+    assertThat(findings(first)).isEmpty();
+    assertThat(first.sql(COUNTS)).containsExactly("0\t1\t0");
+  }
+
   /** The half-filled table looked whole, and a second run added its rows again. */
   @ParameterizedTest
   @CsvSource({"false,false", "false,true", "true,false", "true,true"})

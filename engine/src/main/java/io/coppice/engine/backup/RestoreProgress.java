@@ -5,12 +5,17 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Storage;
 import io.coppice.engine.Table;
+import io.coppice.engine.ddl.WaitingRows;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
+import io.coppice.engine.replicated.ReplicaWaits;
+import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.store.RestoreList;
 import io.coppice.engine.store.UnfinishedRestore;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
+import io.coppice.replicated.plan.Awaited;
+import io.coppice.replicated.replica.QueuedRows;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -55,11 +60,46 @@ final class RestoreProgress implements RestoreTarget.Progress {
     RestoreProgress progress = new RestoreProgress(restores, statement);
     restores.unfinished().beginRun(statement.id());
     try {
-      progress.record();
+      progress.recordAfterWaitingRows();
       return progress;
     } catch (IOException | RuntimeException e) {
       progress.close();
       throw e;
+    }
+  }
+
+  /** Acknowledged rows are written first, because a closed table would refuse them. */
+  private void recordAfterWaitingRows() throws IOException {
+    List<AbstractMergeTreeStorage> closing =
+        statement.tables().stream()
+            .map(RestoreTarget.Share::table)
+            .filter(RestoreTarget.Wanted::mustBeEmpty)
+            .flatMap(wanted -> restores.existing(wanted).stream())
+            .map(Table::storage)
+            .toList();
+    closing.forEach(
+        table -> ReplicatedStorage.from(table).ifPresent(RestoreProgress::flushOtherReplicas));
+    new WaitingRows(restores.resources(), restores.registry()).close(closing, this::record);
+  }
+
+  private static void flushOtherReplicas(ReplicatedStorage table) {
+    try {
+      ReplicaWaits.repeating(
+          table.protocol(),
+          () -> {
+            QueuedRows.flushOthers(table.protocol().tenures(), Awaited.DEFAULT.limit());
+            return table;
+          });
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.TIMEOUT_EXCEEDED) {
+        throw e;
+      }
+      // Its message offers a setting that RESTORE lacks.
+      throw new EngineException(
+          e.code(),
+          "another replica of %s has not written its asynchronous inserts; wait for it or stop it, and run the RESTORE again"
+              .formatted(table.name().text()),
+          e);
     }
   }
 

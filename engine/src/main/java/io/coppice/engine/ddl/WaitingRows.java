@@ -4,12 +4,14 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.engine.Appender;
 import io.coppice.engine.InsertRoute;
+import io.coppice.engine.Storage;
 import io.coppice.engine.alter.ViewRules;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.distributed.DistributedStorage;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.resources.RunningEntry;
+import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.table.ChangedRows;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Routes;
@@ -19,6 +21,7 @@ import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -62,6 +65,16 @@ public record WaitingRows(EngineResources resources, TableRegistry tables) {
    */
   <T> T during(Predicate<TableName> concerned, CatalogLock.Step<T> statement) throws IOException {
     return paused(route -> route.touches(concerned), statement);
+  }
+
+  /** Runs a step that closes some tables, after the rows that would then be refused. */
+  public void close(List<? extends Storage> closing, IoAction step) throws IOException {
+    paused(
+        route -> closing.stream().anyMatch(route::needs),
+        () -> {
+          step.run();
+          return Optional.empty();
+        });
   }
 
   private <T> T paused(Predicate<InsertRoute> routes, CatalogLock.Step<T> statement)

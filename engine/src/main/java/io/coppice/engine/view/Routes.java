@@ -4,6 +4,7 @@ import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Storage;
 import io.coppice.engine.catalog.NameIndex;
 import io.coppice.engine.catalog.PersistentMap;
+import io.coppice.language.parse.TableReferences;
 import io.coppice.language.statement.TableName;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -41,6 +42,7 @@ public final class Routes {
 
   private final Set<ManagedStorage> passed = ConcurrentHashMap.newKeySet();
   private final Map<List<Object>, String> matchedKeys = new ConcurrentHashMap<>();
+  private final Map<ManagedStorage, Set<ManagedStorage>> needed = new ConcurrentHashMap<>();
 
   /** The routes of no tables. */
   public Routes() {}
@@ -254,6 +256,37 @@ public final class Routes {
     List<TableVersion> all = reached(table);
     return all.stream().map(TableVersion::name).anyMatch(tables)
         || reads(all.stream().flatMap(one -> named(one).stream()).toList(), tables);
+  }
+
+  /**
+   * The tables that an insert into a table may write or read, also through a shard, a dictionary or
+   * a default. The answer is remembered.
+   */
+  public Set<ManagedStorage> neededBy(TableVersion table) {
+    return needed.computeIfAbsent(table.storage(), any -> findNeeded(table));
+  }
+
+  private Set<ManagedStorage> findNeeded(TableVersion table) {
+    Set<ManagedStorage> found = new HashSet<>();
+    for (Deque<TableVersion> open = new ArrayDeque<>(reached(table)); !open.isEmpty(); ) {
+      TableVersion one = open.remove();
+      if (!found.add(one.storage())) {
+        continue;
+      }
+      if (one.view().filter(view -> ViewShape.of(view.query()).readsFunction).isPresent()) {
+        served.values().forEach(any -> found.add(any.storage()));
+        break;
+      }
+      Stream.concat(
+              named(one).stream(),
+              TableReferences.in(one.create(), one.name().database().orElseThrow()).stream())
+          .flatMap(name -> find(name).stream())
+          .forEach(
+              next ->
+                  open.addAll(
+                      one.storage() instanceof DistributedTable ? reached(next) : List.of(next)));
+    }
+    return Set.copyOf(found);
   }
 
   /** Whether reading some names reads one of some tables, also through views and other tables. */

@@ -404,6 +404,8 @@ public final class ViewFeed implements GatheredBlock.Observer {
           branch -> {
             if (branch.late == late) {
               attempt(branch, () -> run(branch, block));
+            } else if (branch.late) {
+              refuseIfAwaitingRestore(branch);
             }
           });
     } finally {
@@ -411,6 +413,16 @@ public final class ViewFeed implements GatheredBlock.Observer {
         deliveries.addAll(branch.begun);
         branch.begun.clear();
       }
+    }
+  }
+
+  /** A late view would fail after the commit, so each retry would add the source's rows again. */
+  private void refuseIfAwaitingRestore(Branch branch) {
+    if (branch.view.awaitsRestore() && !settings.withoutViews() && !mayFail(branch)) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "materialized view %s may need a table whose RESTORE is unfinished. Try again after the RESTORE, or after SYSTEM ABANDON RESTORE",
+          branch.view.version().name().text());
     }
   }
 
