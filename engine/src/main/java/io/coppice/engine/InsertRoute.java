@@ -256,10 +256,10 @@ public final class InsertRoute {
     return context;
   }
 
-  /** Tells the other replicas of the tables on the route that acknowledged rows may wait here. */
+  /** Tells the other replicas of the tables that it needs that acknowledged rows may wait here. */
   public void announceQueuedRows() {
-    for (TableVersion one : routes.reached(version)) {
-      if (one.storage() instanceof ReplicatedStorage replica) {
+    for (ManagedStorage one : routes.neededBy(version)) {
+      if (one instanceof ReplicatedStorage replica) {
         replica.announceQueuedRows();
       }
     }

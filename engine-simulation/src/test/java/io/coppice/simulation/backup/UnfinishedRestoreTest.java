@@ -126,6 +126,19 @@ class UnfinishedRestoreTest {
     assertThat(first.sql(COUNTS)).containsExactly("0\t1\t0");
   }
 
+  /** The view could not read the closed table, so the acknowledged row was refused. */
+  @Test
+  void rowsOfAnotherReplicaAreWrittenWhileTheirViewCanRead() {
+    cluster.machines.forEach(machine -> machine.sql(RESTORE + " SETTINGS structure_only = 1"));
+    last.sql("CREATE TABLE t (k Int64) ORDER BY k");
+    last.sql(
+        "CREATE MATERIALIZED VIEW w ORDER BY k AS SELECT k FROM t WHERE k NOT IN (SELECT k FROM d.b)");
+    last.sql(
+        "INSERT INTO t SETTINGS async_insert = 1, wait_for_async_insert = 0, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_max_ms = 600000 VALUES (9)");
+    first.sql(RESTORE);
+    assertThat(last.sql("SELECT k FROM t UNION ALL SELECT k FROM w")).containsExactly("9", "9");
+  }
+
   /** The half-filled table looked whole, and a second run added its rows again. */
   @ParameterizedTest
   @CsvSource({"false,false", "false,true", "true,false", "true,true"})

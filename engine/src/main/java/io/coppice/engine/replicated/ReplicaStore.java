@@ -833,6 +833,8 @@ final class ReplicaStore implements LocalTable {
 
   @Override
   public CompletableFuture<?> flushQueuedRows() {
-    return engine.asyncInserts().beginFlush(route -> route.touches(table.name()::equals));
+    return engine
+        .asyncInserts()
+        .beginFlush(route -> route.touches(table.name()::equals) || route.needs(storage));
   }
 }

@@ -9,8 +9,10 @@ import io.coppice.language.statement.TableName;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -267,7 +269,7 @@ public final class Routes {
   }
 
   private Set<ManagedStorage> findNeeded(TableVersion table) {
-    Set<ManagedStorage> found = new HashSet<>();
+    Set<ManagedStorage> found = new LinkedHashSet<>();
     for (Deque<TableVersion> open = new ArrayDeque<>(reached(table)); !open.isEmpty(); ) {
       TableVersion one = open.remove();
       if (!found.add(one.storage())) {
@@ -286,7 +288,7 @@ public final class Routes {
                   open.addAll(
                       one.storage() instanceof DistributedTable ? reached(next) : List.of(next)));
     }
-    return Set.copyOf(found);
+    return Collections.unmodifiableSet(found);
   }
 
   /** Whether reading some names reads one of some tables, also through views and other tables. */
