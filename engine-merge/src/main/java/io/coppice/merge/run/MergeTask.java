@@ -14,6 +14,7 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDefinition.TtlRule;
 import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.write.EmptyPart;
 import io.coppice.parts.write.PartAppender;
@@ -238,6 +239,11 @@ public final class MergeTask implements AutoCloseable {
   /** How far it is. Any thread may ask. */
   public Progress progress() {
     return progress;
+  }
+
+  /** The rules of the TTL that it carries out; none unless one is due. */
+  public List<TtlRule> followedTtl() {
+    return scope.expires() ? given.ttl() : List.of();
   }
 
   /** Rows of the sources. */

@@ -72,7 +72,7 @@ final class MergeRun implements BackgroundTask {
     return merge;
   }
 
-  /** The sources and their patches, unless a user has asked to take rows out. */
+  /** The sources and their patches, unless a cleanup or DEDUPLICATE takes rows out. */
   List<Part> unchangedSources() {
     return removesRows ? List.of() : held.parts();
   }

@@ -91,6 +91,7 @@ public final class TableMerges {
   private final Map<String, GraphiteRollup> rollups;
   private final SplittableRandom chance = new SplittableRandom();
   private final PartReservations inUse = new PartReservations();
+  private final FollowedTtls followedTtls = new FollowedTtls();
   private final PartBackoff backoffs;
   private final MergeSearch search;
   private final ReentrantLock choosing = new ReentrantLock();
@@ -144,6 +145,10 @@ public final class TableMerges {
   /** Parts that merges and mutations have taken. */
   public PartReservations inUse() {
     return inUse;
+  }
+
+  public FollowedTtls followedTtls() {
+    return followedTtls;
   }
 
   // Stopping
@@ -448,7 +453,7 @@ public final class TableMerges {
                 task,
                 space.get(),
                 rowIds,
-                asked.cleanup() || !asked.deduplicateBy().isEmpty(),
+                asked.cleanup() || merge.cleanup() || !asked.deduplicateBy().isEmpty(),
                 time.wallMillis(),
                 time.monotonicNanos());
         lock.lock();
@@ -574,6 +579,7 @@ public final class TableMerges {
       taken = true;
     } finally {
       if (!taken) {
+        followedTtls.remove(run.result());
         Cleanup.run("delete " + directory, () -> table.directory().deleteRecursively(directory));
       }
     }
@@ -603,6 +609,7 @@ public final class TableMerges {
           && table.partSet().open(table.directory().within(written), name).rowCount() == 0) {
         table.cancelled().add(name, run.lastChange());
       }
+      followedTtls.add(table.partSet(), name, run.task().followedTtl());
       partLog.merged(run.info(time.monotonicNanos()));
       table.partSet().addUnchanged(written, name, run.unchangedSources());
     } finally {
