@@ -275,7 +275,22 @@ public final class InsertRoute {
 
   /** Whether an insert may write or read a table. */
   public boolean needs(Storage table) {
-    return routes.neededBy(version).contains(table);
+    return mayNeedAnyTable() || routes.neededBy(version).contains(table);
+  }
+
+  /** Whether an insert may read tables that no definition names, or that do not exist yet. */
+  public boolean mayNeedAnyTable() {
+    return routes.mayReadNewTables(version)
+        || (routes.runsAsDefiner(version)
+            && context.views().engine().access().state().hasRowPolicies());
+  }
+
+  /** As {@link #awaitsRestore}, and true in doubt. */
+  public boolean mayAwaitRestore() {
+    return awaitsRestore()
+        || (mayNeedAnyTable()
+            && (!context.resources().creatingRestores().known().isEmpty()
+                || routes.hasUnfinishedRestore()));
   }
 
   /** Whether an insert may be refused for a table that a RESTORE keeps closed. */

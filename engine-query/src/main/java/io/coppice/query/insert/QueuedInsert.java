@@ -107,7 +107,7 @@ public final class QueuedInsert {
             Inserts.settings(context, table),
             InsertSetting.async(context.settings()));
     if (taken.queued() && !InsertKeys.WAIT_FOR_ASYNC_INSERT.in(context.settings())) {
-      if (!table.awaitsRestore() && announced(table)) {
+      if (!table.mayAwaitRestore() && announced(table)) {
         queue.noteAcknowledged(table, taken.result());
         reportFailure(queue, taken.result(), table.table(), rows);
         return new InsertResult(rows, List.of(), heldBytes, 0, 0);

@@ -163,6 +163,7 @@ final class ViewStatements {
     @Override
     public void open() throws IOException {
       context.snapshot().includeHidden(); // their inserts will not feed this view
+      context.snapshot().noteKept();
       context.snapshot().get(); // now, also if the plan reads its tables later
       rows = Optional.of(query.planner().plan(query.body()));
     }

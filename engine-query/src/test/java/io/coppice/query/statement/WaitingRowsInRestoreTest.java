@@ -33,6 +33,11 @@ class WaitingRowsInRestoreTest {
   private static final String DICTIONARY =
       "CREATE DICTIONARY y (k UInt64) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 'z')) LAYOUT(DIRECT()); ";
 
+  private static final String POLICY =
+      "CREATE USER bob; GRANT ALL ON default.* TO bob; CREATE ROW POLICY p ON s USING k NOT IN (SELECT k FROM default.z) TO bob; ";
+  private static final String NEW_TABLE =
+      "DROP TABLE z SYNC; CREATE TABLE z0 (k UInt64) ORDER BY k; ";
+
   private final Engine engine =
       Engine.open(
           EngineConfig.on(new SimDisk(1))
@@ -46,6 +51,19 @@ class WaitingRowsInRestoreTest {
         VIEW + "k NOT IN (SELECT k FROM merge('default', '^z'))",
         VIEW + "k NOT IN (SELECT k FROM cluster(c, default.z))",
         "CREATE VIEW y AS SELECT k FROM z; " + VIEW + "k NOT IN (SELECT k FROM y)",
+        NEW_TABLE + VIEW + "k NOT IN (SELECT k FROM merge('default', '^z'))",
+        NEW_TABLE
+            + "CREATE TABLE y (k UInt64) ENGINE = Merge('default', '^z'); "
+            + VIEW
+            + "k NOT IN (SELECT k FROM y)",
+        POLICY + "CREATE MATERIALIZED VIEW v ORDER BY k DEFINER = bob AS SELECT k FROM s",
+        VIEW + "k NOT IN (SELECT k FROM view(SELECT k FROM z))",
+        "CREATE VIEW y AS SELECT k FROM z WHERE k > {a:UInt8}; "
+            + VIEW
+            + "k NOT IN (SELECT k FROM y(a = 1))",
+        DICTIONARY.replace("TABLE 'z'", "QUERY 'SELECT k FROM merge(default, ''^z'')'")
+            + VIEW
+            + "NOT dictHas('default.y', k)",
         DICTIONARY + VIEW + "NOT dictHas('default.y', k)",
         DICTIONARY + "ALTER TABLE s ADD COLUMN listed UInt8 DEFAULT dictHas('default.y', k)");
   }
@@ -142,6 +160,16 @@ class WaitingRowsInRestoreTest {
     interrupt();
     assertThatThrownBy(() -> run(insert)).hasMessageContaining("a table whose RESTORE");
     assertThat(run(FINISH, insert, "SELECT k FROM s UNION ALL SELECT k FROM v")).isEqualTo("8\n8");
+  }
+
+  /** Regression: each table function counted as a read of all tables. */
+  @Test
+  void itIsNotRefusedForAFunctionThatReadsNoTable() throws IOException {
+    run(
+        "CREATE MATERIALIZED VIEW m ORDER BY k AS SELECT k FROM s",
+        "CREATE MATERIALIZED VIEW v ORDER BY k AS SELECT k FROM m WHERE k IN (SELECT k FROM s) AND k IN (SELECT number FROM numbers(9))");
+    interrupt();
+    assertThat(run("INSERT INTO s VALUES (8)", "SELECT k FROM v")).isEqualTo("8");
   }
 
   /** Regression: a file moved to broken/, and was not sent after the RESTORE. */

@@ -126,6 +126,28 @@ class UnfinishedRestoreTest {
     assertThat(first.sql(COUNTS)).containsExactly("0\t1\t0");
   }
 
+  /** A table that did not exist here yet was closed without a word to its other replicas. */
+  @Test
+  void norDoesItAsANewReplica() {
+    last.sql(RESTORE + " SETTINGS structure_only = 1");
+    last.sql(
+        "INSERT INTO d.b SETTINGS async_insert = 1, wait_for_async_insert = 0, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_max_ms = 600000 VALUES (9)");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, RESTORE)).contains("has got rows");
+    last.sql("INSERT INTO d.b VALUES (10)");
+    assertThat(last.sql("SELECT k FROM d.b ORDER BY k")).containsExactly("9", "10");
+  }
+
+  /** The view kept half of the rows, because restored parts feed no views. */
+  @Test
+  void noViewIsPopulatedFromAHalfFilledTable() {
+    String create = "CREATE MATERIALIZED VIEW w ORDER BY k POPULATE AS SELECT k FROM d.b";
+    interrupt();
+    refused(ErrorCode.CANNOT_RESTORE_TABLE, first, create);
+    first.sql(RESTORE);
+    first.sql(create);
+    assertThat(first.sql("SELECT count() FROM w")).containsExactly("6");
+  }
+
   /** The view could not read the closed table, so the acknowledged row was refused. */
   @Test
   void rowsOfAnotherReplicaAreWrittenWhileTheirViewCanRead() {

@@ -175,6 +175,10 @@ public final class AccessState {
         .toList();
   }
 
+  public boolean hasRowPolicies() {
+    return !named.get(EntityKind.ROW_POLICY).isEmpty();
+  }
+
   public boolean isConfigured(Entity entity) {
     return configured.containsKey(entity.id());
   }

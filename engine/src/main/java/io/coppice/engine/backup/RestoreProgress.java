@@ -187,6 +187,10 @@ final class RestoreProgress implements RestoreTarget.Progress {
     if (share.filledHere() && !share.parts().isEmpty()) {
       RestoreChecks.requireReceipts(table.get(), share.table());
     }
+    if (closed.contains(share.table().create().name())) {
+      // A new replica could not ask before, and the others have gone on acknowledging rows.
+      ReplicatedStorage.from(table.get()).ifPresent(RestoreProgress::flushOtherReplicas);
+    }
     RestoreList own = table.get().state().restores();
     Set<String> operations = new HashSet<>();
     UnfinishedRestores.edit(

@@ -70,7 +70,7 @@ public record WaitingRows(EngineResources resources, TableRegistry tables) {
   /** Runs a step that closes some tables, after the rows that would then be refused. */
   public void close(List<? extends Storage> closing, IoAction step) throws IOException {
     paused(
-        route -> closing.stream().anyMatch(route::needs),
+        route -> route.mayNeedAnyTable() || closing.stream().anyMatch(route::needs),
         () -> {
           step.run();
           return Optional.empty();

@@ -4,7 +4,9 @@ import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Storage;
 import io.coppice.engine.catalog.NameIndex;
 import io.coppice.engine.catalog.PersistentMap;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.language.parse.TableReferences;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -22,6 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -30,6 +33,10 @@ import java.util.stream.Stream;
  */
 public final class Routes {
   private static final AtomicLong COUNT = new AtomicLong();
+
+  /** The call of a table function whose tables a definition may not name. */
+  private static final Pattern READS_ANY_TABLE =
+      Pattern.compile("(?i)\\b(merge|dictionary|cluster(AllReplicas)?|remote(Secure)?)\\s*\\(");
 
   /** Later routes have higher numbers. */
   final long number = COUNT.incrementAndGet();
@@ -44,7 +51,7 @@ public final class Routes {
 
   private final Set<ManagedStorage> passed = ConcurrentHashMap.newKeySet();
   private final Map<List<Object>, String> matchedKeys = new ConcurrentHashMap<>();
-  private final Map<ManagedStorage, Set<ManagedStorage>> needed = new ConcurrentHashMap<>();
+  private final Map<ManagedStorage, Needs> needed = new ConcurrentHashMap<>();
 
   /** The routes of no tables. */
   public Routes() {}
@@ -265,20 +272,50 @@ public final class Routes {
    * a default. The answer is remembered.
    */
   public Set<ManagedStorage> neededBy(TableVersion table) {
+    return needs(table).tables();
+  }
+
+  /** Whether an insert may also read a table that is created later. */
+  public boolean mayReadNewTables(TableVersion table) {
+    return needs(table).newTables();
+  }
+
+  /** Whether an insert runs a view with a definer, whose row policies may read any table. */
+  public boolean runsAsDefiner(TableVersion table) {
+    return needs(table).definer();
+  }
+
+  /** Whether a RESTORE of any served table is unfinished. */
+  public boolean hasUnfinishedRestore() {
+    return served.values().stream()
+        .anyMatch(
+            one ->
+                one.storage() instanceof AbstractMergeTreeStorage table
+                    && !table.state().restores().known().isEmpty());
+  }
+
+  private record Needs(Set<ManagedStorage> tables, boolean newTables, boolean definer) {}
+
+  private Needs needs(TableVersion table) {
     return needed.computeIfAbsent(table.storage(), any -> findNeeded(table));
   }
 
-  private Set<ManagedStorage> findNeeded(TableVersion table) {
+  private Needs findNeeded(TableVersion table) {
     Set<ManagedStorage> found = new LinkedHashSet<>();
+    boolean newTables = false;
+    boolean definer = false;
     for (Deque<TableVersion> open = new ArrayDeque<>(reached(table)); !open.isEmpty(); ) {
       TableVersion one = open.remove();
       if (!found.add(one.storage())) {
         continue;
       }
-      if (one.view().filter(view -> ViewShape.of(view.query()).readsFunction).isPresent()) {
+      if (mayReadAnyTable(one.create())) {
         served.values().forEach(any -> found.add(any.storage()));
+        newTables = true;
         break;
       }
+      newTables |= one.storage() instanceof MergeStorage;
+      definer |= one.create().view().filter(view -> !view.security().isEmpty()).isPresent();
       Stream.concat(
               named(one).stream(),
               TableReferences.in(one.create(), one.name().database().orElseThrow()).stream())
@@ -288,7 +325,17 @@ public final class Routes {
                   open.addAll(
                       one.storage() instanceof DistributedTable ? reached(next) : List.of(next)));
     }
-    return Collections.unmodifiableSet(found);
+    return new Needs(Collections.unmodifiableSet(found), newTables, definer);
+  }
+
+  /** The text is searched, because a dictionary or a filter has its query in a string. */
+  private static boolean mayReadAnyTable(CreateTable create) {
+    return create
+        .view()
+        .map(view -> view.body().text(0))
+        .or(() -> create.dictionary().map(any -> create.text()))
+        .filter(text -> READS_ANY_TABLE.matcher(text).find())
+        .isPresent();
   }
 
   /** Whether reading some names reads one of some tables, also through views and other tables. */
