@@ -390,9 +390,11 @@ public final class InsertCommit {
     Optional<Op> gate = checkTypes(tenure, slices);
     List<CommitAttempt.Advance> advances = new ArrayList<>();
     for (Marking one : markings) {
+      List<ProducerZnodes.Step> earlier =
+          advances.stream().map(CommitAttempt.Advance::step).toList();
       advances.add(
           new CommitAttempt.Advance(
-              one.change(), one.znodes().step(tenure, one.change()), one.parts()));
+              one.change(), one.znodes().step(tenure, one.change(), earlier), one.parts()));
     }
     return new CommitAttempt(tenure, slices, quorum, gate, advances);
   }

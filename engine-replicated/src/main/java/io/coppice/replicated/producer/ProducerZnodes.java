@@ -38,6 +38,7 @@ import java.util.stream.Stream;
  * <pre>
  * temp/coppice_producers              its version grows when positions are edited or a pause begins
  * temp/coppice_producers/pauses/N     ephemeral: a backup or a copy asks writers to wait
+ * temp/coppice_producers/marks        its version grows when an insert creates the key of a view
  * temp/coppice_producers/marks/KEY    format version: 1
  *                                     mark: EPOCH FIRST NEXT
  *                                     parts: NAME NAME      those of the last insert
@@ -78,7 +79,11 @@ public final class ProducerZnodes {
     private final Seen before;
     private final Position after;
 
-    private Step(Tenure tenure, PositionChange change, Seen before) {
+    /** Fails if another server has created a key of a view since the search for rivals. */
+    private final Optional<Op> guard;
+
+    private Step(Tenure tenure, PositionChange change, Seen before, Optional<Op> guard) {
+      this.guard = guard;
       this.tenure = tenure;
       this.change = change;
       this.key = change.key();
@@ -92,11 +97,14 @@ public final class ProducerZnodes {
 
     public List<Op> ops(List<PartName> parts) {
       String text = text(after, last(parts));
-      return List.of(
-          Op.check(root, before.rootVersion()),
+      List<Op> ops = new ArrayList<>();
+      ops.add(Op.check(root, before.rootVersion()));
+      guard.ifPresent(ops::add);
+      ops.add(
           before.position().isPresent()
               ? Op.set(path(key), text, before.version())
               : Op.create(path(key), text));
+      return ops;
     }
 
     /** The operations were committed. */
@@ -291,6 +299,11 @@ public final class ProducerZnodes {
    * @throws PositionChange.Overtaken if the position is not as the change expects
    */
   public Step step(Tenure tenure, PositionChange change) {
+    return step(tenure, change, List.of());
+  }
+
+  /** As {@link #step(Tenure, PositionChange)}, for a multi that has earlier steps of this table. */
+  public Step step(Tenure tenure, PositionChange change, List<Step> earlier) {
     Seen seen = positions(tenure).get(change.key());
     if (seen == null || !seen.position().equals(change.before())) {
       if (change.before().isEmpty()) {
@@ -303,8 +316,23 @@ public final class ProducerZnodes {
     if (!seen.position().equals(change.before())) {
       throw overtaken();
     }
+    // The first guard of a multi serves all its steps, and a second would find another version.
+    Optional<Op> guard =
+        change
+            .rivals()
+            .map(rivals -> requireNone(tenure, rivals))
+            .filter(any -> earlier.stream().allMatch(step -> step.guard.isEmpty()));
     held.expect(List.of(change.key()));
-    return new Step(tenure, change, seen);
+    return new Step(tenure, change, seen, guard);
+  }
+
+  /** Throws if one of some keys exists. Returns the operation that keeps this true. 2 RTT. */
+  private Op requireNone(Tenure tenure, Predicate<String> rivals) {
+    int version = tenure.session().get(positionsPath()).orElseThrow(this::overtaken).version();
+    if (tenure.session().children(positionsPath()).stream().anyMatch(rivals)) {
+      throw overtaken();
+    }
+    return Op.set(positionsPath(), "", version);
   }
 
   private PositionChange.Overtaken overtaken() {

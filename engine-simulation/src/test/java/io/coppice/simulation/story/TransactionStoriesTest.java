@@ -423,6 +423,54 @@ class TransactionStoriesTest extends TwoReplicas {
     totalIs(source.equals("t") ? 101 : 100);
   }
 
+  /** Each server has a Null table of its own, and so another key for the position in totals. */
+  private void withNullSource(String... views) {
+    world.everywhere(table("totals"));
+    world.everywhere("CREATE TABLE source " + COLUMNS + " ENGINE = Null");
+    for (String view : views) {
+      world.everywhere("CREATE MATERIALIZED VIEW " + view + " TO totals AS SELECT * FROM source");
+    }
+  }
+
+  /** Regression: both servers created a position, and stored the rows. */
+  @ParameterizedTest
+  @CsvSource({"false, 1", "true, 1", "false, 2"})
+  void aNewProducerOfANullTableConflictsWithItsRetryOnAnotherServer(boolean renamed, int views) {
+    withNullSource(IntStream.range(0, views).mapToObj(i -> "mv" + i).toArray(String[]::new));
+    String insert = named("source", 5, true);
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      client.sql(insert);
+      if (renamed) {
+        a.sql("RENAME TABLE mv0 TO other");
+      }
+      a.sql(insert);
+      refused(ErrorCode.SERIALIZATION_ERROR, () -> client.sql("COMMIT"));
+    }
+    commit(b, insert);
+    totalIs(5 * views);
+  }
+
+  /** Regression: the same happened without a transaction, if the retry overtook the commit. */
+  @Test
+  void aNewProducerOfANullTableIsOvertakenJustBeforeItsMulti() {
+    withNullSource("mv");
+    String insert = named("source", 5, true);
+    b.ensemble().beforeNext(COMMIT, () -> a.sql(insert));
+    b.sql(insert);
+    assertThat(b.ensemble().waitingHooks()).isZero();
+    totalIs(5);
+  }
+
+  @Test
+  void newProducersOfANullTableCommitBesideEachOther() {
+    withNullSource("mv", "more");
+    String insert = named("source", 5, true);
+    b.ensemble().beforeNext(COMMIT, () -> a.sql(insert.replace("'p'", "'q'")));
+    commit(b, insert, insert.replace("'p'", "'r'"));
+    totalIs(30);
+  }
+
   @Test
   void aRollbackLeavesNeitherRowsNorIds() {
     try (SimClient client = a.connect()) {

@@ -8,9 +8,12 @@ import io.coppice.replicated.producer.PositionKey;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.function.Predicate;
 
 /**
@@ -24,6 +27,9 @@ final class ProducerKeys {
   private final Map<ProducerTree, String> keys = new HashMap<>();
   private final Map<ProducerTree, Optional<Position>> positions = new HashMap<>();
   private final List<Position> doubtful = new ArrayList<>();
+
+  /** For each matched target, the keys that it had, and those that its views will get. */
+  private final Map<ManagedStorage, Set<String>> expected = new HashMap<>();
 
   /**
    * Reads the positions.
@@ -77,19 +83,18 @@ final class ProducerKeys {
   private void match(ManagedStorage target, PositionStore store) throws IOException {
     source.route().requireSameSources(target);
     Predicate<String> ofProducer = PositionKey.ofProducer(producer);
-    TargetKeys found =
-        new TargetKeys(
-            source,
-            target,
-            hasOldReplicas(target)
-                ? store.some(ofProducer)
-                : store.edit(
-                    ofProducer,
-                    all -> new TargetKeys(source, target, all).rename(all, this::wanted)));
+    SortedMap<String, Position> stored =
+        hasOldReplicas(target)
+            ? store.some(ofProducer)
+            : store.edit(
+                ofProducer, all -> new TargetKeys(source, target, all).rename(all, this::wanted));
+    TargetKeys found = new TargetKeys(source, target, stored);
+    expected.put(target, new HashSet<>(stored.keySet()));
     List<ProducerTree> branches = source.tree().branchesInto(target);
     for (ProducerTree branch : branches) {
       String wanted = wanted(branch);
       keys.put(branch, found.key(branch).orElse(wanted));
+      expected.get(target).add(wanted);
       positions.put(branch, found.position(branch));
       matched().put(List.of(target, wanted), keys.get(branch));
     }
@@ -104,6 +109,25 @@ final class ProducerKeys {
 
   Optional<Position> position(ProducerTree node) {
     return positions.getOrDefault(node, Optional.empty());
+  }
+
+  /**
+   * The keys under which another server may create a position that a view lacks. Its Null table has
+   * another id, and its view may have another name.
+   */
+  Optional<Predicate<String>> rivals(ProducerTree node) {
+    if (node.view().isEmpty() || position(node).isPresent()) {
+      return Optional.empty();
+    }
+    Set<String> known = expected.get(node.table());
+    return Optional.of(
+        PositionKey.ofProducer(producer)
+            .and(key -> !known.contains(key))
+            .and(
+                key ->
+                    PositionKey.parse(key)
+                        .filter(one -> source.wouldTake(one, node.table()))
+                        .isPresent()));
   }
 
   /** The positions of the {@link ProducerTree#tops} that have one. */

@@ -45,6 +45,13 @@ record ProducerSource(InsertRoute route, ProducerTree tree) {
         .isPresent();
   }
 
+  /** Whether an insert of this source would go on with a key that another server has written. */
+  boolean wouldTake(PositionKey key, ManagedStorage target) {
+    return key.source().isPresent()
+        && (owns(key, target)
+            || (!in(target).storesRows() && !ofEarlier(List.of(key), target).isEmpty()));
+  }
+
   /** The keys that name this source as it was before a RENAME, a RESTORE or a swap. */
   List<PositionKey> ofEarlier(List<PositionKey> keys, ManagedStorage target) {
     if (keys.isEmpty()) {

@@ -205,7 +205,7 @@ public final class ProducerState {
     long after = Math.max(own, next);
     long first = after == 0 ? valid(node).map(Position::first).orElse(0L) : first();
     return new PositionChange(
-        keys.key(node), keys.position(node), new Position(epoch, first, after));
+        keys.key(node), keys.position(node), new Position(epoch, first, after), keys.rivals(node));
   }
 
   /**

@@ -122,7 +122,8 @@ final class StagedPositions implements PositionStore {
           if (!later.before().equals(Optional.of(earlier.after()))) {
             throw new PositionChange.Overtaken(table);
           }
-          return new PositionChange(change.key(), earlier.before(), later.after());
+          return new PositionChange(
+              change.key(), earlier.before(), later.after(), earlier.rivals());
         });
   }
 
