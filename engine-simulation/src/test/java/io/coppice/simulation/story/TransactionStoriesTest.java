@@ -302,6 +302,32 @@ class TransactionStoriesTest extends TwoReplicas {
     }
   }
 
+  /** Regression: the source had no rows by which its drop was known. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aViewShowsNoDeletedRowsBesideTheRepeatOfCancelledOnes(boolean dropped) {
+    sumInT();
+    withView();
+    String insert = "INSERT INTO t VALUES (0, 5, 1), (0, 5, -1)";
+    b.sql("INSERT INTO totals VALUES (0, 1, 0)");
+    b.sql(insert);
+    b.sql("OPTIMIZE TABLE totals FINAL");
+    seconds(1);
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      b.sql("ALTER TABLE totals DELETE WHERE x = 5 SETTINGS mutations_sync = 2");
+      String count = "SELECT count() FROM totals";
+      if (dropped) {
+        b.sql("TRUNCATE TABLE t");
+        client.sql(insert);
+        assertThatThrownBy(() -> client.sql(count)).hasMessageContaining("must then begin again");
+      } else {
+        client.sql("INSERT INTO t VALUES (0, 6, 1)");
+        assertThat(client.sql(count)).containsExactly("4");
+      }
+    }
+  }
+
   /** Regression: the read missed a confirmed insert once the empty part was removed. */
   @Test
   void aConsistentReadKnowsOfRowsThatCameAndWereCancelled() {

@@ -29,6 +29,11 @@ final class Reinserts {
 
   private boolean found;
 
+  /** Whether inserts have come since the last {@link #followDrop}, and what that has found. */
+  private boolean uncheckedForViews;
+
+  private boolean followsDrop;
+
   /**
    * @param snapshot its parts that have rows
    * @param cancels whether rows can cancel each other, so that no part tells of their drop
@@ -55,6 +60,7 @@ final class Reinserts {
    * @param moves whether an earlier attempt may have put the rows into another partition
    */
   private void note(String partition, boolean moves) {
+    uncheckedForViews = true;
     unchecked.add(moves || cancels ? DedupIds.ANY_PARTITION : partition);
   }
 
@@ -81,6 +87,16 @@ final class Reinserts {
             || (produced && setBack.getAsBoolean());
     produced = false;
     unchecked.clear();
+  }
+
+  /**
+   * Whether an insert may have come after any drop. The targets of views may have its rows even if
+   * this table's snapshot has none, because they were cancelled or deleted here.
+   */
+  boolean followDrop(BooleanSupplier droppedSinceSnapshot) {
+    followsDrop = followsDrop || (uncheckedForViews && droppedSinceSnapshot.getAsBoolean());
+    uncheckedForViews = false;
+    return followsDrop;
   }
 
   /** Whether a check has found dropped rows that an insert may have brought again. */

@@ -260,7 +260,7 @@ final class ReplicaWrites {
         lacksRepeated
             || mayShowTwice()
             || (!table.publisher().isCurrent(version)
-                && sources.stream().anyMatch(ReplicaWrites::mayShowTwice));
+                && sources.stream().anyMatch(ReplicaWrites::mayFeedTwice));
     return held.with(all, files.read(), doubtful);
   }
 
@@ -281,6 +281,22 @@ final class ReplicaWrites {
       }
     }
     return reinserts.found();
+  }
+
+  private boolean mayFeedTwice() {
+    try {
+      return mayShowTwice()
+          || reinserts.followDrop(
+              () -> ReplicaWaits.during(storage.protocol(), this::hasLaterDrop));
+    } catch (EngineException e) {
+      Cancellation.current().check();
+      return true;
+    }
+  }
+
+  private boolean hasLaterDrop(Tenure tenure) {
+    tenure.log().pull();
+    return tenure.queue().mayHaveDropSince(begunNanos);
   }
 
   /** Whether both the rows and the producers may have been changed since the snapshot. */
