@@ -13,12 +13,18 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A commit repeats the merges of its changed parts, and must bring back no row that they took. */
 class RepeatedMergesTest {
   private static final String TABLE = "CREATE TABLE t (k Int32, d Date, x Int8) ORDER BY k TTL d";
   private static final String ROWS =
       "INSERT INTO t VALUES (1, '2030-01-02', 0), (2, '2090-01-01', 0)";
+  private static final String CLEANUP =
+      " SETTINGS allow_experimental_replacing_merge_with_cleanup = 1, min_age_to_force_merge_seconds = 60,"
+          + " min_age_to_force_merge_on_partition_only = 1, enable_replacing_merge_with_cleanup_for_min_age_to_force_merge = 1";
   private static final String UPDATE = "ALTER TABLE t UPDATE x = 1 WHERE k = 2";
   private static final String MERGE = "OPTIMIZE TABLE t FINAL";
   private static final String READ = "SELECT arraySort(groupArray((k, x))) FROM t";
@@ -49,8 +55,7 @@ class RepeatedMergesTest {
   void aBackgroundCleanupConflicts() throws IOException {
     world.sql(
         "CREATE TABLE t (k Int32, v Int32, gone UInt8, x Int8) ENGINE = ReplacingMergeTree(v, gone) ORDER BY k"
-            + " SETTINGS allow_experimental_replacing_merge_with_cleanup = 1, min_age_to_force_merge_seconds = 60,"
-            + " min_age_to_force_merge_on_partition_only = 1, enable_replacing_merge_with_cleanup_for_min_age_to_force_merge = 1",
+            + CLEANUP,
         "INSERT INTO t VALUES (1, 1, 0, 0), (2, 1, 0, 0)",
         "INSERT INTO t VALUES (1, 5, 1, 0)");
     begin(UPDATE);
@@ -100,18 +105,122 @@ class RepeatedMergesTest {
   void aTtlThatIsRemovedDuringItsMergeConflicts() throws IOException {
     world.sql(TABLE, ROWS);
     world.time.advance(Duration.ofDays(2));
+    beginDuringNextMerge("ALTER TABLE t REMOVE TTL");
+    assertThat(world.sql(MERGE, READ)).isEqualTo("[(2,0)]");
+    commitConflicts();
+    assertThat(world.sql(READ)).isEqualTo("[(2,0)]");
+  }
+
+  private void beginDuringNextMerge(String alter) {
     world.faultyData.runAt(
         world.faultyData.operationCount() + 3,
         () -> {
           try {
-            world.sql("ALTER TABLE t REMOVE TTL");
+            world.sql(alter);
             begin(UPDATE);
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }
         });
-    assertThat(world.sql(MERGE, READ)).isEqualTo("[(2,0)]");
+  }
+
+  /** Regression: the expired row was summed with the live one, and took it along or came back. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void rowsExpireBeforeALaterMergeSumsThem(boolean expiredFirst) throws IOException {
+    String expired = "INSERT INTO t VALUES (1, '2030-01-02', 5), (2, '2090-01-01', 7)";
+    String live = "INSERT INTO t VALUES (1, '2090-01-01', 3)";
+    world.sql(
+        "CREATE TABLE t (k Int32, d Date, x Int8) ENGINE = SummingMergeTree ORDER BY k TTL d",
+        expiredFirst ? expired : live,
+        expiredFirst ? live : expired);
+    begin(UPDATE);
+    world.engine.runBackgroundWork();
+    assertThat(world.sql(MERGE, READ)).isEqualTo("[(1,3),(2,7)]");
+    own.update("COMMIT");
+    assertThat(world.sql(READ)).isEqualTo("[(1,3),(2,1)]");
+  }
+
+  /** Regression: one merge of all three parts keeps a row that two merges had cancelled. */
+  @Test
+  void rowsCollapseInTheSameSteps() throws IOException {
+    world.sql(
+        "CREATE TABLE t (k Int32, x Int8, s Int8) ENGINE = CollapsingMergeTree(s) ORDER BY k SETTINGS max_parts_to_merge_at_once = 2",
+        "INSERT INTO t VALUES (1, 5, 1)",
+        "INSERT INTO t VALUES (1, 5, 1)",
+        "INSERT INTO t VALUES (1, 5, -1), (2, 7, 1), (3, 7, 1), (4, 3, 1)");
+    begin(UPDATE);
+    assertThat(world.sql("OPTIMIZE TABLE t", MERGE, READ)).isEqualTo("[(2,7),(3,7),(4,3)]");
+    own.update("COMMIT");
+    assertThat(world.sql(READ)).isEqualTo("[(2,1),(3,7),(4,3)]");
+  }
+
+  /** Regression: the commit replaced the values that the merge had stored. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ADD COLUMN c UUID DEFAULT generateUUIDv4()",
+        "ADD COLUMN c DateTime DEFAULT now()",
+        "ADD COLUMN c UInt64 DEFAULT rand64() TTL d"
+      })
+  void aVaryingDefaultThatAMergeHasStoredConflicts(String alter) throws IOException {
+    world.sql(
+        "CREATE TABLE t (k Int32, d Date, x Int8) ORDER BY k", ROWS, "ALTER TABLE t " + alter);
+    begin(UPDATE);
+    world.sql(MERGE);
     commitConflicts();
-    assertThat(world.sql(READ)).isEqualTo("[(2,0)]");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"rand64(), true", "now(), false"})
+  void aColumnsTtlKeepsTheValuesThatItHasStored(String value, boolean conflicts)
+      throws IOException {
+    String read = "SELECT c FROM t WHERE k = 1";
+    world.sql(
+        "CREATE TABLE t (k Int32, d Date, x Int8, c UInt64 DEFAULT " + value + " TTL d) ORDER BY k",
+        ROWS.replace("t VALUES", "t (k, d, x) VALUES"));
+    begin(UPDATE);
+    String stored = world.sql(MERGE, read);
+    world.time.advance(Duration.ofSeconds(5));
+    if (conflicts) {
+      commitConflicts();
+    } else {
+      own.update("COMMIT");
+    }
+    assertThat(world.sql(read)).isEqualTo(stored);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "MergeTree, MODIFY COLUMN c DEFAULT 2, true",
+    "SummingMergeTree, ADD COLUMN e Int8 DEFAULT 1, true",
+    "MergeTree, ADD COLUMN e Int8 DEFAULT 1, false"
+  })
+  void anAlterDuringAMergeConflictsIfItGivesOtherValues(
+      String engine, String alter, boolean conflicts) throws IOException {
+    world.sql(
+        "CREATE TABLE t (k Int32, d Date, x Int8) ENGINE = " + engine + " ORDER BY k",
+        "INSERT INTO t VALUES (1, '2030-01-02', 2)",
+        "INSERT INTO t VALUES (1, '2030-01-02', 1), (2, '2090-01-01', 3)",
+        "ALTER TABLE t ADD COLUMN c Int8 DEFAULT 1");
+    beginDuringNextMerge("ALTER TABLE t " + alter);
+    world.sql(MERGE);
+    if (conflicts) {
+      commitConflicts();
+    } else {
+      own.update("COMMIT");
+    }
+  }
+
+  @Test
+  void aCleanupOfATableWithoutDeletionMarksDoesNotConflict() throws IOException {
+    world.sql(
+        "CREATE TABLE t (k Int32, d Date, x Int8) ENGINE = ReplacingMergeTree ORDER BY k" + CLEANUP,
+        ROWS,
+        "INSERT INTO t VALUES (1, '2030-01-02', 4)");
+    begin(UPDATE);
+    world.engine.runBackgroundWork();
+    own.update("COMMIT");
+    assertThat(world.sql(READ)).isEqualTo("[(1,4),(2,1)]");
   }
 }

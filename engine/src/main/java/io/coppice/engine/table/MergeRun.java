@@ -24,6 +24,7 @@ final class MergeRun implements BackgroundTask {
   private final List<PartName> sources;
   private final PartName result;
   private final PartSnapshot held;
+  private final TableDefinition definition;
   private final MergeTask task;
   private final TableDisks.Reservation space;
   private final RowIds rowIds;
@@ -41,6 +42,7 @@ final class MergeRun implements BackgroundTask {
       MergeDecision.Merge merge,
       PartName result,
       PartSnapshot held,
+      TableDefinition definition,
       MergeTask task,
       TableDisks.Reservation space,
       RowIds rowIds,
@@ -52,6 +54,7 @@ final class MergeRun implements BackgroundTask {
     this.result = result;
     this.sources = TableMerges.names(merge.range());
     this.held = held;
+    this.definition = definition;
     this.task = task;
     this.space = space;
     this.rowIds = rowIds;
@@ -75,6 +78,11 @@ final class MergeRun implements BackgroundTask {
   /** The sources and their patches, unless a cleanup or DEDUPLICATE takes rows out. */
   List<Part> unchangedSources() {
     return removesRows ? List.of() : held.parts();
+  }
+
+  /** What a transaction needs to repeat it. */
+  FollowedTtls.Merge trace() {
+    return new FollowedTtls.Merge(result, definition, task.followedTtl(), startedMillis);
   }
 
   long lastChange() {

@@ -43,6 +43,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.BlockFold;
 import io.coppice.parts.write.PatchParts;
@@ -430,6 +431,10 @@ public final class TableMerges {
       Optional<TableDisks.Reservation> space = Optional.empty();
       try {
         space = Optional.of(reserve(present, merge, patched.parts()));
+        long now = time.wallMillis();
+        boolean marksDeleted =
+            present.definition().kind() == MergingKind.REPLACING
+                && present.definition().engineArguments().size() > 1;
         MergeTask task =
             MergeTask.of(
                 patched.parts(),
@@ -442,7 +447,7 @@ public final class TableMerges {
                     .withCleanup(asked.cleanup() || merge.cleanup())
                     .withDistinctIn(patched.result().patch() ? List.of() : asked.deduplicateBy()),
                 space.get().directory(),
-                new Surroundings(time, chance, ZoneOffset.UTC),
+                new Surroundings(time, chance, ZoneOffset.UTC).at(now),
                 table.backgroundAllocator());
         MergeRun run =
             new MergeRun(
@@ -450,11 +455,14 @@ public final class TableMerges {
                 merge,
                 patched.result(),
                 held.get(),
+                present.definition(),
                 task,
                 space.get(),
                 rowIds,
-                asked.cleanup() || merge.cleanup() || !asked.deduplicateBy().isEmpty(),
-                time.wallMillis(),
+                asked.cleanup()
+                    || (merge.cleanup() && marksDeleted)
+                    || !asked.deduplicateBy().isEmpty(),
+                now,
                 time.monotonicNanos());
         lock.lock();
         try {
@@ -609,7 +617,7 @@ public final class TableMerges {
           && table.partSet().open(table.directory().within(written), name).rowCount() == 0) {
         table.cancelled().add(name, run.lastChange());
       }
-      followedTtls.add(table.partSet(), name, run.task().followedTtl());
+      followedTtls.add(table.partSet(), run.trace());
       partLog.merged(run.info(time.monotonicNanos()));
       table.partSet().addUnchanged(written, name, run.unchangedSources());
     } finally {

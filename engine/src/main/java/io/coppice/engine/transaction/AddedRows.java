@@ -205,7 +205,8 @@ final class AddedRows {
               last.stream().map(part -> part.loaded().orElseThrow()).toList(),
               new PartName(end.partition(), last.get(0).name().minBlock(), end.maxBlock(), level),
               settings(),
-              MergeOptions.Ttl.LEFT);
+              MergeOptions.Ttl.LEFT,
+              files.surroundings());
     } catch (EngineException e) {
       if (e.code() != ErrorCode.MEMORY_LIMIT_EXCEEDED) {
         throw e;

@@ -146,7 +146,11 @@ final class PrivateParts {
   }
 
   Part merge(
-      List<LoadedPart> sources, PartName name, Map<String, Literal> settings, MergeOptions.Ttl ttl)
+      List<LoadedPart> sources,
+      PartName name,
+      Map<String, Literal> settings,
+      MergeOptions.Ttl ttl,
+      Surroundings surroundings)
       throws IOException {
     long bytes = sources.stream().mapToLong(LoadedPart::sizeBytes).sum();
     // Another transaction may merge to the same name.
@@ -162,7 +166,7 @@ final class PrivateParts {
               table.hooks().forWriting(schema.definition()),
               storage.merges().options(settings).withTtl(ttl),
               space.directory().within(place),
-              surroundings(),
+              surroundings,
               table.allocator())) {
         while (task.advance()) {
           Cancellation.current().check();

@@ -13,14 +13,10 @@ import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.RunningInserts;
-import io.coppice.language.expression.Literal;
-import io.coppice.merge.run.MergeOptions;
 import io.coppice.parts.name.PartName;
-import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartState;
 import io.coppice.parts.table.MergingKind;
-import io.coppice.parts.table.TableDefinition.TtlRule;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -228,33 +224,18 @@ final class TableCommit implements AutoCloseable {
       // The repeated merge could bring back what the mutation has not seen.
       throw writes.conflict("a mutation has followed the merge of part " + holder.name());
     }
-    Map<String, Literal> settings = writes.settings();
-    List<LoadedPart> read = left.stream().map(writes::read).toList();
-    Part merged = writes.files.merge(read, holder.name(), settings, ttl(sources, settings));
+    Part merged = new RepeatedMerges(writes, sources).run(left);
     if (TableWrites.rows(merged) > 0 && TableWrites.rows(holder) == 0) {
       // A drop passes over an empty part, but takes its ids. The rows would outlast that drop.
       throw writes.conflict("a merge has left no row of part " + holder.name());
     }
     if (TableWrites.rows(merged) == 0
         && TableWrites.rows(holder) > 0
-        && writes.storage.merges().keepsIdsIfEmpty(read)) {
+        && writes.storage.merges().keepsIdsIfEmpty(left.stream().map(writes::read).toList())) {
       cancelled.add(holder);
       table.cancelled().add(holder.name(), holder.change());
     }
     return Optional.of(merged);
-  }
-
-  /** What a repeated merge does so that expired rows and values do not come back. */
-  private MergeOptions.Ttl ttl(List<Part> sources, Map<String, Literal> settings) {
-    MergeOptions.Ttl usual = writes.storage.merges().options(settings).ttl();
-    Set<List<TtlRule>> followed = writes.storage.merges().followedTtls().of(sources);
-    if (followed.isEmpty()) {
-      return usual;
-    }
-    if (usual == MergeOptions.Ttl.LEFT || !followed.equals(Set.of(table.definition().ttl()))) {
-      throw writes.conflict("a merge has followed a TTL that is stopped or changed by now");
-    }
-    return MergeOptions.Ttl.ANEW; // the parts that are left may not tell that it is due
   }
 
   /** Whether a merge may fold or expire rows, or change the values of single ones. */
