@@ -472,6 +472,17 @@ public final class PartSet {
     }
   }
 
+  /** The parts that a name covers and that are not gone, in order. */
+  @Internal
+  public List<Part> within(PartName name) {
+    lock.lock();
+    try {
+      return coveredBy(name);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Sums over the active parts. */
   @Internal
   public Totals totals() {

@@ -81,8 +81,8 @@ final class MergeRun implements BackgroundTask {
   }
 
   /** What a transaction needs to repeat it. */
-  FollowedTtls.Merge trace() {
-    return new FollowedTtls.Merge(result, definition, task.followedTtl(), startedMillis);
+  MergeHistory.Merge trace() {
+    return new MergeHistory.Merge(result, definition, task.followedTtl(), startedMillis);
   }
 
   long lastChange() {

@@ -92,7 +92,7 @@ public final class TableMerges {
   private final Map<String, GraphiteRollup> rollups;
   private final SplittableRandom chance = new SplittableRandom();
   private final PartReservations inUse = new PartReservations();
-  private final FollowedTtls followedTtls = new FollowedTtls();
+  private final MergeHistory history = new MergeHistory();
   private final PartBackoff backoffs;
   private final MergeSearch search;
   private final ReentrantLock choosing = new ReentrantLock();
@@ -148,8 +148,8 @@ public final class TableMerges {
     return inUse;
   }
 
-  public FollowedTtls followedTtls() {
-    return followedTtls;
+  public MergeHistory history() {
+    return history;
   }
 
   // Stopping
@@ -587,7 +587,7 @@ public final class TableMerges {
       taken = true;
     } finally {
       if (!taken) {
-        followedTtls.remove(run.result());
+        history.remove(run.result());
         Cleanup.run("delete " + directory, () -> table.directory().deleteRecursively(directory));
       }
     }
@@ -617,7 +617,7 @@ public final class TableMerges {
           && table.partSet().open(table.directory().within(written), name).rowCount() == 0) {
         table.cancelled().add(name, run.lastChange());
       }
-      followedTtls.add(table.partSet(), run.trace());
+      history.add(table.partSet(), run.trace());
       partLog.merged(run.info(time.monotonicNanos()));
       table.partSet().addUnchanged(written, name, run.unchangedSources());
     } finally {

@@ -1,7 +1,7 @@
 package io.coppice.engine.transaction;
 
-import io.coppice.engine.table.FollowedTtls;
-import io.coppice.engine.table.FollowedTtls.Merge;
+import io.coppice.engine.table.MergeHistory;
+import io.coppice.engine.table.MergeHistory.Merge;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.CreateTable.TtlAction;
@@ -31,14 +31,14 @@ import java.util.TreeMap;
 final class RepeatedMerges {
   private final TableWrites writes;
   private final TableDefinition definition;
-  private final FollowedTtls history;
+  private final MergeHistory history;
   private final List<Part> sources;
 
   /** Takes the parts of the snapshot that the active part was made of. */
   RepeatedMerges(TableWrites writes, List<Part> sources) {
     this.writes = writes;
     this.definition = writes.table.definition();
-    this.history = writes.storage.merges().followedTtls();
+    this.history = writes.storage.merges().history();
     this.sources = sources;
   }
 
@@ -84,7 +84,7 @@ final class RepeatedMerges {
   }
 
   private void requireRepeatable(List<Merge> merges) {
-    Set<List<TtlRule>> followed = history.of(sources);
+    Set<List<TtlRule>> followed = history.ttls(sources);
     if (!followed.isEmpty()
         && (writes.storage.merges().options(writes.settings()).ttl() == MergeOptions.Ttl.LEFT
             || !followed.equals(Set.of(definition.ttl())))) {

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  * They are kept as long as such a part, because a transaction that has changed it repeats those
  * merges. Thread-safe.
  */
-public final class FollowedTtls {
+public final class MergeHistory {
   /**
    * A finished merge.
    *
@@ -32,15 +32,11 @@ public final class FollowedTtls {
 
   private final Map<Part, List<Merge>> byPart = new WeakHashMap<>();
 
-  FollowedTtls() {}
+  MergeHistory() {}
 
   /** Notes a merge before its result is active. */
   void add(PartSet parts, Merge merge) {
-    PartName result = merge.result();
-    List<Part> covered =
-        parts.partsIn(result.partition()).stream()
-            .filter(part -> result.covers(part.name()))
-            .toList();
+    List<Part> covered = parts.within(merge.result());
     synchronized (this) {
       covered.forEach(part -> byPart.computeIfAbsent(part, any -> new ArrayList<>()).add(merge));
     }
@@ -52,7 +48,7 @@ public final class FollowedTtls {
   }
 
   /** The rules of each TTL that has been carried out on some parts. */
-  public Set<List<TtlRule>> of(List<Part> parts) {
+  public Set<List<TtlRule>> ttls(List<Part> parts) {
     return merges(parts).stream()
         .map(Merge::rules)
         .filter(rules -> !rules.isEmpty())
