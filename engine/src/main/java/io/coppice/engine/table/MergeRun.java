@@ -31,6 +31,7 @@ final class MergeRun implements BackgroundTask {
   private final boolean removesRows;
   private final long startedMillis;
   private final long startedNanos;
+  private volatile boolean overtaken;
 
   /**
    * @param result newer than its sources if patches are merged with them
@@ -83,6 +84,19 @@ final class MergeRun implements BackgroundTask {
   /** What a transaction needs to repeat it. */
   MergeHistory.Merge trace() {
     return new MergeHistory.Merge(result, definition, task.followedTtl(), startedMillis);
+  }
+
+  boolean combinesRows() {
+    return !result.patch() && CombinedRows.areMadeBy(definition);
+  }
+
+  /** Notes that it was given up for a lightweight update, and can begin again. */
+  void noteOvertaken() {
+    overtaken = true;
+  }
+
+  boolean isOvertaken() {
+    return overtaken;
   }
 
   long lastChange() {

@@ -119,7 +119,13 @@ record MergeSurvey(
       TableState table, TableState.Present present, List<PartName> names) {
     Set<PartName> awaited = awaitedByPlace(table, present, names);
     // What a merge writes is as the table is now: it may not be changed once more.
-    return names.stream().filter(part -> present.changes(part) || awaited.contains(part)).toList();
+    return names.stream()
+        .filter(
+            part ->
+                present.changes(part)
+                    || awaited.contains(part)
+                    || CombinedRows.awaitMutation(table, present, part))
+        .toList();
   }
 
   /** The parts in which a pending mutation reads virtual columns that a merge would change. */

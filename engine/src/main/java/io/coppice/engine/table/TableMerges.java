@@ -93,6 +93,10 @@ public final class TableMerges {
   private final SplittableRandom chance = new SplittableRandom();
   private final PartReservations inUse = new PartReservations();
   private final MergeHistory history = new MergeHistory();
+
+  /** Held while an update reads rows and commits its patch. It comes after the commits' lock. */
+  private final ReentrantLock patching = new ReentrantLock(true);
+
   private final PartBackoff backoffs;
   private final MergeSearch search;
   private final ReentrantLock choosing = new ReentrantLock();
@@ -150,6 +154,11 @@ public final class TableMerges {
 
   public MergeHistory history() {
     return history;
+  }
+
+  /** While it is held, no merge ends that combines rows; see {@link CombinedRows}. */
+  ReentrantLock patching() {
+    return patching;
   }
 
   // Stopping
@@ -597,8 +606,20 @@ public final class TableMerges {
   private void activate(MergeRun run, String written) throws IOException {
     table.commits().readLock().lock();
     PartName name = run.result();
+    boolean combines = run.combinesRows();
+    if (combines) {
+      patching.lock();
+    }
     try {
       table.requireThere(run.sources());
+      if (combines && CombinedRows.missPatch(table, name)) {
+        run.noteOvertaken();
+        throw EngineException.of(
+            ErrorCode.ABORTED,
+            "table %s: part %s is given up, because an update has changed rows that it combines",
+            table.name().text(),
+            name);
+      }
       run.rowIds().requireCurrent(table, name);
       if (yields(run)) {
         throw EngineException.of(
@@ -621,6 +642,9 @@ public final class TableMerges {
       partLog.merged(run.info(time.monotonicNanos()));
       table.partSet().addUnchanged(written, name, run.unchangedSources());
     } finally {
+      if (combines) {
+        patching.unlock();
+      }
       partLog.forget(name);
       table.commits().readLock().unlock();
     }
@@ -812,7 +836,8 @@ public final class TableMerges {
       pool.run(run);
       return true;
     } catch (EngineException e) {
-      if (e.code().equals(ErrorCode.ABORTED) && (run.rowIds().outdated(table) || yields(run))) {
+      if (e.code().equals(ErrorCode.ABORTED)
+          && (run.isOvertaken() || run.rowIds().outdated(table) || yields(run))) {
         return false;
       }
       throw e;

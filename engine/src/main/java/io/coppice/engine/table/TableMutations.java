@@ -111,6 +111,10 @@ public final class TableMutations {
     this.digests = new LookupDigests(table.directory());
   }
 
+  TableMerges merges() {
+    return merges;
+  }
+
   // Choosing
 
   /** Takes the part that is next, if one can go on. The caller carries the work out. */

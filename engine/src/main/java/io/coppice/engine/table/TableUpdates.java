@@ -131,9 +131,14 @@ public final class TableUpdates {
     if (changed.wanted()) {
       places.checkBeforeWaiting();
     }
-    boolean ordered = changed.wanted() && mutating.tryToFinish();
+    boolean groups = CombinedRows.areMadeByTtl(table.definition());
+    if (groups) {
+      mutating.finishAll(); // one that applies the TTL would combine rows that the patch names
+    }
+    boolean ordered = groups || (changed.wanted() && mutating.tryToFinish());
     Set<String> ambiguous;
     table.commits().readLock().lock();
+    mutating.merges().patching().lock();
     try {
       requireEnabled(); // an ALTER may have come between
       TranslationBasis.requireForRows(table, settings);
@@ -147,6 +152,7 @@ public final class TableUpdates {
               places,
               changed);
     } finally {
+      mutating.merges().patching().unlock();
       table.commits().readLock().unlock();
     }
     if (!ambiguous.isEmpty()) {

@@ -1,0 +1,100 @@
+package io.coppice.query.statement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.coppice.base.seed.Seeds;
+import io.coppice.query.fixture.TieredWorld;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Lightweight updates beside merges that combine rows. The patch once overwrote their result. */
+class UpdatesBesideMergesTest {
+  private static final String UPDATE = "UPDATE t SET x = x + 1 WHERE k = 1";
+  private static final String MERGE = "OPTIMIZE TABLE t FINAL";
+  private static final String READ = "SELECT groupArray(x) FROM t WHERE k = 1";
+  private static final String SUMS = "ENGINE = SummingMergeTree ORDER BY k";
+  private static final String GROUPS = "ORDER BY k TTL d GROUP BY k SET x = sum(x)";
+
+  private final TieredWorld world = new TieredWorld(Seeds.seed());
+
+  @AfterEach
+  void close() {
+    world.close();
+  }
+
+  private void create(String type, String engine) throws IOException {
+    world.sql(
+        "CREATE TABLE t (k Int32, d Date, x %s) %s SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1"
+            .formatted(type, engine),
+        "INSERT INTO t VALUES (1, '2030-01-02', 10)",
+        "INSERT INTO t VALUES (1, '2030-01-02', 30), (2, '2090-01-01', 5)");
+    world.time.advance(Duration.ofDays(2));
+  }
+
+  private String mergeDuring(String statement) throws IOException {
+    AtomicBoolean ran = new AtomicBoolean();
+    world.faultyData.runAt(
+        world.faultyData.operationCount() + 3,
+        () -> {
+          try {
+            assertThat(world.sql("SELECT count() FROM system.merges")).isEqualTo("1");
+            world.sql(statement);
+            ran.set(true);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
+    world.sql(MERGE);
+    assertThat(ran).isTrue();
+    return world.sql(READ);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "Int64 | " + SUMS + " | " + UPDATE + " | [42]",
+        "Int64 | " + GROUPS + " | " + UPDATE + " | [42]",
+        "Int64 | "
+            + SUMS
+            + " | DELETE FROM t WHERE x = 10 SETTINGS lightweight_delete_mode = 'lightweight_update_force' | [30]",
+        "SimpleAggregateFunction(sum, Int64) | ENGINE = AggregatingMergeTree ORDER BY (k, d) | "
+            + UPDATE
+            + " | [42]",
+        "Nullable(Int64) | ENGINE = CoalescingMergeTree ORDER BY k | UPDATE t SET x = NULL WHERE x = 30 | [10]"
+      })
+  void aMergeThatHasMissedAnUpdateBeginsAgain(
+      String type, String engine, String update, String expected) throws IOException {
+    create(type, engine);
+    assertThat(mergeDuring(update)).isEqualTo(expected);
+  }
+
+  @Test
+  void aMergeWaitsForAMutationThatIsOlderThanAPatch() throws IOException {
+    create("Int64", SUMS);
+    world.sql("ALTER TABLE t DELETE WHERE k = 2 SETTINGS mutations_sync = 0", UPDATE, MERGE);
+    world.engine.runBackgroundWork();
+    assertThat(world.sql(MERGE, READ)).isEqualTo("[42]");
+  }
+
+  @Test
+  void anUpdateWaitsForAMutationThatGroupsRows() throws IOException {
+    create("Int64", GROUPS);
+    world.sql("INSERT INTO t VALUES (3, '2030-01-05', 1), (3, '2030-01-05', 2)");
+    world.time.advance(Duration.ofDays(5));
+    assertThatThrownBy(() -> world.sql("SYSTEM STOP MERGES t", "ALTER TABLE t MATERIALIZE TTL"))
+        .hasMessageContaining("mutation_4.txt waits");
+    String update = "UPDATE t SET x = x + 10 WHERE k = 3";
+    assertThatThrownBy(() -> world.sql(update)).hasMessageContaining("stopped");
+    world.sql("SYSTEM START MERGES t", update);
+    world.engine.runBackgroundWork();
+    assertThat(world.sql("SELECT groupArray(x) FROM t WHERE k = 3")).isEqualTo("[13]");
+  }
+}
