@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  * <pre>
  * temp/coppice_producers              its version grows when positions are edited or a pause begins
  * temp/coppice_producers/pauses/N     ephemeral: a backup or a copy asks writers to wait
- * temp/coppice_producers/marks        its version grows when an insert creates the key of a view
+ * temp/coppice_producers/guard-N      changes when a producer of this hash creates a view's key
  * temp/coppice_producers/marks/KEY    format version: 1
  *                                     mark: EPOCH FIRST NEXT
  *                                     parts: NAME NAME      those of the last insert
@@ -50,6 +50,9 @@ import java.util.stream.Stream;
 public final class ProducerZnodes {
   /** A writer waits at most so long for a backup, which then takes its snapshot again. */
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(10);
+
+  /** New producers that share a guard commit in turn. Guards stay, so their number is limited. */
+  private static final int GUARD_COUNT = 256;
 
   static final String ROOT = "temp/coppice_producers";
 
@@ -144,6 +147,12 @@ public final class ProducerZnodes {
 
   private String pausesPath() {
     return root + "/pauses";
+  }
+
+  /** All keys of a producer have the same guard, on all servers. */
+  private String guardPath(String key) {
+    String producer = PositionKey.parse(key).map(PositionKey::producer).orElse(key);
+    return root + "/guard-" + Math.floorMod(producer.hashCode(), GUARD_COUNT);
   }
 
   private String path(String key) {
@@ -316,23 +325,31 @@ public final class ProducerZnodes {
     if (!seen.position().equals(change.before())) {
       throw overtaken();
     }
-    // The first guard of a multi serves all its steps, and a second would find another version.
+    String guardPath = guardPath(change.key());
+    // A guard serves all later steps of its multi, and a repeat would find another version.
     Optional<Op> guard =
         change
             .rivals()
-            .map(rivals -> requireNone(tenure, rivals))
-            .filter(any -> earlier.stream().allMatch(step -> step.guard.isEmpty()));
+            .map(rivals -> requireNone(tenure, rivals, guardPath))
+            .filter(
+                any ->
+                    earlier.stream()
+                        .flatMap(step -> step.guard.stream())
+                        .map(Op::path)
+                        .noneMatch(guardPath::equals));
     held.expect(List.of(change.key()));
     return new Step(tenure, change, seen, guard);
   }
 
   /** Throws if one of some keys exists. Returns the operation that keeps this true. 2 RTT. */
-  private Op requireNone(Tenure tenure, Predicate<String> rivals) {
-    int version = tenure.session().get(positionsPath()).orElseThrow(this::overtaken).version();
+  private Op requireNone(Tenure tenure, Predicate<String> rivals, String guardPath) {
+    Optional<Znode> guard = tenure.session().get(guardPath);
     if (tenure.session().children(positionsPath()).stream().anyMatch(rivals)) {
       throw overtaken();
     }
-    return Op.set(positionsPath(), "", version);
+    return guard
+        .map(node -> Op.set(guardPath, "", node.version()))
+        .orElseGet(() -> Op.create(guardPath, ""));
   }
 
   private PositionChange.Overtaken overtaken() {

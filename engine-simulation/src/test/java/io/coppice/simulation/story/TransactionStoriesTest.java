@@ -488,13 +488,34 @@ class TransactionStoriesTest extends TwoReplicas {
     totalIs(5);
   }
 
-  @Test
-  void newProducersOfANullTableCommitBesideEachOther() {
+  /** The names Aa and BB have one hash code, and so one guard. */
+  @ParameterizedTest
+  @CsvSource({"p, q, r", "Aa, q, BB", "Aa, BB, r"})
+  void newProducersOfANullTableCommitBesideEachOther(String first, String other, String second) {
     withNullSource("mv", "more");
-    String insert = named("source", 5, true);
-    b.ensemble().beforeNext(COMMIT, () -> a.sql(insert.replace("'p'", "'q'")));
-    commit(b, insert, insert.replace("'p'", "'r'"));
+    b.ensemble().beforeNext(COMMIT, () -> a.sql(firstInsertOf(other)));
+    commit(b, firstInsertOf(first), firstInsertOf(second));
     totalIs(30);
+  }
+
+  private static String firstInsertOf(String producer) {
+    return named("source", 5, true).replace("'p'", "'" + producer + "'");
+  }
+
+  /** Regression: each new producer made all others begin anew, until some gave up. */
+  @Test
+  void aNewProducerDoesNotRepeatItsCommitForAnotherOne() {
+    withNullSource("mv");
+    b.ensemble()
+        .beforeNext(
+            COMMIT,
+            () -> {
+              a.sql(firstInsertOf("q"));
+              b.ensemble().beforeNext(SimEnsemble.touching("/marks/p@"), () -> {});
+            });
+    b.sql(firstInsertOf("p"));
+    assertThat(b.ensemble().waitingHooks()).as("the hook for a second attempt").isOne();
+    totalIs(10);
   }
 
   @Test
