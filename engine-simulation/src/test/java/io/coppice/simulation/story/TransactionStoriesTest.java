@@ -518,6 +518,28 @@ class TransactionStoriesTest extends TwoReplicas {
     totalIs(10);
   }
 
+  /** Regression: a query that timed out while it asked the log failed the transaction. */
+  @ParameterizedTest
+  @ValueSource(strings = {"t", "totals"})
+  void aReadThatTimesOutWithoutZooKeeperLeavesTheTransactionUsable(String table) {
+    withView();
+    b.sql("INSERT INTO t VALUES (0, 1, 0)");
+    world.settle();
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      client.sql("INSERT INTO t VALUES (0, 2, 0)");
+      b.ensemble().setReachable(false);
+      String sum = "SELECT sum(x) FROM " + table;
+      refused(
+          ErrorCode.TIMEOUT_EXCEEDED, () -> client.sql(sum + " SETTINGS max_execution_time = 1"));
+      b.ensemble().setReachable(true);
+      seconds(30);
+      assertThat(client.sql(sum)).containsExactly("3");
+      client.sql("COMMIT");
+    }
+    totalIs(3);
+  }
+
   @Test
   void aRollbackLeavesNeitherRowsNorIds() {
     try (SimClient client = a.connect()) {

@@ -1,5 +1,6 @@
 package io.coppice.engine.table;
 
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.store.Patches;
@@ -166,6 +167,7 @@ public final class HeldTable implements AutoCloseable {
       throw table.restoreUnfinished();
     }
     if (behind) {
+      Cancellation.current().check(); // it may have kept a transaction from finding out
       throw table.inDoubt() ? table.doubted() : behind(table);
     }
     if (unloaded.isPresent()) {

@@ -1,6 +1,5 @@
 package io.coppice.engine.transaction;
 
-import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.SipHash;
@@ -266,7 +265,8 @@ final class ReplicaWrites {
 
   /**
    * A drop forgets its ids before this replica carries it out, so the log is asked too. That takes
-   * one round trip for the first read after an insert. A replica that cannot ask cannot tell.
+   * one round trip for the first read after an insert. A replica that cannot ask cannot tell. Nor
+   * can a cancelled statement; it must not throw here, because that would fail the transaction.
    */
   private boolean mayShowTwice() {
     if (reinserts.needsCheck()) {
@@ -276,7 +276,6 @@ final class ReplicaWrites {
             part -> part.isDropped() || !coming.stream().allMatch(part.name()::disjoint),
             this::mayBeSetBack);
       } catch (EngineException e) {
-        Cancellation.current().check();
         return true;
       }
     }
@@ -289,7 +288,6 @@ final class ReplicaWrites {
           || reinserts.followDrop(
               () -> ReplicaWaits.during(storage.protocol(), this::hasLaterDrop));
     } catch (EngineException e) {
-      Cancellation.current().check();
       return true;
     }
   }
