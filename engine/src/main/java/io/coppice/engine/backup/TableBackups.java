@@ -26,7 +26,6 @@ import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.UnfinishedRestore;
 import io.coppice.engine.table.TableState;
-import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.Tables;
@@ -277,9 +276,9 @@ record TableBackups(
     private Map<SystemTable, Map<String, String>> systemFiles = Map.of();
     private Selection selection;
 
-    /** The moment of all replicas' snapshots, and the positions of their rows just before. */
-    private VersionStore.Version pinned;
+    private BackupMoment moment;
 
+    /** The positions of the replicas' rows just before that moment. */
     private final Map<ReplicatedStorage, SortedMap<String, Position>> earlier = new HashMap<>();
 
     Taken(
@@ -293,21 +292,34 @@ record TableBackups(
 
     Taken take(boolean withData) throws IOException {
       selection = select(elements);
-      for (Selection.Item item : selection.tables()) {
-        if (withData
-            && registry.find(item.name()).map(Tables::holder).orElse(null)
-                instanceof ReplicatedStorage replica) {
+      List<AbstractMergeTreeStorage> filled = withData ? withParts() : List.of();
+      for (AbstractMergeTreeStorage table : filled) {
+        if (table instanceof ReplicatedStorage replica) {
           SortedMap<String, Position> held = replica.positions().held();
           boolean hidden = replica.transactions().filter(one -> one.isWaiting()).isPresent();
           earlier.put(replica, hidden ? Position.unknown(held) : held);
         }
       }
-      pinned = resources.versions().pin();
-      try {
+      try (BackupMoment now = BackupMoment.take(resources.versions(), filled)) {
+        moment = now;
         return takeTables(withData);
-      } finally {
-        resources.versions().unpin(pinned);
       }
+    }
+
+    /** The selected tables that have parts, and the inner tables of the selected views. */
+    private List<AbstractMergeTreeStorage> withParts() {
+      return selection.tables().stream()
+          .flatMap(item -> registry.find(item.name()).stream())
+          .map(this::ofRows)
+          .filter(storage -> storage.table().isPresent())
+          .map(AbstractMergeTreeStorage::of)
+          .toList();
+    }
+
+    private ManagedStorage ofRows(ManagedStorage storage) {
+      return storage instanceof ViewStorage view && ViewStorage.innerName(view.entry()).isPresent()
+          ? registry.storage(view.target().orElseThrow())
+          : storage;
     }
 
     private Taken takeTables(boolean withData) throws IOException {
@@ -329,7 +341,7 @@ record TableBackups(
         if (storage.orElse(null) instanceof ViewStorage view
             && ViewStorage.innerName(view.entry()).isPresent()) {
           owners.put(item.name(), view.entry());
-          storage = Optional.of(registry.storage(view.target().orElseThrow()));
+          storage = Optional.of(ofRows(view));
         }
         if (withData
             && storage.orElse(null) instanceof MemoryStorage memory
@@ -368,7 +380,7 @@ record TableBackups(
               ? part -> true
               : PartitionIds.anyOf(storage.definition(), item.partitions(), resources.allocator());
       Runnable taking =
-          () -> tables.put(item.name(), new TableSnapshot(storage, withData, chosen, pinned));
+          () -> tables.put(item.name(), new TableSnapshot(storage, withData, chosen, moment));
       if (withData) {
         SortedMap<String, Position> own = positionsDuring(storage, taking);
         positions.put(
@@ -409,8 +421,9 @@ record TableBackups(
     /** Takes a snapshot, and returns the positions of its rows. */
     private SortedMap<String, Position> positionsDuring(
         AbstractMergeTreeStorage storage, Runnable taking) {
-      if (storage instanceof MergeTreeStorage plain) {
-        return plain.positions().during(taking);
+      if (storage instanceof MergeTreeStorage) {
+        taking.run();
+        return moment.notes(storage).positions();
       }
       SortedMap<String, Position> before =
           earlier.containsKey(storage) ? earlier.get(storage) : storage.positions().held();
@@ -472,6 +485,9 @@ record TableBackups(
       for (Map.Entry<TableName, TableSnapshot> table : tables.entrySet()) {
         if (!table.getValue().current()) {
           return Optional.of("table " + table.getKey().text() + " was renamed, altered or dropped");
+        }
+        if (!table.getValue().isOfMoment()) {
+          return Optional.of("table " + table.getKey().text() + " changed while it was taken");
         }
         if (table.getValue().patched()) {
           return Optional.of("table " + table.getKey().text() + " has a new UPDATE");

@@ -26,7 +26,6 @@ import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.replica.FormerSchemasFile;
 import io.coppice.replicated.replica.SchemaHistory;
-import io.coppice.replicated.table.MutationStatus;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -49,6 +48,7 @@ final class TableSnapshot implements Closeable {
   private final TableState.Present present;
   private final long entryVersion;
   private final PartSnapshot held;
+  private final boolean ofMoment;
   private final List<Part> parts;
   private final SortedMap<Long, PendingMutation> mutations = new TreeMap<>();
   private final Map<Long, Mutations.Mutation> ofPlainTable = new HashMap<>();
@@ -59,21 +59,22 @@ final class TableSnapshot implements Closeable {
    * Takes the snapshot. The caller holds the {@code CatalogLock}.
    *
    * @param chosen tells the parts that are wanted
-   * @param pinned the moment for all replicas, which have whole transactions then
+   * @param moment that of all tables, at which replicas have whole transactions
    */
   TableSnapshot(
       AbstractMergeTreeStorage storage,
       boolean withData,
       Predicate<PartName> chosen,
-      VersionStore.Version pinned) {
+      BackupMoment moment) {
     this.storage = storage;
     this.table = storage.state();
     this.present = table.present();
     this.entryVersion = table.entryVersion();
-    noteMutations(); // before and after, because a mutation is forgotten when all parts have it
-    held = withData ? snapshot(pinned) : table.partSet().snapshot();
+    noteMutations(moment.notes(storage));
+    Optional<PartSnapshot> then = withData ? snapshot(moment.version()) : Optional.empty();
+    ofMoment = !withData || (then.isPresent() && moment.isExact(storage));
+    held = then.orElseGet(table.partSet()::snapshot);
     table.beginReading();
-    noteMutations();
     parts =
         held.parts().stream()
             .filter(part -> withData && !part.name().patch() && chosen.test(part.name()))
@@ -81,20 +82,10 @@ final class TableSnapshot implements Closeable {
             .toList();
   }
 
-  private PartSnapshot snapshot(VersionStore.Version pinned) {
-    if (present.history().isEmpty()) {
-      return table.completeSnapshot();
-    }
+  /** Empty if a part was set aside or rewritten since. */
+  private Optional<PartSnapshot> snapshot(VersionStore.Version pinned) {
     try (PartSnapshot checked = table.completeSnapshot()) {
-      return table
-          .publisher()
-          .holdParts(pinned)
-          .orElseThrow(
-              () ->
-                  EngineException.of(
-                      ErrorCode.ABORTED,
-                      "a part of table %s was set aside during the backup; run it again",
-                      table.name().text()));
+      return table.publisher().holdParts(pinned);
     }
   }
 
@@ -102,21 +93,19 @@ final class TableSnapshot implements Closeable {
     return EngineException.of(ErrorCode.BAD_ARGUMENTS, "table %s has no partitions", name.text());
   }
 
-  private void noteMutations() {
-    for (Mutations.Mutation mutation : table.mutations().all()) {
+  private void noteMutations(BackupMoment.Notes notes) {
+    for (Mutations.Mutation mutation : notes.mutations()) {
       ofPlainTable.put(mutation.number(), mutation);
       note(mutation.number(), Map.of("", mutation.number()), mutation.text(), mutation.commands());
     }
-    for (MutationStatus status :
-        ReplicatedStorage.from(storage).map(one -> one.protocol().mutations()).orElse(List.of())) {
-      MutationEntry entry = status.entry();
-      ofReplica.put(status.id(), entry);
-      note(
-          Long.parseLong(status.id()),
-          entry.blockNumbers(),
-          entry.commands(),
-          entry.parsedCommands());
-    }
+    ofReplica.putAll(notes.ofReplica());
+    ofReplica.forEach(
+        (id, entry) ->
+            note(
+                Long.parseLong(id),
+                entry.blockNumbers(),
+                entry.commands(),
+                entry.parsedCommands()));
   }
 
   /** The commands that the definition has already followed are applied to copies instead. */
@@ -157,6 +146,11 @@ final class TableSnapshot implements Closeable {
             .filter(part -> !part.name().patch() && part.loaded().orElseThrow().rowCount() > 0)
             .count()
         == parts.size();
+  }
+
+  /** Whether it shows the table at the moment that it was given. If not, it must be taken again. */
+  boolean isOfMoment() {
+    return ofMoment;
   }
 
   /** Whether it has not been renamed, altered or dropped since. */
