@@ -64,6 +64,12 @@ class WaitingRowsInRestoreTest {
         DICTIONARY.replace("TABLE 'z'", "QUERY 'SELECT k FROM merge(default, ''^z'')'")
             + VIEW
             + "NOT dictHas('default.y', k)",
+        DICTIONARY.replace("TABLE 'z'", "QUERY 'SELECT k FROM\nmerge\n(default, ''^z'')'")
+            + VIEW
+            + "NOT dictHas('default.y', k)",
+        DICTIONARY.replace("TABLE 'z'", "QUERY 'SELECT k FROM `merge`(default, ''^z'')'")
+            + VIEW
+            + "NOT dictHas('default.y', k)",
         DICTIONARY + VIEW + "NOT dictHas('default.y', k)",
         DICTIONARY + "ALTER TABLE s ADD COLUMN listed UInt8 DEFAULT dictHas('default.y', k)");
   }

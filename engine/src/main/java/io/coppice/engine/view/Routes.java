@@ -34,9 +34,14 @@ import java.util.stream.Stream;
 public final class Routes {
   private static final AtomicLong COUNT = new AtomicLong();
 
-  /** The call of a table function whose tables a definition may not name. */
+  /**
+   * The call of a table function whose tables a definition may not name. A query in a string is as
+   * its author wrote it, with line breaks and tabs as escapes.
+   */
   private static final Pattern READS_ANY_TABLE =
-      Pattern.compile("(?i)\\b(merge|dictionary|cluster(AllReplicas)?|remote(Secure)?)\\s*\\(");
+      Pattern.compile(
+          "(?i)(\\b|\\\\\\w)(merge|dictionary|cluster(AllReplicas)?|remote(Secure)?)"
+              + "[`\"]?(\\s|\\\\+\\w)*+(\\(|/\\*|--)");
 
   /** Later routes have higher numbers. */
   final long number = COUNT.incrementAndGet();
