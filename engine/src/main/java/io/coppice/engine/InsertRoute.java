@@ -285,16 +285,15 @@ public final class InsertRoute {
             && context.views().engine().access().state().hasRowPolicies());
   }
 
-  /** As {@link #awaitsRestore}, and true in doubt. */
+  /** Whether an insert may be refused for a table whose RESTORE is unfinished; true in doubt. */
   public boolean mayAwaitRestore() {
-    return awaitsRestore()
+    return needsClosedTable()
         || (mayNeedAnyTable()
             && (!context.resources().creatingRestores().known().isEmpty()
                 || routes.hasUnfinishedRestore()));
   }
 
-  /** Whether an insert may be refused for a table that a RESTORE keeps closed. */
-  public boolean awaitsRestore() {
+  private boolean needsClosedTable() {
     for (ManagedStorage one : routes.neededBy(version)) {
       if (one instanceof AbstractMergeTreeStorage table && table.state().isClosedByRestore()) {
         return true;

@@ -157,12 +157,16 @@ class WaitingRowsInRestoreTest {
   }
 
   /** Regression: the view failed after its source had committed, so a retry doubled the row. */
-  @Test
-  void aViewThatRunsAfterTheCommitRefusesBeforeIt() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aViewThatRunsAfterTheCommitRefusesBeforeIt(boolean byPolicy) throws IOException {
     String insert = "INSERT INTO s VALUES (8)";
     run(
         "CREATE MATERIALIZED VIEW m ORDER BY k AS SELECT k FROM s",
-        "CREATE MATERIALIZED VIEW v ORDER BY k AS SELECT k FROM m WHERE k IN (SELECT k FROM s) AND k NOT IN (SELECT k FROM z)");
+        byPolicy
+            ? POLICY
+                + "CREATE MATERIALIZED VIEW v ORDER BY k DEFINER = bob AS SELECT k FROM m WHERE k IN (SELECT k FROM s)"
+            : "CREATE MATERIALIZED VIEW v ORDER BY k AS SELECT k FROM m WHERE k IN (SELECT k FROM s) AND k NOT IN (SELECT k FROM z)");
     interrupt();
     assertThatThrownBy(() -> run(insert)).hasMessageContaining("a table whose RESTORE");
     assertThat(run(FINISH, insert, "SELECT k FROM s UNION ALL SELECT k FROM v")).isEqualTo("8\n8");

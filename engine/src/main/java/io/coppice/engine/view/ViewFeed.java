@@ -418,7 +418,7 @@ public final class ViewFeed implements GatheredBlock.Observer {
 
   /** A late view would fail after the commit, so each retry would add the source's rows again. */
   private void refuseIfAwaitingRestore(Branch branch) {
-    if (branch.view.awaitsRestore() && !settings.withoutViews() && !mayFail(branch)) {
+    if (branch.view.mayAwaitRestore() && !settings.withoutViews() && !mayFail(branch)) {
       throw EngineException.of(
           ErrorCode.CANNOT_RESTORE_TABLE,
           "materialized view %s may need a table whose RESTORE is unfinished. Try again after the RESTORE, or after SYSTEM ABANDON RESTORE",
