@@ -3,11 +3,15 @@ package io.coppice.query.statement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.seed.Seeds;
+import io.coppice.base.time.SimTime;
 import io.coppice.query.fixture.TieredWorld;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -38,7 +42,7 @@ class UpdatesBesideMergesTest {
     world.time.advance(Duration.ofDays(2));
   }
 
-  private String mergeDuring(String statement) throws IOException {
+  private String mergeDuring(String merge, String statement) throws IOException {
     AtomicBoolean ran = new AtomicBoolean();
     world.faultyData.runAt(
         world.faultyData.operationCount() + 3,
@@ -51,7 +55,7 @@ class UpdatesBesideMergesTest {
             throw new UncheckedIOException(e);
           }
         });
-    world.sql(MERGE);
+    world.sql(merge);
     assertThat(ran).isTrue();
     return world.sql(READ);
   }
@@ -73,7 +77,7 @@ class UpdatesBesideMergesTest {
   void aMergeThatHasMissedAnUpdateBeginsAgain(
       String type, String engine, String update, String expected) throws IOException {
     create(type, engine);
-    assertThat(mergeDuring(update)).isEqualTo(expected);
+    assertThat(mergeDuring(MERGE, update)).isEqualTo(expected);
   }
 
   @Test
@@ -96,5 +100,122 @@ class UpdatesBesideMergesTest {
     world.sql("SYSTEM START MERGES t", update);
     world.engine.runBackgroundWork();
     assertThat(world.sql("SELECT groupArray(x) FROM t WHERE k = 3")).isEqualTo("[13]");
+  }
+
+  /** Regression: the deleted row won the merge, and took along the one that readers had seen. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "ENGINE = ReplacingMergeTree ORDER BY k | | 30 | [10]",
+        "ORDER BY k | DEDUPLICATE BY k | 10 | [30]"
+      })
+  void aDeletedRowReplacesNoOther(String engine, String option, int deleted, String expected)
+      throws IOException {
+    create("Int64", engine);
+    assertThat(mergeDuring(MERGE + " " + Objects.toString(option, ""), delete(deleted)))
+        .isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "ENGINE = ReplacingMergeTree ORDER BY k | | 30 | [10]",
+        "ORDER BY k | DEDUPLICATE BY k | 10 | [30]"
+      })
+  void aRowThatIsDeletedBehindAMutationReplacesNoOther(
+      String engine, String option, int deleted, String expected) throws IOException {
+    create("Int64", engine);
+    world.sql(
+        "ALTER TABLE t DELETE WHERE k = 2 SETTINGS mutations_sync = 0",
+        delete(deleted),
+        MERGE + " " + Objects.toString(option, ""));
+    world.engine.runBackgroundWork();
+    assertThat(world.sql(READ)).isEqualTo(expected);
+  }
+
+  private static String delete(int value) {
+    return "DELETE FROM t WHERE x = %d SETTINGS lightweight_delete_mode = 'lightweight_update_force'"
+        .formatted(value);
+  }
+
+  /** Regression: the update failed, or its values expired at the part's former time. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "x Int64) ORDER BY k TTL d | d = '2090-01-01' | [5]",
+        "x Int64) ORDER BY k TTL d DELETE WHERE x = 5 | x = 7 | [7]",
+        "x Int64, e Date MATERIALIZED d + 1) ORDER BY k TTL e | d = '2090-01-01' | [5]",
+        "x Int64 TTL d) ORDER BY k | d = '2090-01-01', x = 7 | [7]"
+      })
+  void anUpdateCanPutOffAnExpiry(String table, String assignments, String expected)
+      throws IOException {
+    world.sql(
+        "CREATE TABLE t (k Int32, d Date, %s SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1, min_bytes_for_wide_part = 0"
+            .formatted(table),
+        "INSERT INTO t VALUES (1, '2030-01-02', 5)",
+        "UPDATE t SET " + assignments + " WHERE k = 1");
+    world.time.advance(Duration.ofDays(5));
+    world.engine.runBackgroundWork();
+    assertThat(world.sql(MERGE, READ)).isEqualTo(expected);
+  }
+
+  /** Regression: frequent updates overtook every attempt, so that the parts were never merged. */
+  @Test
+  void anUpdateWaitsForTheSecondAttemptOfAMerge() throws Exception {
+    create("Int64", SUMS);
+    FutureTask<String> second = new FutureTask<>(() -> world.sql(UPDATE));
+    AtomicBoolean waited = new AtomicBoolean();
+    duringMergeTo(
+        "all_1_2_%",
+        () -> {
+          sql(UPDATE);
+          duringMergeTo("all_1_2_%_3", () -> waited.set(waitsBeforeAnyFile(second)));
+        });
+    world.sql(MERGE);
+    second.get();
+    assertThat(waited).isTrue();
+    assertThat(world.sql(READ)).isEqualTo("[43]");
+  }
+
+  private void duringMergeTo(String part, Runnable action) {
+    String running = "SELECT count() FROM system.merges WHERE result_part_name LIKE '" + part + "'";
+    world.faultyData.runAt(
+        world.faultyData.operationCount(),
+        () -> {
+          if (sql(running).equals("1")) {
+            action.run();
+          } else {
+            duringMergeTo(part, action);
+          }
+        });
+  }
+
+  /** The caller is inside an operation of the disk, which keeps other threads from it. */
+  private static boolean waitsBeforeAnyFile(Runnable statement) {
+    Thread thread = new Thread(statement);
+    thread.start();
+    while (thread.isAlive()) {
+      for (StackTraceElement frame : thread.getStackTrace()) {
+        if (frame.getClassName().equals(SimTime.class.getName())
+            && frame.getMethodName().equals("await")) {
+          return true;
+        }
+        if (frame.getClassName().equals(FaultyDisk.class.getName())) {
+          return false;
+        }
+      }
+    }
+    return false;
+  }
+
+  private String sql(String statement) {
+    try {
+      return world.sql(statement);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }

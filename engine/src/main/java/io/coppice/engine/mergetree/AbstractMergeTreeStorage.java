@@ -788,7 +788,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
           name().text());
     }
     TableProtection.requireWritable(table, "update");
-    if (updates.obstacle().isEmpty()) {
+    if (updates.obstacle(update.update()).isEmpty()) {
       updates.run(update.update(), update.settings(), changed);
     } else {
       alter(new Alter(update.table(), List.of(update.update()), update.settings()), changed);

@@ -29,6 +29,7 @@ final class MergeRun implements BackgroundTask {
   private final TableDisks.Reservation space;
   private final RowIds rowIds;
   private final boolean removesRows;
+  private final boolean deduplicates;
   private final long startedMillis;
   private final long startedNanos;
   private volatile boolean overtaken;
@@ -48,6 +49,7 @@ final class MergeRun implements BackgroundTask {
       TableDisks.Reservation space,
       RowIds rowIds,
       boolean removesRows,
+      boolean deduplicates,
       long startedMillis,
       long startedNanos) {
     this.merges = merges;
@@ -60,6 +62,7 @@ final class MergeRun implements BackgroundTask {
     this.space = space;
     this.rowIds = rowIds;
     this.removesRows = removesRows;
+    this.deduplicates = deduplicates;
     this.startedMillis = startedMillis;
     this.startedNanos = startedNanos;
   }
@@ -86,8 +89,14 @@ final class MergeRun implements BackgroundTask {
     return new MergeHistory.Merge(result, definition, task.followedTtl(), startedMillis);
   }
 
-  boolean combinesRows() {
-    return !result.patch() && CombinedRows.areMadeBy(definition);
+  /** Whether what becomes of a row can depend on other rows. */
+  boolean comparesRows() {
+    return !result.patch() && (deduplicates || CombinedRows.areComparedBy(definition));
+  }
+
+  /** Whether a merge that {@link #comparesRows} must have read a patch of its sources. */
+  boolean needs(Part patch) {
+    return deduplicates || CombinedRows.need(definition, patch);
   }
 
   /** Notes that it was given up for a lightweight update, and can begin again. */

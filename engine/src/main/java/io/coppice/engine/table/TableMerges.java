@@ -2,6 +2,7 @@ package io.coppice.engine.table;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.coppice.base.check.Check;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
@@ -61,6 +62,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -96,6 +98,9 @@ public final class TableMerges {
 
   /** Held while an update reads rows and commits its patch. It comes after the commits' lock. */
   private final ReentrantLock patching = new ReentrantLock(true);
+
+  /** The sources of merges that were given up for an update. Updates wait for their next merge. */
+  private final Set<PartName> overtaken = ConcurrentHashMap.newKeySet();
 
   private final PartBackoff backoffs;
   private final MergeSearch search;
@@ -159,6 +164,27 @@ public final class TableMerges {
   /** While it is held, no merge ends that combines rows; see {@link CombinedRows}. */
   ReentrantLock patching() {
     return patching;
+  }
+
+  /** The sources of the running merges that an update has overtaken before. */
+  Set<PartName> secondAttempts() {
+    lock.lock();
+    try {
+      return running.stream()
+          .flatMap(run -> run.sources().stream())
+          .filter(overtaken::contains)
+          .collect(Collectors.toSet());
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Lets those merges end. Frequent updates would otherwise keep their parts apart for ever. */
+  void awaitSecondAttempts() {
+    for (Set<PartName> used = secondAttempts(); !used.isEmpty(); used = secondAttempts()) {
+      Cancellation.current().checkWaiting();
+      awaitFreed(used);
+    }
   }
 
   // Stopping
@@ -421,8 +447,22 @@ public final class TableMerges {
         new Surroundings(time, chance, ZoneOffset.UTC).atThisMoment());
   }
 
-  /** Takes the sources and prepares the merge; empty when they or the table changed meanwhile. */
+  /** A second attempt begins between two updates, so that it reads all patches. */
   private Optional<MergeRun> begin(
+      TableState.Present present, MergeDecision.Merge merge, OptimizeOptions asked) {
+    if (names(merge.range()).stream().noneMatch(overtaken::contains)) {
+      return prepare(present, merge, asked);
+    }
+    patching.lock();
+    try {
+      return prepare(present, merge, asked);
+    } finally {
+      patching.unlock();
+    }
+  }
+
+  /** Takes the sources and prepares the merge; empty when they or the table changed meanwhile. */
+  private Optional<MergeRun> prepare(
       TableState.Present present, MergeDecision.Merge merge, OptimizeOptions asked) {
     List<PartName> sources = names(merge.range());
     if (!inUse.take(sources)) {
@@ -471,6 +511,7 @@ public final class TableMerges {
                 asked.cleanup()
                     || (merge.cleanup() && marksDeleted)
                     || !asked.deduplicateBy().isEmpty(),
+                !asked.deduplicateBy().isEmpty(),
                 now,
                 time.monotonicNanos());
         lock.lock();
@@ -601,18 +642,20 @@ public final class TableMerges {
       }
     }
     backoffs.keepOnly(table.partSet()::isActive);
+    overtaken.removeIf(part -> !table.partSet().isActive(part));
   }
 
   private void activate(MergeRun run, String written) throws IOException {
     table.commits().readLock().lock();
     PartName name = run.result();
-    boolean combines = run.combinesRows();
+    boolean combines = run.comparesRows();
     if (combines) {
       patching.lock();
     }
     try {
       table.requireThere(run.sources());
-      if (combines && CombinedRows.missPatch(table, name)) {
+      if (combines && CombinedRows.missPatch(table, name, run::needs)) {
+        overtaken.addAll(run.sources());
         run.noteOvertaken();
         throw EngineException.of(
             ErrorCode.ABORTED,
@@ -810,6 +853,9 @@ public final class TableMerges {
       if (run.isPresent()) {
         if (complete(run.get())) {
           return Optional.empty();
+        }
+        if (run.get().isOvertaken() && !options.deduplicateBy().isEmpty()) {
+          mutating.finishAll(); // one of them may keep it from reading the patch
         }
         mutating.finishChanges();
         continue;

@@ -18,11 +18,15 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDefinition.TtlKind;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.PatchParts;
 import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
 import java.time.ZoneOffset;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -103,6 +107,33 @@ public final class TableUpdates {
   }
 
   /**
+   * The same for one update. Merges go by the expiry times that parts have stored, and only a
+   * mutation renews those.
+   */
+  public Optional<String> obstacle(Alter.Update update) {
+    return obstacle()
+        .or(
+            () ->
+                changesExpiry(table.definition(), update)
+                    ? Optional.of(
+                        "a patch cannot change when rows expire; use ALTER TABLE … UPDATE")
+                    : Optional.empty());
+  }
+
+  private static boolean changesExpiry(TableDefinition table, Alter.Update update) {
+    if (table.ttl().isEmpty()) {
+      return false;
+    }
+    TableDependencies dependencies = TableDependencies.of(table);
+    Set<String> changed = new HashSet<>();
+    update.assignments().forEach(assignment -> changed.add(assignment.column()));
+    dependencies.materializedFrom(changed).forEach(column -> changed.add(column.name()));
+    return table.ttl().stream()
+        .filter(rule -> rule.kind() != TtlKind.MOVE && rule.kind() != TtlKind.RECOMPRESSION)
+        .anyMatch(rule -> !Collections.disjoint(dependencies.ttlInputs(rule), changed));
+  }
+
+  /**
    * Carries an update out.
    *
    * @throws EngineException with ClickHouse's code for what it would refuse; nothing is changed
@@ -110,7 +141,7 @@ public final class TableUpdates {
    */
   public void run(Alter.Update update, Map<String, Literal> settings, ChangedRows changed)
       throws IOException {
-    requireEnabled();
+    requireEnabled(update);
     turn.lock();
     try {
       table.using(
@@ -124,13 +155,14 @@ public final class TableUpdates {
     }
   }
 
-  /** Returns false after it has done what must come first: earlier mutations, or new row ids. */
+  /** Returns false after it has done what must come first: merges, mutations, or new row ids. */
   private boolean attempt(Alter.Update update, Map<String, Literal> settings, ChangedRows changed)
       throws IOException {
     RowPlaces places = new RowPlaces(table, List.of(update), settings);
     if (changed.wanted()) {
       places.checkBeforeWaiting();
     }
+    mutating.merges().awaitSecondAttempts();
     boolean groups = CombinedRows.areMadeByTtl(table.definition());
     if (groups) {
       mutating.finishAll(); // one that applies the TTL would combine rows that the patch names
@@ -140,9 +172,9 @@ public final class TableUpdates {
     table.commits().readLock().lock();
     mutating.merges().patching().lock();
     try {
-      requireEnabled(); // an ALTER may have come between
+      requireEnabled(update); // an ALTER may have come between
       TranslationBasis.requireForRows(table, settings);
-      if (ordered && mutating.hasUnfinished()) {
+      if ((ordered && mutating.hasUnfinished()) || !mutating.merges().secondAttempts().isEmpty()) {
         return false;
       }
       ambiguous =
@@ -161,8 +193,8 @@ public final class TableUpdates {
     return ambiguous.isEmpty();
   }
 
-  private void requireEnabled() {
-    obstacle()
+  private void requireEnabled(Alter.Update update) {
+    obstacle(update)
         .ifPresent(
             why -> {
               throw EngineException.of(ErrorCode.NOT_IMPLEMENTED, "%s", why);
