@@ -117,6 +117,27 @@ class FiltersDuringRestoreTest {
     assertThat(run(owner, "INSERT INTO z VALUES (8)", "COMMIT", "SELECT k FROM v")).isEqualTo("8");
   }
 
+  /** Regression: the snapshot's empty list counted as whole once its RESTORE was given up. */
+  @ParameterizedTest
+  @ValueSource(strings = {"", " SETTINGS allow_non_empty_tables = 1"})
+  void norDoesATransactionThatOutlastsAnAbandonedRestore(String settings) throws IOException {
+    backUp(POLICY);
+    String query = "SELECT arraySort(groupArray(k)) FROM t";
+    Session owner = new Session(engine);
+    run(owner, RESTORE + " SETTINGS structure_only = 1");
+    assertThatThrownBy(() -> run(owner, RESTORE + settings))
+        .hasMessageContaining("pending mutations");
+    Session ann = Session.of(engine, "ann", "secret");
+    run(ann, "BEGIN");
+    run(
+        owner,
+        "RESTORE TABLE z AS whole FROM Disk('b', 'all')",
+        "EXCHANGE TABLES z AND whole",
+        "SYSTEM ABANDON RESTORE");
+    assertThatThrownBy(() -> run(ann, query)).hasMessageContaining("RESTORE was unfinished");
+    assertThat(run(ann, "ROLLBACK", "BEGIN", query)).isEqualTo("[0,1,2,4]");
+  }
+
   private void backUp(String filter) throws IOException {
     run(
         new Session(engine),

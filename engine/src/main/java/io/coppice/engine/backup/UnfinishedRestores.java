@@ -124,6 +124,8 @@ public final class UnfinishedRestores {
           || !Collections.disjoint(entries, table.state().restores().known())) {
         edit(table, List::clear);
         table.state().using(table.restored("")::forget);
+      } else if (entries.stream().anyMatch(one -> one.uuid().equals(table.uuid()))) {
+        table.state().restoredRows().note(); // only the engine's list has its entry
       }
     }
     resources.creatingRestores().edit(list -> list.removeAll(entries));

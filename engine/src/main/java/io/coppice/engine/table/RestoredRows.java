@@ -9,11 +9,11 @@ public final class RestoredRows {
   /** The running restores that have given the table all its rows. */
   private final AtomicInteger filledBy = new AtomicInteger();
 
-  /** The last change of the parts at which a RESTORE was seen to keep the table closed. */
-  private volatile long closedChange;
+  /** The last mark at which a RESTORE was seen to keep the table closed. */
+  private volatile long closedMark;
 
   /** The same for any RESTORE. */
-  private volatile long addingChange;
+  private volatile long addingMark;
 
   RestoredRows(TableState table) {
     this.table = table;
@@ -21,12 +21,11 @@ public final class RestoredRows {
 
   /** Call it before the list of restores changes. */
   public void note() {
-    long change = table.publisher().lastChange();
     if (areAwaited(false)) {
-      closedChange = change;
+      table.publisher().mark(mark -> closedMark = mark);
     }
     if (areAwaited(true)) {
-      addingChange = change;
+      table.publisher().mark(mark -> addingMark = mark);
     }
   }
 
@@ -43,11 +42,12 @@ public final class RestoredRows {
   }
 
   /**
-   * Whether some contents may lack rows that a RESTORE has yet to add, or has added since.
+   * Whether some contents may lack rows that a RESTORE has yet to add, has added since, or has
+   * given up since.
    *
    * @param inUse whether a RESTORE counts that leaves the table in use
    */
   public boolean mayBeMissing(TableContents contents, boolean inUse) {
-    return areAwaited(inUse) || !contents.isNoOlderThan(inUse ? addingChange : closedChange);
+    return areAwaited(inUse) || contents.mark < (inUse ? addingMark : closedMark);
   }
 }

@@ -31,6 +31,12 @@ public final class TableContents {
 
   private final long entryVersion;
 
+  /** The number of the last {@link TablePublisher#mark}. */
+  final long mark;
+
+  /** Shared by the contents that differ only in their marks. */
+  private final Object identity;
+
   TableContents(
       TableState.Present schema,
       PartSet.Version active,
@@ -38,7 +44,10 @@ public final class TableContents {
       boolean restoring,
       boolean behind,
       long lastBlock,
-      long entryVersion) {
+      long entryVersion,
+      long mark) {
+    this.mark = mark;
+    this.identity = new Object();
     this.entryVersion = entryVersion;
     this.lastBlock = lastBlock;
     this.behind = behind;
@@ -46,6 +55,24 @@ public final class TableContents {
     this.active = active;
     this.hidden = Set.copyOf(hidden);
     this.restoring = restoring;
+  }
+
+  /** The same contents with another mark. */
+  TableContents(TableContents same, long mark) {
+    this.mark = mark;
+    this.identity = same.identity;
+    this.entryVersion = same.entryVersion;
+    this.lastBlock = same.lastBlock;
+    this.behind = same.behind;
+    this.schema = same.schema;
+    this.active = same.active;
+    this.hidden = same.hidden;
+    this.restoring = same.restoring;
+  }
+
+  /** Whether at most a mark lies between these and other contents. */
+  boolean isSameAs(TableContents other) {
+    return identity.equals(other.identity);
   }
 
   /** What {@link TableState#entryVersion} was. */

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
 /**
@@ -31,6 +32,7 @@ public final class TablePublisher {
   private boolean paused;
   private Optional<Predicate<PartName>> withheld = Optional.empty();
   private boolean behind;
+  private long mark;
   private volatile WithheldParts withholding = WithheldParts.none(active);
 
   TablePublisher(TableState table, TableState.Present schema) {
@@ -63,7 +65,8 @@ public final class TablePublisher {
         table.hooks().restoring(),
         behind,
         table.lastBlock(),
-        table.entryVersion());
+        table.entryVersion(),
+        mark);
   }
 
   /** The table as the transactions of replicas need it. */
@@ -227,8 +230,17 @@ public final class TablePublisher {
     return all;
   }
 
-  long lastChange() {
-    return withholding.shown().change();
+  /**
+   * Sets all contents so far apart from later ones, even if no part changes.
+   *
+   * @param noting gets the number that only the later ones reach, before those are published
+   */
+  void mark(LongConsumer noting) {
+    store.atomically(
+        () -> {
+          noting.accept(++mark);
+          slot.update(last -> new TableContents(last, mark));
+        });
   }
 
   public TableContents contentsIn(VersionStore.Version version) {
@@ -251,7 +263,7 @@ public final class TablePublisher {
 
   /** Whether the table has not changed since a version. */
   public boolean isCurrent(VersionStore.Version version) {
-    return version.get(slot).equals(store.current().get(slot));
+    return version.get(slot).isSameAs(store.current().get(slot));
   }
 
   /**
