@@ -161,6 +161,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
       warnOfEarlyInserts(resumedWithoutParts); // now that a replica has fetched them
       barrier.accept("inserting data to tables");
       awaitReplicas(plan.tables);
+      progress.requireNoDrops();
       if (allKnowStages) {
         barrier.accept(FETCHING); // the first host ends the record for all replicas
       }

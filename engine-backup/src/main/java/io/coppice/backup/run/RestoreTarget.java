@@ -245,6 +245,9 @@ public interface RestoreTarget {
     /** Lets lookups read a table that has all its parts here, for as long as this run lasts. */
     default void filled(Wanted table) {}
 
+    /** Throws if a table that this host has filled has lost some of those parts to a drop. */
+    default void requireNoDrops() {}
+
     /** Ends the record, once the tables of all hosts have their parts. */
     default void complete() throws IOException {}
 

@@ -14,6 +14,7 @@ import io.coppice.query.status.FindingKind;
 import io.coppice.query.status.ServerStatus;
 import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
+import io.coppice.simulation.SimWorld;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -517,6 +518,84 @@ class UnfinishedRestoreTest {
         .beforeNext(SimEnsemble.touching(point), () -> (elsewhere ? last : first).sql(restore));
     Assertions.assertThrows(EngineException.class, () -> first.sql(restore));
     requireEnded("0\t6\t0");
+  }
+
+  /** Regression: it succeeded with half of the rows, and left no record. */
+  @ParameterizedTest
+  @CsvSource({
+    "false, TRUNCATE d.b",
+    "true, TRUNCATE d.b",
+    "false, ALTER TABLE d.b DROP PARTITION 1"
+  })
+  void aRunWhoseRowsWereDroppedStaysUnfinished(boolean onCluster, String drop) {
+    String statement = onCluster ? BackupWorld.RESTORE : RESTORE;
+    cluster.machines.forEach(one -> one.sql(RESTORE + " SETTINGS structure_only = 1"));
+    List<String> drops = new ArrayList<>(List.of(drop));
+    for (SimReplica machine : cluster.machines) {
+      machine
+          .ensemble()
+          .afterNext(
+              UnfinishedRestoreTest::addsThirdPart,
+              () -> {
+                if (drops.remove(drop)) {
+                  (machine.equals(first) ? last : first).sql(drop);
+                }
+              });
+    }
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, statement)).contains("were dropped");
+    cluster.requireQuiet(statement);
+    refused(ErrorCode.TABLE_IS_READ_ONLY, last, "INSERT INTO d.b VALUES (9)");
+    first.sql(statement);
+    requireEnded("6\t6\t6");
+  }
+
+  /** Regression: the first run succeeded, stopped the second, and ended the record of both. */
+  @ParameterizedTest
+  @CsvSource({"false, 0", "true, 0", "false, 1", "true, 1"})
+  void aRunThatWasCutOffDoesNotEndOneThatHasBegunAnew(boolean abandoned, int adding) {
+    String restore = "RESTORE TABLE d.b" + FROM + " SETTINGS allow_non_empty_tables = " + adding;
+    cluster.machines.forEach(one -> one.sql(RESTORE + " SETTINGS structure_only = 1"));
+    first
+        .ensemble()
+        .afterNext(SimEnsemble.touching("/parts/5_"), () -> first.ensemble().setReachable(false));
+    SimWorld.Task<String> cutOff =
+        cluster.world.begin(() -> refused(ErrorCode.CANNOT_RESTORE_TABLE, first, restore));
+    cluster.world.run(Duration.ofSeconds(2));
+    if (abandoned) {
+      last.sql("SYSTEM ABANDON RESTORE");
+    }
+    last.sql("TRUNCATE d.b SETTINGS alter_sync = 0");
+    last.ensemble()
+        .afterNext(
+            UnfinishedRestoreTest::addsThirdPart,
+            () -> {
+              first.ensemble().setReachable(true);
+              cluster.world.runUntil(Duration.ofSeconds(20), cutOff::done);
+            });
+    last.sql(restore);
+    assertThat(cutOff.join()).contains("were dropped");
+    requireEnded("0\t6\t0");
+  }
+
+  @Test
+  void rowsMayExpireWhileItRuns() {
+    String parts = "SELECT count() FROM system.parts WHERE table = 'x' AND active";
+    first.sql(
+        "CREATE TABLE x (k Int64, t DateTime) ENGINE = ReplicatedMergeTree('/x', '{replica}') PARTITION BY k ORDER BY k TTL t");
+    first.sql("INSERT INTO x SELECT number, now() + if(number = 0, 60, 9000) FROM numbers(4)");
+    first.sql("BACKUP TABLE x TO Disk('b', 'x')");
+    first.sql("DROP TABLE x SYNC");
+    first
+        .ensemble()
+        .afterNext(
+            UnfinishedRestoreTest::addsThirdPart,
+            () -> {
+              cluster.world.run(Duration.ofMinutes(2));
+              first.sql("OPTIMIZE TABLE x PARTITION 0 FINAL");
+              cluster.world.run(Duration.ofMinutes(5));
+            });
+    first.sql("RESTORE TABLE x FROM Disk('b', 'x')");
+    assertThat(first.sql(parts)).containsExactly("3");
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.replicated.plan.Awaited;
 import io.coppice.replicated.replica.QueuedRows;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -45,9 +46,13 @@ final class RestoreProgress implements RestoreTarget.Progress {
    * A table whose list has the entry.
    *
    * @param operations those that had entries with the same key before
+   * @param drops the partition version before the first part, if this host fills a replica
    */
   private record Entered(
-      RestoreTarget.Share share, AbstractMergeTreeStorage table, Set<String> operations) {}
+      RestoreTarget.Share share,
+      AbstractMergeTreeStorage table,
+      Set<String> operations,
+      Optional<TableBackups.PartitionVersion> drops) {}
 
   private RestoreProgress(TableRestores restores, RestoreTarget.Statement statement) {
     this.restores = restores;
@@ -209,7 +214,11 @@ final class RestoreProgress implements RestoreTarget.Progress {
                       ? one.withContents(share.contents())
                       : one);
         });
-    entered.add(new Entered(share, table.get(), operations));
+    Optional<TableBackups.PartitionVersion> drops =
+        ReplicatedStorage.from(table.get())
+            .filter(any -> share.filledHere())
+            .map(TableBackups::partitionVersion);
+    entered.add(new Entered(share, table.get(), operations, drops));
   }
 
   @Override
@@ -275,10 +284,40 @@ final class RestoreProgress implements RestoreTarget.Progress {
   }
 
   @Override
+  public void requireNoDrops() {
+    entered.forEach(this::requireNoDrops);
+  }
+
+  /** Missing parts alone do not tell, because a merge may leave no row of one. */
+  private void requireNoDrops(Entered one) {
+    if (one.drops().isEmpty()
+        || ReplicatedStorage.from(one.table())
+            .map(TableBackups::partitionVersion)
+            .equals(one.drops())) {
+      return;
+    }
+    try {
+      Set<String> added = one.table().restored(one.share().table().key()).added().keySet();
+      if (!added.containsAll(one.share().parts())) {
+        throw EngineException.of(
+            ErrorCode.CANNOT_RESTORE_TABLE,
+            "restored parts of table %s were dropped meanwhile; run the statement again, unless another run has finished it",
+            one.table().name().text());
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
   public void complete() throws IOException {
     for (Entered one : entered) {
       UnfinishedRestores.edit(
-          one.table(), list -> list.removeIf(entry -> ends(one.share(), entry)));
+          one.table(),
+          list -> {
+            requireNoDrops(one); // the edit may have waited for ZooKeeper while another run began
+            list.removeIf(entry -> ends(one.share(), entry));
+          });
     }
   }
 

@@ -237,9 +237,9 @@ record TableBackups(
    *
    * @param arrivals the records of the moves from other shards
    */
-  private record PartitionVersion(int removals, List<String> arrivals) {}
+  record PartitionVersion(int removals, List<String> arrivals) {}
 
-  private static PartitionVersion partitionVersion(ReplicatedStorage table) {
+  static PartitionVersion partitionVersion(ReplicatedStorage table) {
     TablePaths paths = table.protocol().tenures().replica().paths();
     return ReplicaWaits.ask(
         table.protocol(),
