@@ -6,6 +6,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.MergingKind;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDefinition.TtlKind;
+import io.coppice.parts.table.TableDefinition.TtlRule;
 import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.table.TableSettings.Profile;
 import java.util.HashSet;
@@ -41,11 +42,13 @@ record MergeScope(
       Surroundings surroundings) {
     TableDefinition table = RowOrigin.with(given, options);
     long now = Math.floorDiv(surroundings.time().wallMillis(), 1000);
-    PartExpiry expiry = PartExpiry.of(parts);
+    boolean outdated = patchesExpiry(parts, table);
+    PartExpiry expiry = outdated ? new PartExpiry() : PartExpiry.of(parts);
     boolean any = options.ttl() != MergeOptions.Ttl.LEFT && !table.ttl().isEmpty();
     boolean unknown =
         any
-            && (options.ttl() == MergeOptions.Ttl.ANEW
+            && (outdated
+                || options.ttl() == MergeOptions.Ttl.ANEW
                 || parts.stream().anyMatch(part -> !PartExpiry.calculated(part, table)));
     long first = expiry.firstSeconds();
     boolean expires = any && (unknown || first != 0 && first <= now);
@@ -55,7 +58,8 @@ record MergeScope(
       if (table.settings().profile() == Profile.MODERN
           && column.expression().isEmpty()
           && !needed.contains(column.name())
-          && parts.stream().noneMatch(part -> part.holds(column.name()))) {
+          && parts.stream()
+              .noneMatch(part -> part.holds(column.name()) || part.patched(column.name()))) {
         absent.add(column.name());
       }
     }
@@ -66,7 +70,7 @@ record MergeScope(
     absent.forEach(expiry::forget);
     TableDefinition read = absent.isEmpty() ? table : table.without(absent);
     TableDefinition written = read;
-    if (expires && !MergePlan.compact(parts, table.settings())) {
+    if (expires && !unknown && !MergePlan.compact(parts, table.settings())) {
       Set<String> gone = Expiring.dropped(table, expiry, now);
       gone.removeAll(needed);
       written = gone.isEmpty() ? read : read.without(gone);
@@ -74,10 +78,28 @@ record MergeScope(
     if (expiry.codec(table, now).isPresent()) {
       written = written.with(written.settings().withDefaultCodec(expiry.codec(table, now).get()));
     }
-    boolean masked = parts.stream().anyMatch(part -> part.holds(MergeSource.ROW_EXISTS));
+    boolean masked = parts.stream().anyMatch(LoadedPart::masked);
     boolean fewer =
         expires || masked || !options.distinctIn().isEmpty() || table.kind() != MergingKind.PLAIN;
     return new MergeScope(table, read, written, expiry, unknown, expires, fewer);
+  }
+
+  /** Whether patches bring values that the stored expiry times of the parts do not cover. */
+  private static boolean patchesExpiry(List<LoadedPart> parts, TableDefinition table) {
+    if (table.ttl().isEmpty() || parts.stream().allMatch(part -> part.patches().isEmpty())) {
+      return false;
+    }
+    Set<String> columns = new HashSet<>();
+    TableDependencies dependencies = TableDependencies.of(table);
+    for (TtlRule rule : table.ttl()) {
+      if (rule.kind() == TtlKind.COLUMN) {
+        columns.add(rule.column());
+      }
+      if (rule.kind() != TtlKind.MOVE && rule.kind() != TtlKind.RECOMPRESSION) {
+        columns.addAll(dependencies.ttlInputs(rule));
+      }
+    }
+    return parts.stream().anyMatch(part -> columns.stream().anyMatch(part::patched));
   }
 
   /** Columns that say when values expire, and what takes their place. */

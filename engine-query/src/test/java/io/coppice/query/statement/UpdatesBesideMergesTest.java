@@ -162,6 +162,58 @@ class UpdatesBesideMergesTest {
     assertThat(world.sql(MERGE, READ)).isEqualTo(expected);
   }
 
+  /** Regression: the merge left out a column that only patches had. */
+  @ParameterizedTest
+  @CsvSource({"ORDER BY k, '[7,7]'", SUMS + ", [14]"})
+  void aMergeKeepsTheUpdatesOfAnAddedColumn(String engine, String expected) throws IOException {
+    create("Int64", engine);
+    world.sql("ALTER TABLE t ADD COLUMN y Int64", "UPDATE t SET y = 7 WHERE k = 1", MERGE);
+    assertThat(world.sql("SELECT groupArray(y) FROM t WHERE k = 1")).isEqualTo(expected);
+  }
+
+  /** Regression: the merged part kept the range of its sources, which answers min and max. */
+  @Test
+  void aMergeForgetsTheRangeOfDeletedRows() throws IOException {
+    create("Int64", "PARTITION BY d > '2000-01-01' ORDER BY k");
+    world.sql(delete(5), MERGE);
+    assertThat(world.sql("SELECT max(d) FROM t")).isEqualTo("2030-01-02");
+  }
+
+  /** Regression: the merge dropped the column by times that did not cover all its values. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "2090-01-01 | DROP COLUMN x | SELECT 1 | ADD COLUMN x Int64 TTL d | UPDATE t SET x = 5 WHERE k = 1",
+        "2030-01-02 | MODIFY COLUMN x REMOVE TTL | UPDATE t SET d = '2090-01-01' WHERE k = 1 | MODIFY COLUMN x Int64 TTL d | SELECT 1"
+      })
+  void valuesExpireByTheirOwnRows(
+      String day, String removal, String withoutTtl, String addition, String withTtl)
+      throws IOException {
+    world.sql(
+        "CREATE TABLE t (k Int32, d Date, x Int64 TTL d) ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1, min_bytes_for_wide_part = 0",
+        "INSERT INTO t VALUES (1, '%s', 5)".formatted(day),
+        "ALTER TABLE t " + removal,
+        withoutTtl,
+        "ALTER TABLE t " + addition + " SETTINGS materialize_ttl_after_modify = 0",
+        withTtl,
+        "INSERT INTO t VALUES (2, '2030-01-02', 6)");
+    world.time.advance(Duration.ofDays(5));
+    assertThat(world.sql(MERGE, "SELECT groupArray(x) FROM t")).isEqualTo("[5,0]");
+  }
+
+  /** Regression: the times of one part dropped the column of another, which had none. */
+  @Test
+  void aPartWithoutExpiryTimesKeepsItsValues() throws IOException {
+    world.sql(
+        "CREATE TABLE t (k Int32, d Date, x Int64) ORDER BY k SETTINGS min_bytes_for_wide_part = 0",
+        "INSERT INTO t VALUES (1, '2090-01-01', 5)",
+        "ALTER TABLE t MODIFY COLUMN x Int64 TTL d SETTINGS materialize_ttl_after_modify = 0",
+        "INSERT INTO t VALUES (2, '2030-01-02', 6)");
+    world.time.advance(Duration.ofDays(5));
+    assertThat(world.sql(MERGE, "SELECT groupArray(x) FROM t")).isEqualTo("[5,0]");
+  }
+
   /** Regression: frequent updates overtook every attempt, so that the parts were never merged. */
   @Test
   void anUpdateWaitsForTheSecondAttemptOfAMerge() throws Exception {
