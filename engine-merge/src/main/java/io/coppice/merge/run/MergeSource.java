@@ -198,8 +198,9 @@ final class MergeSource implements AutoCloseable {
           new VectorSchemaRoot(inputs.stream().map(FieldVector::getField).toList(), inputs, rows);
       FieldVector values =
           expression.evaluate(batch, ArrowMapping.field(column.name(), column.type()), allocator);
+      values = stored.patched(column.name(), column.type(), granule, granule + 1, values);
       requireLengthsOfNested(column, values, granule);
-      return stored.patched(column.name(), column.type(), granule, granule + 1, values);
+      return values;
     } finally {
       Vectors.close(inputs);
     }

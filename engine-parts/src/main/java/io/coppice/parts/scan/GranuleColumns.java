@@ -168,7 +168,9 @@ final class GranuleColumns {
         column = cached(plan);
         column = column != null ? column : fromFiles(plan, task);
       }
-      if (part.part().patched(plan.name())) {
+      // A column may have become an ALIAS since it was updated.
+      if (part.part().patched(plan.name())
+          && plan.computed().filter(ColumnPlan.Computed::always).isEmpty()) {
         column = BatchColumn.of(memory.own(patch(plan, column.vector())), rows, memory);
       }
       read.put(plan.name(), column);
@@ -359,7 +361,7 @@ final class GranuleColumns {
       Values offsets = memory.lendingTo(() -> VirtualColumns.offsets(plan.name(), of));
       return BatchColumn.of(offsets, plan.type(), count, memory);
     }
-    return plan.type().isArray() && part.sibling(plan.name()).isPresent()
+    return plan.type().isArray() && part.hasSibling(plan.name())
         ? inVector(plan, of, empty.get())
         : BatchColumn.repeating(constant(plan), plan.type(), count, memory);
   }

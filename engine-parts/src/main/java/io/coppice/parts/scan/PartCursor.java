@@ -27,9 +27,11 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -67,6 +69,7 @@ final class PartCursor implements AutoCloseable {
   private final FrameSource.Counters counters;
   private final Map<String, Column> columns = new HashMap<>();
   private final Map<String, Column> sizes = new HashMap<>();
+  private final Map<String, List<PatchedColumn>> lengths = new HashMap<>();
   private final List<Column> failed = new ArrayList<>();
   private Optional<FrameSource> compactSource = Optional.empty();
   private Map<String, ColumnPlan> plans = Map.of();
@@ -161,31 +164,76 @@ final class PartCursor implements AutoCloseable {
       int at)
       throws IOException {
     int rows = Math.toIntExact(part.granuleStart(to) - part.granuleStart(from));
-    Optional<String> sibling = wanted.isArray() ? sibling(column) : Optional.empty();
-    if (sibling.isEmpty()) {
+    if (!wanted.isArray() || !hasSibling(column)) {
       defaults.appendAbsent(vector, at, rows);
       return;
     }
-    DataType type = part.columns().get(sibling.get());
-    try (FieldVector like = ArrowMapping.field(sibling.get(), type).createVector(allocator);
-        FieldVector filled = ArrowMapping.field(column, wanted).createVector(allocator)) {
-      read(sibling.get(), type, from, to, like, 0);
-      Vectors.finish(like, rows);
-      Vectors.fillArrays(filled, ((ArrayType) wanted).element(), (ListVector) like, rows);
+    FieldVector filled = ArrowMapping.field(column, wanted).createVector(allocator);
+    try {
+      Optional<String> sibling = siblings(part, column).findFirst();
+      if (sibling.isEmpty()) {
+        defaults.appendAbsent(filled, 0, rows);
+        Vectors.finish(filled, rows);
+      } else {
+        DataType type = part.columns().get(sibling.get());
+        try (FieldVector like = ArrowMapping.field(sibling.get(), type).createVector(allocator)) {
+          read(sibling.get(), type, from, to, like, 0);
+          Vectors.finish(like, rows);
+          Vectors.fillArrays(filled, ((ArrayType) wanted).element(), (ListVector) like, rows);
+        }
+      }
+      for (PatchedColumn lengths : patchedLengths(column, (ArrayType) wanted)) {
+        FieldVector before = filled;
+        filled = lengths.apply(before, List.of(new GranuleRange(from, to)), part, allocator);
+        before.close();
+      }
       Gather.appendRange(filled, 0, rows, vector, at);
+    } finally {
+      filled.close();
     }
   }
 
-  /** A column of the part that belongs to the same Nested. */
-  Optional<String> sibling(String column) {
+  /**
+   * Defaults of a missing array for the rows in which patches have updated its Nested. An update
+   * keeps all arrays of a Nested equally long, so these agree in every row that they share.
+   */
+  private List<PatchedColumn> patchedLengths(String column, ArrayType type) throws IOException {
+    if (!lengths.containsKey(column)) {
+      Map<String, DataType> updated = new LinkedHashMap<>();
+      for (LoadedPart patch : part.patches()) {
+        siblings(patch, column).forEach(name -> updated.put(name, patch.columns().get(name)));
+      }
+      List<PatchedColumn> found = new ArrayList<>();
+      try {
+        for (Map.Entry<String, DataType> sibling : updated.entrySet()) {
+          try (PatchedColumn like =
+              PatchedColumn.read(part, sibling.getKey(), sibling.getValue(), allocator)) {
+            found.add(like.asDefaults(column, type, allocator));
+          }
+        }
+      } catch (IOException | RuntimeException e) {
+        found.forEach(PatchedColumn::close);
+        throw e;
+      }
+      lengths.put(column, found);
+    }
+    return lengths.get(column);
+  }
+
+  /** Whether the part or one of its patches has another array of a column's Nested. */
+  boolean hasSibling(String column) {
+    return Stream.concat(Stream.of(part), part.patches().stream())
+        .anyMatch(one -> siblings(one, column).findAny().isPresent());
+  }
+
+  private static Stream<String> siblings(LoadedPart part, String column) {
     Optional<String> table = Encodings.nestedTable(column);
-    return table.flatMap(
-        t ->
-            part.columns().entrySet().stream()
-                .filter(c -> c.getValue().isArray() && part.readable(c.getKey()))
-                .map(Map.Entry::getKey)
-                .filter(name -> Encodings.nestedTable(name).equals(table))
-                .findFirst());
+    return table.isEmpty()
+        ? Stream.empty()
+        : part.columns().entrySet().stream()
+            .filter(c -> c.getValue().isArray() && part.readable(c.getKey()))
+            .map(Map.Entry::getKey)
+            .filter(name -> !name.equals(column) && Encodings.nestedTable(name).equals(table));
   }
 
   private void read(String column, Column opened, int from, int to, FieldVector vector, int at)
@@ -618,6 +666,8 @@ final class PartCursor implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    lengths.values().forEach(all -> all.forEach(PatchedColumn::close));
+    lengths.clear();
     for (Collection<Column> opened : List.of(columns.values(), sizes.values(), failed)) {
       for (Column column : opened) {
         if (column.reader.isPresent()) {

@@ -3,6 +3,7 @@ package io.coppice.parts.scan;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.ArrayType;
 import io.coppice.parts.column.Gather;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.name.PartName;
@@ -20,6 +21,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.UInt8Vector;
 import org.apache.arrow.vector.VarCharVector;
+import org.apache.arrow.vector.complex.ListVector;
 
 /**
  * The values that lightweight UPDATEs have given to rows of one part: those of its patch parts, the
@@ -137,6 +139,18 @@ final class PatchedColumn implements AutoCloseable {
       if (!read) {
         values.close();
       }
+    }
+  }
+
+  /** The same rows of an array, with as many defaults as they have elements here. */
+  PatchedColumn asDefaults(String column, ArrayType type, BufferAllocator allocator) {
+    FieldVector defaults = ArrowMapping.field(column, type).createVector(allocator);
+    try {
+      Vectors.fillArrays(defaults, type.element(), (ListVector) values, rows.length);
+      return new PatchedColumn(rows, defaults);
+    } catch (RuntimeException e) {
+      defaults.close();
+      throw e;
     }
   }
 

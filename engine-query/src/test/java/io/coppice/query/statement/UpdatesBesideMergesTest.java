@@ -4,8 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.sim.FaultyDisk;
+import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.seed.Seeds;
 import io.coppice.base.time.SimTime;
+import io.coppice.engine.Engine;
+import io.coppice.engine.EngineConfig;
+import io.coppice.query.Session;
+import io.coppice.query.fixture.Texts;
 import io.coppice.query.fixture.TieredWorld;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -230,6 +235,146 @@ class UpdatesBesideMergesTest {
     second.get();
     assertThat(waited).isTrue();
     assertThat(world.sql(READ)).isEqualTo("[43]");
+  }
+
+  private void createWith(String columns, boolean wide, String rows) throws IOException {
+    world.sql(
+        "CREATE TABLE t (k Int32, %s) PARTITION BY k %% 2 ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1, index_granularity = 1, min_bytes_for_wide_part = %d"
+            .formatted(columns, wide ? 0 : 1_000_000),
+        "INSERT INTO t VALUES " + rows);
+  }
+
+  /** The answer is the same before and after the patches are written. */
+  private void assertStays(String query, String expected, String writing) throws IOException {
+    assertThat(world.sql(query)).isEqualTo(expected);
+    world.sql(writing);
+    world.restart();
+    assertThat(world.sql(query)).isEqualTo(expected);
+  }
+
+  @Test
+  void clearingAColumnInAPartitionClearsItsUpdates() throws IOException {
+    createWith("x Int64", false, "(1, 1), (2, 2)");
+    world.sql(
+        "UPDATE t SET x = 9 WHERE 1",
+        "ALTER TABLE t CLEAR COLUMN x IN PARTITION 1 SETTINGS alter_sync = 0, mutations_sync = 0");
+    assertStays("SELECT x FROM t ORDER BY k", "0\n9", "ALTER TABLE t APPLY PATCHES");
+  }
+
+  @Test
+  void aColumnThatBecameAnAliasHasNoUpdates() throws IOException {
+    createWith("x Int64", false, "(1, 1)");
+    world.sql("UPDATE t SET x = 9 WHERE 1", "ALTER TABLE t MODIFY COLUMN x Int64 ALIAS k + 100");
+    assertStays("SELECT x FROM t", "101", MERGE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, " + MERGE, "true, ALTER TABLE t APPLY PATCHES", "false, " + MERGE})
+  void anArrayAddedToANestedHasTheUpdatedLengths(boolean wide, String writing) throws IOException {
+    createWith("n Nested(a Int32)", wide, "(1, [1]), (3, [3]), (5, [5])");
+    world.sql(
+        "UPDATE t SET `n.a` = [1, 2, 3] WHERE k = 3",
+        "ALTER TABLE t ADD COLUMN `n.c` Array(Int32)",
+        "UPDATE t SET `n.c` = [7] WHERE k = 5",
+        "ALTER TABLE t ADD COLUMN `m.a` Array(Int32)",
+        "UPDATE t SET `m.a` = [1, 2] WHERE k = 1",
+        "ALTER TABLE t ADD COLUMN `m.b` Array(Int32)");
+    assertStays("SELECT n.c, m.b FROM t ORDER BY k", "[0] [0,0]\n[0,0,0] []\n[7] []", writing);
+  }
+
+  @Test
+  void aMergeChecksTheUpdatedLengthsOfADefault() throws IOException {
+    createWith("n Nested(a Int32)", true, "(1, [1]), (3, [3])");
+    world.sql(
+        "ALTER TABLE t ADD COLUMN `n.c` Array(Int32) DEFAULT [9]",
+        "UPDATE t SET `n.a` = [1, 2], `n.c` = [4, 5] WHERE k = 1");
+    assertStays("SELECT n.c FROM t ORDER BY k", "[4,5]\n[9]", MERGE);
+  }
+
+  @Test
+  void anAlterIsTriedOnTheUpdatedValues() throws IOException {
+    createWith("x Int64, n Nested(a Int32)", false, "(1, 1, [1])");
+    world.sql(
+        "UPDATE t SET x = 1000, `n.a` = [1, 2] WHERE 1",
+        "ALTER TABLE t ADD COLUMN y Int64 DEFAULT x");
+    assertThatThrownBy(() -> world.sql("ALTER TABLE t MODIFY COLUMN y Int8"))
+        .hasMessageContaining("would lose a value");
+    assertThatThrownBy(() -> world.sql("ALTER TABLE t ADD COLUMN `n.c` Array(Int32) DEFAULT [9]"))
+        .hasMessageContaining("of the same Nested");
+    assertStays("SELECT y FROM t", "1000", MERGE);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "UPDATE x = x + 100 WHERE 1 | x = x + 1 WHERE 1 | 102 1 103",
+        "UPDATE x = 100 WHERE 1 | z = 9 WHERE x = 100 | 100 9 109",
+        "UPDATE x = 100 WHERE 1 | z = 9 WHERE 1 | 100 9 109",
+        "CLEAR COLUMN x | z = m + 5 WHERE 1 | 0 6 6"
+      })
+  void anUpdateSeesWhatAnUnfinishedMutationChanges(String mutation, String update, String row)
+      throws IOException {
+    createWith("x Int64, z Int64, m Int64 MATERIALIZED x + z", false, "(1, 1, 1)");
+    world.sql(
+        "ALTER TABLE t " + mutation + " SETTINGS alter_sync = 0, mutations_sync = 0",
+        "UPDATE t SET " + update,
+        "ALTER TABLE t APPLY PATCHES");
+    assertThat(world.sql("SELECT x, z, m FROM t")).isEqualTo(row);
+  }
+
+  @Test
+  void anUpdateNeedsOnlyTheMutationsThatChangeWhatItReads() throws IOException {
+    createWith("x Int64, z Int64", false, "(1, 1, 1)");
+    world.sql(
+        "SYSTEM STOP MERGES t",
+        "ALTER TABLE t UPDATE x = 100 WHERE 1 SETTINGS mutations_sync = 0",
+        "UPDATE t SET z = z + 1, x = 7 WHERE k = 1");
+    assertThatThrownBy(() -> world.sql("UPDATE t SET z = x WHERE 1"))
+        .hasMessageContaining("SYSTEM START MERGES");
+    world.sql("SYSTEM START MERGES t");
+    assertStays("SELECT x, z FROM t", "7 2", "ALTER TABLE t APPLY PATCHES");
+  }
+
+  @Test
+  void anUnfinishedMutationStoresNoFormerLengthsOfANested() throws IOException {
+    createWith("n Nested(a Int32)", true, "(1, [1]), (3, [3])");
+    world.sql(
+        "ALTER TABLE t DELETE WHERE k = 3 SETTINGS mutations_sync = 0",
+        "UPDATE t SET `n.a` = [1, 2] WHERE k = 1",
+        "ALTER TABLE t ADD COLUMN `n.c` Array(Int32)",
+        "ALTER TABLE t APPLY PATCHES");
+    assertThat(world.sql("SELECT n.c FROM t")).isEqualTo("[0,0]");
+  }
+
+  @Test
+  void anUpdateBesideInsertsChangesAllRowsThatItCounts() throws Exception {
+    try (Engine engine =
+        Engine.open(
+            EngineConfig.on(new SimDisk(Seeds.seed())).withThreads(1).withBackgroundThreads(0))) {
+      Session session = new Session(engine);
+      Texts.tsv(
+          session,
+          engine.allocator(),
+          "CREATE TABLE t (k Int32, x Int64) ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1");
+      FutureTask<Long> inserts =
+          new FutureTask<>(
+              () -> {
+                long rows = 0;
+                while (rows < 400) {
+                  rows += new Session(engine).update("INSERT INTO t VALUES (1, 0)");
+                }
+                return rows;
+              });
+      new Thread(inserts).start();
+      long counted = 0;
+      while (!inserts.isDone()) {
+        counted += session.update("UPDATE t SET x = 1 WHERE x = 0");
+      }
+      assertThat(inserts.get()).isEqualTo(400);
+      assertThat(Texts.tsv(session, engine.allocator(), "SELECT sum(x) FROM t").strip())
+          .isEqualTo(Long.toString(counted));
+    }
   }
 
   private void duringMergeTo(String part, Runnable action) {

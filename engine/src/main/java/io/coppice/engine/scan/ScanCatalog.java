@@ -7,6 +7,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.Ensemble;
 import io.coppice.engine.store.PartitionIds;
+import io.coppice.engine.store.Patches;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Alter;
@@ -180,7 +181,8 @@ public abstract sealed class ScanCatalog permits DirectoryCatalog, BackupCatalog
   static boolean concerns(Alter.Command command, PartName part, TableDefinition table) {
     if (command instanceof Alter.ClearElement clear && clear.partition().isPresent()) {
       try (BufferAllocator allocator = new RootAllocator()) {
-        return PartitionIds.meant(table, clear.partition().get(), allocator).test(part);
+        return PartitionIds.meant(table, clear.partition().get(), allocator)
+            .test(Patches.inItsPartition(part));
       }
     }
     return true;

@@ -80,6 +80,14 @@ public final class Patches {
         && patch.patchedPartition().filter(part.partition()::equals).isPresent();
   }
 
+  /** The name by which IN PARTITION finds a part. A patch belongs to the partition it updates. */
+  public static PartName inItsPartition(PartName part) {
+    return part.patchedPartition()
+        .map(
+            id -> new PartName(id, part.minBlock(), part.maxBlock(), part.level(), part.mutation()))
+        .orElse(part);
+  }
+
   /**
    * The versions that a merge of patches may begin with but not reach across: ClickHouse wants a
    * part to have got all of a patch or nothing.

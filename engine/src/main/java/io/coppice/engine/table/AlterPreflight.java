@@ -8,6 +8,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.Replication;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.EnumChanges;
+import io.coppice.engine.store.Patches;
 import io.coppice.expression.convert.ValueLoss;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
@@ -62,8 +63,8 @@ public final class AlterPreflight {
   private final TableState table;
   private final TableDefinition before;
 
-  /** The parts that have passed {@link #checkAlter}. */
-  private final Set<PartName> checked = new HashSet<>();
+  /** The parts that have passed {@link #checkAlter}, and the patches that they had then. */
+  private final Map<PartName, List<PartName>> checked = new HashMap<>();
 
   public AlterPreflight(TableState table) {
     this.table = table;
@@ -151,7 +152,7 @@ public final class AlterPreflight {
   /**
    * Refuses an ALTER that a part could not follow, or whose conversions would change a value. It
    * reads the columns that change. A further call for the same ALTER checks only the parts that
-   * have come since.
+   * have come since, and what is computed from the rows that were updated since.
    */
   public void checkAlter(Alteration alteration, Map<String, Literal> settings) throws IOException {
     if (!before.equals(table.definition())) {
@@ -166,22 +167,33 @@ public final class AlterPreflight {
       return;
     }
     try (PartSnapshot snapshot = table.partSet().snapshot()) {
+      List<Part> patches = Patches.among(snapshot.parts());
       List<Part> parts =
-          withRows(snapshot).stream().filter(part -> !checked.contains(part.name())).toList();
+          withRows(snapshot).stream()
+              .filter(part -> !patchNames(part, patches).equals(checked.get(part.name())))
+              .toList();
       for (Part part : parts) {
-        requireFollows(part, alteration, after);
-        if (QueryKeys.STANDARD_SQL.in(settings) && !part.name().patch()) {
-          requireDefaults(seen(part, concerning(alteration.mutation(), part), after), after, after);
+        if (!checked.containsKey(part.name())) {
+          requireFollows(part, alteration, after);
         }
-        if (Replication.of(alteration.create()) && !part.name().patch()) {
-          requireUnwrappedDefaults(part, concerning(alteration.mutation(), part), after, settings);
+        if (part.name().patch()) {
+          continue;
+        }
+        List<Command> commands = concerning(alteration.mutation(), part);
+        LoadedPart read = patched(part, patches, commands, after);
+        requireComputable(read, commands, after);
+        if (QueryKeys.STANDARD_SQL.in(settings)) {
+          requireDefaults(read, after, after);
+        }
+        if (Replication.of(alteration.create())) {
+          requireUnwrappedDefaults(read, commands, after, settings);
         }
       }
       for (Part part : parts) {
         if (!ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings)) {
-          requireValuesKept(part, alteration, after);
+          requireValuesKept(part, patches, alteration, after);
         }
-        checked.add(part.name());
+        checked.put(part.name(), patchNames(part, patches));
       }
     }
   }
@@ -227,20 +239,16 @@ public final class AlterPreflight {
       requireSameKeys(old, after);
     }
     requireConvertible(seen, alteration.converted());
-    if (!part.name().patch()) {
-      requireComputable(seen, commands, after);
-    }
   }
 
   /** A replica's merges would store a new default without the checks of {@link CheckedDefaults}. */
   private void requireUnwrappedDefaults(
-      Part part, List<Command> commands, TableDefinition after, Map<String, Literal> settings)
+      LoadedPart seen, List<Command> commands, TableDefinition after, Map<String, Literal> settings)
       throws IOException {
     TableDefinition checking = CheckedDefaults.of(after, settings);
     if (checking.equals(after)) {
       return;
     }
-    LoadedPart seen = seen(part, commands, after);
     requireComputable(seen, commands, checking);
     requireDefaults(seen, after, checking);
   }
@@ -257,7 +265,8 @@ public final class AlterPreflight {
     }
   }
 
-  private void requireValuesKept(Part part, Alteration alteration, TableDefinition after)
+  private void requireValuesKept(
+      Part part, List<Part> patches, Alteration alteration, TableDefinition after)
       throws IOException {
     for (Command command : alteration.mutation()) {
       if (!(command instanceof Alter.ModifyColumn modify)) {
@@ -272,6 +281,9 @@ public final class AlterPreflight {
       LoadedPart old = seen(part, List.of(), before);
       ConversionCheck check = new ConversionCheck(old, table.allocator());
       if (old.holds(name)) {
+        if (checked.containsKey(part.name())) {
+          continue;
+        }
         check.stored(name, to.type());
         if (Collections.frequency(alteration.converted(), name) > 1) {
           check.skipping(name, modify.column().type().orElseThrow(), to.type());
@@ -282,7 +294,8 @@ public final class AlterPreflight {
       } else if (!part.name().patch()
           && from.expression().isPresent()
           && from.expression().equals(to.expression())) {
-        check.computed(before, from, to.type());
+        new ConversionCheck(patched(part, patches, List.of(), before), table.allocator())
+            .computed(before, from, to.type());
       }
     }
   }
@@ -301,6 +314,21 @@ public final class AlterPreflight {
 
   private LoadedPart seen(Part part, List<Command> commands, TableDefinition definition) {
     return change(part, commands).seen(part.loaded().orElseThrow(), definition);
+  }
+
+  /** A part with its patches. Defaults are computed from these values, not from the stored ones. */
+  private LoadedPart patched(
+      Part part, List<Part> patches, List<Command> commands, TableDefinition definition) {
+    return Patches.patched(
+        seen(part, commands, definition),
+        Patches.of(part.name(), patches, Long.MAX_VALUE).stream()
+            .map(patch -> seen(patch, commands, definition))
+            .toList(),
+        definition);
+  }
+
+  private static List<PartName> patchNames(Part part, List<Part> patches) {
+    return Patches.of(part.name(), patches, Long.MAX_VALUE).stream().map(Part::name).toList();
   }
 
   private PartChange change(Part part, List<Command> commands) {

@@ -709,6 +709,11 @@ public final class TableMutations {
     return !unfinished().isEmpty();
   }
 
+  /** The commands of the unfinished mutations, in their order. */
+  List<Command> unfinishedCommands() {
+    return unfinished().stream().flatMap(one -> one.commands().orElse(List.of()).stream()).toList();
+  }
+
   /** Carries out all mutations. */
   public void finishAll() throws IOException {
     for (Mutation mutation : unfinished()) {

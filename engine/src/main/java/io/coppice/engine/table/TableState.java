@@ -519,7 +519,7 @@ public final class TableState {
   /** Whether a command is for the partition of a part. */
   public boolean concerns(Command command, PartName part, TableDefinition definition) {
     return TableMutations.partition(command)
-        .map(p -> PartitionIds.meant(definition, p, allocator()).test(part))
+        .map(p -> PartitionIds.meant(definition, p, allocator()).test(Patches.inItsPartition(part)))
         .orElse(true);
   }
 

@@ -9,10 +9,13 @@ import io.coppice.engine.Replication;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.runtime.IoAction;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
+import io.coppice.merge.mutate.MutationChain;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.UpdatedRows;
+import io.coppice.parts.column.Encodings;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.BatchStream;
@@ -25,6 +28,7 @@ import io.coppice.parts.write.PatchParts;
 import io.coppice.parts.write.WrittenPart;
 import java.io.IOException;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -42,9 +46,9 @@ import java.util.stream.Collectors;
  * apply those at once, and merges write them into the parts.
  *
  * <p>Updates run one after the other, so each sees the values of the earlier ones. A mutation that
- * starts meanwhile gets a higher number, and parts apply both in that order. As in ClickHouse, an
- * update does not see the results of an unfinished mutation. One whose rows are counted waits for
- * it.
+ * starts meanwhile gets a higher number, and parts apply both in that order. Reads do not see the
+ * results of an unfinished mutation. So an update waits for it if it needs those results, or if its
+ * rows are counted.
  *
  * <p>Thread-safe.
  */
@@ -125,8 +129,7 @@ public final class TableUpdates {
       return false;
     }
     TableDependencies dependencies = TableDependencies.of(table);
-    Set<String> changed = new HashSet<>();
-    update.assignments().forEach(assignment -> changed.add(assignment.column()));
+    Set<String> changed = assigned(update);
     dependencies.materializedFrom(changed).forEach(column -> changed.add(column.name()));
     return table.ttl().stream()
         .filter(rule -> rule.kind() != TtlKind.MOVE && rule.kind() != TtlKind.RECOMPRESSION)
@@ -167,6 +170,9 @@ public final class TableUpdates {
     if (groups) {
       mutating.finishAll(); // one that applies the TTL would combine rows that the patch names
     }
+    if (needsUnfinished(update)) {
+      mutating.finishAll();
+    }
     boolean ordered = groups || (changed.wanted() && mutating.tryToFinish());
     Set<String> ambiguous;
     table.commits().readLock().lock();
@@ -174,7 +180,9 @@ public final class TableUpdates {
     try {
       requireEnabled(update); // an ALTER may have come between
       TranslationBasis.requireForRows(table, settings);
-      if ((ordered && mutating.hasUnfinished()) || !mutating.merges().secondAttempts().isEmpty()) {
+      if ((ordered && mutating.hasUnfinished())
+          || needsUnfinished(update)
+          || !mutating.merges().secondAttempts().isEmpty()) {
         return false;
       }
       ambiguous =
@@ -191,6 +199,48 @@ public final class TableUpdates {
       renumbering.run(ambiguous);
     }
     return ambiguous.isEmpty();
+  }
+
+  /**
+   * Whether an unfinished mutation changes what an update reads. The patch would overwrite its
+   * results with values that were computed from the old ones.
+   */
+  private boolean needsUnfinished(Alter.Update update) {
+    TableDefinition now = table.definition();
+    List<Alter.Command> commands = MutationChain.ofRows(mutating.unfinishedCommands(), now);
+    if (commands.isEmpty()) {
+      return false;
+    }
+    TableDependencies dependencies = TableDependencies.of(now);
+    Set<String> assigned = assigned(update);
+    // The mutation would store an array that the Nested gets later with the old lengths.
+    if (now.storedColumns().stream()
+        .filter(column -> assigned.contains(column.name()) && column.type().isArray())
+        .anyMatch(column -> Encodings.nestedTable(column.name()).isPresent())) {
+      return true;
+    }
+    Set<String> changed = new HashSet<>();
+    for (Alter.Command command : commands) {
+      if (command instanceof Alter.Update earlier) {
+        changed.addAll(assigned(earlier));
+      } else if (command instanceof Alter.MaterializeElement element
+          && element.element() == Alter.Element.COLUMN) {
+        changed.add(element.name());
+      }
+    }
+    dependencies.materializedFrom(changed).forEach(column -> changed.add(column.name()));
+    List<Expression> read = new ArrayList<>(List.of(update.where()));
+    update.assignments().forEach(assignment -> read.add(assignment.expression()));
+    dependencies.materializedFrom(assigned).forEach(one -> one.expression().ifPresent(read::add));
+    // What a part does not hold is computed from other columns.
+    return !Collections.disjoint(
+        changed, dependencies.closure(dependencies.named(read), column -> true));
+  }
+
+  private static Set<String> assigned(Alter.Update update) {
+    Set<String> names = new HashSet<>();
+    update.assignments().forEach(assignment -> names.add(assignment.column()));
+    return names;
   }
 
   private void requireEnabled(Alter.Update update) {
@@ -224,12 +274,30 @@ public final class TableUpdates {
     Surroundings here = new Surroundings(time, chance, ZoneOffset.UTC).atThisMoment();
     UpdatedRows rows = UpdatedRows.of(now, update, here);
 
+    Set<String> read = new LinkedHashSet<>(rows.inputs());
+    read.addAll(PatchParts.PLACE);
+    try (BatchStream found =
+        reader
+            .scanCommitted(ChangedRows.parts(table, update))
+            .usingColumnCache(false)
+            .in(here)
+            .columns(List.copyOf(read))
+            .where(update.where())
+            .open(table.allocator())) {
+      return patch(found, rows, here, places, changed);
+    }
+  }
+
+  /** The version is taken after the snapshot, because a newer part would not get the patch. */
+  private Set<String> patch(
+      BatchStream found, UpdatedRows rows, Surroundings here, RowPlaces places, ChangedRows changed)
+      throws IOException {
     long version = table.nextBlock();
-    PatchParts parts = PatchParts.of(now, rows.columns(), version);
+    PatchParts parts = PatchParts.of(table.definition(), rows.columns(), version);
     String temporary = "tmp_patch_" + version;
     Disk directory = table.directory();
     try {
-      List<WrittenPart> written = write(parts, rows, update, here, directory.within(temporary));
+      List<WrittenPart> written = write(parts, rows, found, here, directory.within(temporary));
       places.requireSameParts(); // only now is it known which parts were read
       Set<String> ambiguous =
           ids.ambiguous(
@@ -247,20 +315,10 @@ public final class TableUpdates {
   }
 
   private List<WrittenPart> write(
-      PatchParts parts, UpdatedRows rows, Alter.Update update, Surroundings here, Disk directory)
+      PatchParts parts, UpdatedRows rows, BatchStream found, Surroundings here, Disk directory)
       throws IOException {
-    Set<String> read = new LinkedHashSet<>(rows.inputs());
-    read.addAll(PatchParts.PLACE);
     try (PartBuilder builder =
-            PartBuilder.open(parts.table(), directory, here, table.allocator()).patching(parts);
-        BatchStream found =
-            reader
-                .scanCommitted(ChangedRows.parts(table, update))
-                .usingColumnCache(false)
-                .in(here)
-                .columns(List.copyOf(read))
-                .where(update.where())
-                .open(table.allocator())) {
+        PartBuilder.open(parts.table(), directory, here, table.allocator()).patching(parts)) {
       while (found.next()) {
         rows.compute(found.batch(), PatchParts.PLACE, table.allocator(), builder::add);
       }
