@@ -316,7 +316,7 @@ final class SchemaTables {
       }
       LoadedPart loaded = part.loaded().get();
 
-      rowsTotal += loaded.rowCount();
+      rowsTotal += part.name().patch() ? 0 : loaded.rowCount();
       if (withBytes) {
         PartSizes sizes = PartSizes.of(loaded);
         bytes += sizes.onDisk();

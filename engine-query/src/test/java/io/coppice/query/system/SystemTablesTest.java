@@ -66,6 +66,18 @@ class SystemTablesTest {
   }
 
   @Test
+  void updatedRowsCountOnce() throws IOException {
+    session
+        .execute(
+            "CREATE TABLE t (a Int8, b Int8) ORDER BY a SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1")
+        .close();
+    session.execute("INSERT INTO t VALUES (1, 1), (2, 2)").close();
+    session.execute("UPDATE t SET b = 3 WHERE a = 1").close();
+    assertThat(text("SELECT total_rows, active_parts FROM system.tables WHERE name = 't'"))
+        .isEqualTo("2\t2");
+  }
+
+  @Test
   void whatHappenedIsCounted() throws IOException {
     session.execute("CREATE TABLE t (a Int8) ENGINE = MergeTree ORDER BY a").close();
     session.execute("INSERT INTO t VALUES (1), (2)").close();
