@@ -577,6 +577,38 @@ class UnfinishedRestoreTest {
     requireEnded("0\t6\t0");
   }
 
+  /** Regression: both succeeded, and only the parts that had come first were mutated. */
+  @ParameterizedTest
+  @CsvSource({
+    "ALTER TABLE d.b DELETE WHERE 1, false",
+    "ALTER TABLE d.b DELETE WHERE k % 2 = 0, false",
+    "DELETE FROM d.b WHERE k % 2 = 0, true"
+  })
+  void aRunWhoseRowsWereMutatedStaysUnfinished(String mutation, boolean leavesRows) {
+    cluster.machines.forEach(one -> one.sql(RESTORE + " SETTINGS structure_only = 1"));
+    first.ensemble().afterNext(UnfinishedRestoreTest::addsThirdPart, () -> last.sql(mutation));
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, RESTORE)).contains("was mutated");
+    refused(ErrorCode.TABLE_IS_READ_ONLY, last, "INSERT INTO d.b VALUES (9)");
+    cluster.world.settle();
+    if (leavesRows) {
+      assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, RESTORE)).contains("TRUNCATE");
+      first.sql("TRUNCATE TABLE d.b");
+    }
+    first.sql(RESTORE);
+    requireEnded("6\t6\t6");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, /parts/2_, 5", "0, coppice_unfinished_restores, 6"})
+  void aMutationDoesNotStopItInATableInUseOrBeforeItsParts(int adding, String point, int rows) {
+    cluster.machines.forEach(one -> one.sql(RESTORE + " SETTINGS structure_only = 1"));
+    first
+        .ensemble()
+        .afterNext(SimEnsemble.touching(point), () -> last.sql("DELETE FROM d.b WHERE k = 1"));
+    first.sql(RESTORE + " SETTINGS allow_non_empty_tables = " + adding);
+    requireEnded("6\t" + rows + "\t6");
+  }
+
   @Test
   void rowsMayExpireWhileItRuns() {
     String parts = "SELECT count() FROM system.parts WHERE table = 'x' AND active";

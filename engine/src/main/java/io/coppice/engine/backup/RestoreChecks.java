@@ -10,6 +10,8 @@ import io.coppice.engine.Table;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.mergetree.MergeTreeFactory;
+import io.coppice.engine.replicated.ReplicaWaits;
+import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.replicated.RestoreIds;
 import io.coppice.engine.store.UnfinishedRestore;
 import io.coppice.engine.table.RestoredParts;
@@ -230,6 +232,35 @@ record RestoreChecks(TableRestores restores) {
           table.name().text(),
           table.name().text());
     }
+  }
+
+  /**
+   * A check that a closed replica gets no mutation from now on. Its parts come one at a time, so a
+   * mutation could change only some of them.
+   */
+  static Runnable againstMutations(AbstractMergeTreeStorage table) {
+    if (!(table instanceof ReplicatedStorage replica) || !table.state().isClosedByRestore()) {
+      return () -> {};
+    }
+    Set<String> earlier = Set.copyOf(mutationIds(replica));
+    return () -> {
+      if (!earlier.containsAll(mutationIds(replica))) {
+        throw EngineException.of(
+            ErrorCode.CANNOT_RESTORE_TABLE,
+            "table %s was mutated while it got its parts, so its RESTORE is unfinished; run the statement again",
+            table.name().text());
+      }
+    };
+  }
+
+  private static List<String> mutationIds(ReplicatedStorage table) {
+    String path = table.protocol().tenures().replica().paths().mutations();
+    return ReplicaWaits.ask(
+        table.protocol(),
+        session -> {
+          session.sync();
+          return session.children(path);
+        });
   }
 
   /** Refuses a table that cannot tell which of its rows an earlier run has added. */

@@ -358,6 +358,7 @@ record TableRestores(
     TableState table = storage.state();
     table.refuseIfReadOnly("restore");
     RestoreChecks.checkUniqueKey(table.create(), wanted);
+    Runnable requireNoMutation = RestoreChecks.againstMutations(storage);
     if (wanted.mustBeEmpty()) {
       RestoreChecks.requireFillable(
           storage, wanted); // while a refusal still leaves the staged parts
@@ -393,6 +394,7 @@ record TableRestores(
           }
         });
     storage.lookForWork();
+    requireNoMutation.run();
   }
 
   /**
