@@ -609,6 +609,63 @@ class UnfinishedRestoreTest {
     requireEnded("6\t" + rows + "\t6");
   }
 
+  /** Regression: both runs succeeded, and the later tables had their rows twice. */
+  @Test
+  void aRunThatAnotherHasFinishedFillsNoFurtherTable() {
+    for (String table : List.of("x", "y")) {
+      cluster.world.everywhere(
+          "CREATE TABLE %1$s (k Int64) ENGINE = ReplicatedMergeTree('/%1$s', '{replica}') ORDER BY k"
+              .formatted(table));
+      first.sql("INSERT INTO " + table + " VALUES (1)");
+    }
+    first.sql("BACKUP TABLE x, TABLE y TO Disk('b', 'two')");
+    String adding =
+        "RESTORE TABLE x, TABLE y FROM Disk('b', 'two') SETTINGS allow_non_empty_tables = 1";
+    first
+        .ensemble()
+        .beforeNext(SimEnsemble.touching("/y/coppice_restores_v1"), () -> last.sql(adding));
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, adding)).contains("has ended");
+    cluster.world.settle();
+    assertThat(first.sql("SELECT (SELECT count() FROM x), (SELECT count() FROM y)"))
+        .containsExactly("2\t2");
+  }
+
+  /** Regression: it went on without a record, or failed with an error that asked for a retry. */
+  @ParameterizedTest
+  @CsvSource({"coppice_restores_v1, 0", "/parts/2_, 2"})
+  void aRunStopsWhenAnotherReplicaAbandonsIt(String point, int rows) {
+    cluster.machines.forEach(one -> one.sql(RESTORE + " SETTINGS structure_only = 1"));
+    first
+        .ensemble()
+        .beforeNext(SimEnsemble.touching(point), () -> last.sql("SYSTEM ABANDON RESTORE d.b"));
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, "RESTORE TABLE d.b" + FROM))
+        .contains("has ended");
+    assertThat(findings(first)).isEmpty();
+    assertThat(first.sql(COUNTS)).containsExactly("0\t" + rows + "\t0");
+  }
+
+  /** Regression: the later run had added half of its rows, and no record told of that. */
+  @Test
+  void anAbandonedRunLeavesTheRecordOfALaterOne() {
+    String adding = "RESTORE TABLE d.b" + FROM + " SETTINGS allow_non_empty_tables = 1";
+    cluster.machines.forEach(one -> one.sql(RESTORE + " SETTINGS structure_only = 1"));
+    first
+        .ensemble()
+        .afterNext(
+            SimEnsemble.touching("/parts/5_"),
+            () -> {
+              last.sql("SYSTEM ABANDON RESTORE d.b");
+              last.ensemble()
+                  .beforeNext(SimEnsemble.touching("/block_numbers/3"), () -> last.disk().crash());
+              Assertions.assertThrows(EngineException.class, () -> last.sql(adding));
+              cluster.restart();
+            });
+    first.sql(adding);
+    assertThat(findings(first)).isNotEmpty();
+    last.sql(adding);
+    requireEnded("0\t12\t0");
+  }
+
   @Test
   void rowsMayExpireWhileItRuns() {
     String parts = "SELECT count() FROM system.parts WHERE table = 'x' AND active";

@@ -45,12 +45,14 @@ final class RestoreProgress implements RestoreTarget.Progress {
   /**
    * A table whose list has the entry.
    *
+   * @param own the entry of this run, unless it has ended at once
    * @param operations those that had entries with the same key before
    * @param drops the partition version before the first part, if this host fills a replica
    */
   private record Entered(
       RestoreTarget.Share share,
       AbstractMergeTreeStorage table,
+      Optional<UnfinishedRestore> own,
       Set<String> operations,
       Optional<TableBackups.PartitionVersion> drops) {}
 
@@ -218,7 +220,11 @@ final class RestoreProgress implements RestoreTarget.Progress {
         ReplicatedStorage.from(table.get())
             .filter(any -> share.filledHere())
             .map(TableBackups::partitionVersion);
-    entered.add(new Entered(share, table.get(), operations, drops));
+    Optional<UnfinishedRestore> entry =
+        own.known().stream()
+            .filter(one -> isOwn(one, share) && one.replica().equals(own.replica()))
+            .findAny();
+    entered.add(new Entered(share, table.get(), entry, operations, drops));
   }
 
   @Override
@@ -316,9 +322,22 @@ final class RestoreProgress implements RestoreTarget.Progress {
           one.table(),
           list -> {
             requireNoDrops(one); // the edit may have waited for ZooKeeper while another run began
-            list.removeIf(entry -> ends(one.share(), entry));
+            // Once this run's entry has ended, the others are those of later runs.
+            if (list.stream().anyMatch(entry -> isEntryOf(one, entry))) {
+              list.removeIf(entry -> ends(one.share(), entry));
+            }
           });
     }
+  }
+
+  private boolean isEntryOf(Entered table, UnfinishedRestore entry) {
+    return isOwn(entry, table.share())
+        && table
+            .own()
+            .filter(
+                own ->
+                    own.replica().equals(entry.replica()) && own.started().equals(entry.started()))
+            .isPresent();
   }
 
   /** A whole table also ends the other restores of the same rows, and those that it replaces. */

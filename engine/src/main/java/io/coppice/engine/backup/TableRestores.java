@@ -332,8 +332,11 @@ record TableRestores(
   }
 
   private Stream<UnfinishedRestore> records(Wanted wanted) {
-    return existing(wanted).stream()
-        .flatMap(table -> table.storage().state().restores().current().stream())
+    return existing(wanted).stream().flatMap(table -> records(table.storage(), wanted));
+  }
+
+  private static Stream<UnfinishedRestore> records(AbstractMergeTreeStorage table, Wanted wanted) {
+    return table.state().restores().current().stream()
         .filter(entry -> entry.key().equals(wanted.key()));
   }
 
@@ -349,7 +352,25 @@ record TableRestores(
     engine.ddl().gate().admitParts(wanted.create().name());
     AbstractMergeTreeStorage storage =
         AbstractMergeTreeStorage.of(registry.storage(wanted.create().name()));
-    registry.running().changing(storage, () -> fill(storage, wanted, parts, scratch));
+    try {
+      registry.running().changing(storage, () -> fill(storage, wanted, parts, scratch));
+    } catch (EngineException e) {
+      if (e.code() == ErrorCode.KEEPER_EXCEPTION
+          || e.code() == ErrorCode.UNEXPECTED_ZOOKEEPER_ERROR) {
+        requireRecord(storage, wanted); // the znode of the receipts goes with the record
+      }
+      throw e;
+    }
+  }
+
+  /** Without the record, the receipts no longer tell which parts the table has. */
+  private static void requireRecord(AbstractMergeTreeStorage table, Wanted wanted) {
+    if (records(table, wanted).findAny().isEmpty()) {
+      throw EngineException.of(
+          ErrorCode.CANNOT_RESTORE_TABLE,
+          "the RESTORE of table %s has ended meanwhile: another run has finished it, or it was given up. The table keeps the rows that it has",
+          table.name().text());
+    }
   }
 
   private void fill(
@@ -381,6 +402,7 @@ record TableRestores(
             table.directory().syncDirectory("");
             RestoredParts.Admission admission =
                 resuming -> {
+                  requireRecord(storage, wanted); // after the receipts were read
                   RestoreChecks.requireAlike(table.create(), wanted.create());
                   if (wanted.mustBeEmpty() && !resuming) {
                     RestoreChecks.requireEmpty(storage);
@@ -550,6 +572,9 @@ record TableRestores(
       throws IOException {
     Optional<RestoredPositions> positions = positions(wanted, producers);
     if (positions.isPresent()) {
+      if (withParts) {
+        existing(wanted).ifPresent(table -> requireRecord(table.storage(), wanted));
+      }
       positions.get().begin(withParts, warnings);
     }
   }

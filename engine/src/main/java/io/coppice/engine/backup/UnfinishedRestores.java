@@ -111,7 +111,7 @@ public final class UnfinishedRestores {
       if (one.state() == State.RUNNING) {
         throw EngineException.of(
             ErrorCode.CONCURRENT_ACCESS_NOT_SUPPORTED,
-            "the RESTORE of %s is running; stop it first with KILL QUERY",
+            "the RESTORE of %s is running; stop it first with KILL QUERY on a server, or with cancel() in Java",
             one.table().text());
       }
     }
