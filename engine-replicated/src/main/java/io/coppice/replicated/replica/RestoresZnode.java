@@ -18,7 +18,10 @@ public final class RestoresZnode {
 
   private volatile Optional<Seen> seen = Optional.empty();
 
-  private record Seen(Tenure tenure, int version, String text) {}
+  /**
+   * @param sinceNanos when a read first found this version, by the monotonic clock
+   */
+  private record Seen(Tenure tenure, int version, String text, long sinceNanos) {}
 
   /** The text as it was read last. It makes no request. */
   public String text() {
@@ -38,8 +41,19 @@ public final class RestoresZnode {
     int version = node.map(Znode::version).orElse(-1);
     if (seen.filter(last -> last.tenure().equals(tenure) && last.version() > version).isEmpty()) {
       tenure.replica().local().copyRestores(Znodes.text(node));
-      seen = Optional.of(new Seen(tenure, version, Znodes.text(node)));
+      long since =
+          seen.filter(last -> last.version() == version)
+              .map(Seen::sinceNanos)
+              .orElseGet(tenure.replica().time()::monotonicNanos);
+      seen = Optional.of(new Seen(tenure, version, Znodes.text(node), since));
     }
+  }
+
+  /** Whether a RESTORE may have run at or after a moment of the monotonic clock. 1 RTT. */
+  public boolean mayHaveRunSince(Tenure tenure, long nanos) {
+    update(tenure, tenure.session().get(tenure.paths().of(NAME)));
+    Seen now = seen.orElseThrow();
+    return now.version() >= 0 && (!now.text().isEmpty() || now.sinceNanos() - nanos >= 0);
   }
 
   /** The operations that write it from a replica's copy, when the table's znodes are restored. */

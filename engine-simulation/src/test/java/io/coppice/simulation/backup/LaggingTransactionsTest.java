@@ -12,6 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backups and retries of transactions beside a replica that lacks their rows. */
@@ -61,6 +62,37 @@ class LaggingTransactionsTest {
     ahead.sql(backup.formatted("one", ", replica_num = 1"));
     ahead.sql("RESTORE DATABASE default AS r FROM Disk('b', 'one')");
     assertThat(ahead.sql("SELECT * FROM r.t, r.u")).containsExactly("1\t1");
+  }
+
+  /** Regression: the RESTORE forgot the token without a drop, so its row was read twice. */
+  @ParameterizedTest
+  @CsvSource({"0, false", "1, false", "0, true", "1, true"})
+  void aRowWhoseIdARestoreHasForgottenIsNotReadTwice(int backedUp, boolean lags) {
+    String insert = "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (7)";
+    lagging.sql("SYSTEM START FETCHES");
+    ahead.sql("INSERT INTO t SELECT * FROM numbers(%d)".formatted(backedUp));
+    ahead.sql("BACKUP TABLE t TO Disk('b', 't')");
+    ahead.sql(insert);
+    lagging.sql("SYSTEM SYNC REPLICA t");
+    if (lags) {
+      lagging.sql("SYSTEM STOP REPLICATION QUEUES");
+    }
+    try (SimClient client = lagging.connect()) {
+      client.sql("BEGIN");
+      ahead.sql("DELETE FROM t WHERE 1");
+      ahead.sql("RESTORE TABLE t FROM Disk('b', 't')");
+      client.sql(insert);
+      assertThatThrownBy(() -> client.sql("SELECT * FROM t")).hasMessageContaining("begin again");
+    }
+    lagging.sql("SYSTEM START REPLICATION QUEUES");
+    lagging.sql("SYSTEM SYNC REPLICA t");
+    cluster.world.run(Duration.ofSeconds(5));
+    try (SimClient client = lagging.connect()) {
+      client.sql("BEGIN");
+      ahead.sql("INSERT INTO t VALUES (8)");
+      client.sql(insert);
+      assertThat(client.sql("SELECT k FROM t WHERE k > 0")).containsExactly("7");
+    }
   }
 
   @Test

@@ -175,6 +175,22 @@ class TransactionStoriesTest extends TwoReplicas {
     allShow(6, 0);
   }
 
+  /** Regression: the replica had yet to run the DELETE, so its table looked unchanged. */
+  @Test
+  void aLaggingReplicaDoesNotReadAProducersRowsTwice() {
+    b.sql(named("t", 5, true));
+    world.settle();
+    b.sql("SYSTEM STOP MERGES");
+    b.sql("SYSTEM STOP FETCHES");
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      a.sql("DELETE FROM t WHERE x = 5");
+      a.sql("SYSTEM DROP PRODUCER 'p' FROM TABLE t");
+      client.sql(named("t", 5, true));
+      assertThatThrownBy(() -> client.sql(SUMS)).hasMessageContaining("must then begin again");
+    }
+  }
+
   @Test
   void aProducerReadsItsRowsBesideADeleteAfterAnEarlierEdit() {
     b.sql("INSERT INTO t VALUES (0, 1, 0), (0, 2, 0)");

@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  * an insert again whose rows another writer has dropped, while the snapshot still has them. That
  * spoils only reads, not the commit. The dropped ids are gone from ZooKeeper, so any drop in the
  * partition counts. A producer sends rows again only after an edit of its position, however they
- * were removed. Confined to one thread at a time.
+ * were removed. A RESTORE forgets ids without a drop. Confined to one thread at a time.
  */
 final class Reinserts {
   private final List<Part> snapshot;
@@ -24,9 +24,7 @@ final class Reinserts {
   /** The partitions in which earlier attempts of the unchecked inserts would have their rows. */
   private final Set<String> unchecked = new HashSet<>();
 
-  /** Whether one of the unchecked inserts is a producer's. */
   private boolean produced;
-
   private boolean found;
 
   /** Whether inserts have come since the last {@link #followDrop}, and what that has found. */
@@ -70,6 +68,11 @@ final class Reinserts {
         && snapshot.stream().anyMatch(part -> produced || isConcerned(part));
   }
 
+  /** Whether one of the unchecked inserts is a producer's. */
+  boolean byProducer() {
+    return produced;
+  }
+
   private boolean isConcerned(Part part) {
     return unchecked.contains(DedupIds.ANY_PARTITION)
         || unchecked.contains(part.name().partition());
@@ -78,13 +81,13 @@ final class Reinserts {
   /**
    * Checks the inserts that were noted since the last call.
    *
-   * @param setBack whether a position may have gone back to rows that the snapshot has
+   * @param setBack whether rows of the snapshot may count as new without a drop
    */
   void check(Predicate<Part> dropped, BooleanSupplier setBack) {
     found =
         found
             || snapshot.stream().filter(this::isConcerned).anyMatch(dropped)
-            || (produced && setBack.getAsBoolean());
+            || setBack.getAsBoolean();
     produced = false;
     unchecked.clear();
   }

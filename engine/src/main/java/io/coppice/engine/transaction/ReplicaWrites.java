@@ -274,7 +274,7 @@ final class ReplicaWrites {
         List<PartName> coming = ReplicaWaits.during(storage.protocol(), ReplicaWrites::comingDrops);
         reinserts.check(
             part -> part.isDropped() || !coming.stream().allMatch(part.name()::disjoint),
-            this::mayBeSetBack);
+            () -> ReplicaWaits.during(storage.protocol(), this::mayBeSetBack));
       } catch (EngineException e) {
         return true;
       }
@@ -294,15 +294,26 @@ final class ReplicaWrites {
 
   private boolean hasLaterDrop(Tenure tenure) {
     tenure.log().pull();
-    return tenure.queue().mayHaveDropSince(begunNanos);
+    return tenure.queue().mayHaveDropSince(begunNanos) || mayBeRestored(tenure);
   }
 
-  /** Whether both the rows and the producers may have been changed since the snapshot. */
-  private boolean mayBeSetBack() {
-    return !table.publisher().isCurrent(version)
-        && ReplicaWaits.during(
-            storage.protocol(),
-            tenure -> storage.protocol().positions().mayBeEditedSince(tenure, begunNanos));
+  private boolean mayBeRestored(Tenure tenure) {
+    return replica().shard().restores().mayHaveRunSince(tenure, begunNanos);
+  }
+
+  /**
+   * Whether rows may have gone since the snapshot, and their ids or positions too. Another replica
+   * may be ahead with a mutation or merge. The caller has pulled the log.
+   */
+  private boolean mayBeSetBack(Tenure tenure) {
+    boolean changed =
+        !tenure.log().unfinished().isEmpty()
+            || tenure.queue().hasOpen(entry -> true)
+            || !table.publisher().isCurrent(version); // last, because finished work shows here
+    return changed
+        && (mayBeRestored(tenure)
+            || (reinserts.byProducer()
+                && storage.protocol().positions().mayBeEditedSince(tenure, begunNanos)));
   }
 
   private static List<PartName> comingDrops(Tenure tenure) {
