@@ -99,6 +99,7 @@ final class ChangedColumns implements PartMaker {
                       part,
                       table,
                       given.stream().map(name -> MutationPlan.definition(name, table)).toList(),
+                      plan::applies,
                       surroundings,
                       allocator))
               : Optional.empty();

@@ -505,6 +505,18 @@ record MutationPlan(
         && written.keySet().equals(Set.of(VirtualColumns.ROW_EXISTS));
   }
 
+  /**
+   * Whether a rule of TTL is carried out. One whose changes would not be written is not: the
+   * columns that are written would no longer fit the others.
+   */
+  boolean applies(TableDefinition.TtlRule rule) {
+    return switch (rule.kind()) {
+      case ROWS, ROWS_WHERE, GROUP_BY -> expires;
+      case COLUMN -> written.containsKey(rule.column());
+      case RECOMPRESSION, MOVE -> true;
+    };
+  }
+
   /** Whether rows may go. */
   boolean fewer() {
     return deletes || expires;

@@ -10,9 +10,11 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.type.DataType;
 import io.coppice.merge.run.MergeOptions;
 import io.coppice.merge.run.MergeTask;
 import io.coppice.merge.run.ProjectionTask;
+import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.format.TtlFile;
 import io.coppice.parts.scan.BatchStream;
@@ -25,9 +27,13 @@ import io.coppice.parts.write.CompactMask;
 import io.coppice.parts.write.EmptyPart;
 import io.coppice.parts.write.PartChange;
 import io.coppice.parts.write.PartRewriter;
+import io.coppice.parts.write.TtlExpression;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
@@ -270,16 +276,48 @@ public final class MutationTask implements AutoCloseable {
   }
 
   /** Whether all rows of a part that only tells its times anew have expired. */
-  private boolean expired(String written) throws IOException {
+  private boolean expired(String path) throws IOException {
+    if (!change.orElseThrow().ttl() || !dropsExpired) {
+      return false;
+    }
     long now = Math.floorDiv(surroundings.time().wallMillis(), 1000);
-    return change.orElseThrow().ttl()
-        && dropsExpired
-        && LoadedPart.open(
-                disk.within(written), source.part().name(), LoadedPart.Hints.NONE, allocator)
+    LoadedPart written =
+        LoadedPart.open(disk.within(path), source.part().name(), LoadedPart.Hints.NONE, allocator);
+    return written
             .ttl()
             .flatMap(TtlFile::table)
             .filter(times -> times.maxSeconds() != 0 && times.maxSeconds() <= now)
-            .isPresent();
+            .isPresent()
+        && !hasLastingRow(written);
+  }
+
+  /** Whether a row has a time of 0. It never expires, which ttl.txt does not tell. */
+  private boolean hasLastingRow(LoadedPart part) throws IOException {
+    Map<String, DataType> schema = new LinkedHashMap<>();
+    table.columns().forEach(column -> schema.put(column.name(), column.type()));
+    TtlExpression expression =
+        TtlExpression.of(
+            table,
+            table.ttl().stream()
+                .filter(rule -> rule.kind() == TableDefinition.TtlKind.ROWS)
+                .findFirst()
+                .orElseThrow(),
+            ExpressionCompiler.of(schema).in(surroundings).forKeys());
+    try (BatchStream rows =
+        Scan.of(part)
+            .table(table)
+            .in(surroundings)
+            .columns(List.copyOf(expression.columns()))
+            .open(allocator)) {
+      while (rows.next()) {
+        requireGoing();
+        if (Arrays.stream(expression.seconds(rows.batch(), allocator))
+            .anyMatch(time -> time == 0)) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   private MutationTask(

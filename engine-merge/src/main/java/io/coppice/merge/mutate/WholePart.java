@@ -82,7 +82,12 @@ final class WholePart implements PartMaker {
         plan.ttl()
             ? Optional.of(
                 Expiring.ofPart(
-                    source.part(), definition, definition.columns(), surroundings, allocator))
+                    source.part(),
+                    definition,
+                    definition.columns(),
+                    plan::applies,
+                    surroundings,
+                    allocator))
             : Optional.empty();
     this.range = new RowRanges(definition, allocator);
   }

@@ -72,7 +72,7 @@ final class ExpiredColumn implements ExpiryRule {
         any |= expired;
         from[row] = expired ? ~row : row;
         if (!expired) {
-          times.see(seconds[row]);
+          times.await(seconds[row]);
           left = true;
         }
       }

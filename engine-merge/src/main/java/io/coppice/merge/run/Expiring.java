@@ -19,11 +19,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.apache.arrow.memory.BufferAllocator;
 
 /**
  * The TTL of a table carried out on merged rows, block by block: rows go or become one, values
- * become defaults, times are found out anew. Confined to one thread; the owner closes it.
+ * become defaults, times are found out anew. Stored times only say when to look: they may be of an
+ * earlier rule or of earlier values, so each row is judged by its own values. Confined to one
+ * thread; the owner closes it.
  */
 public final class Expiring implements AutoCloseable {
   /** Rules work in this order, whatever the order in which the table has them. */
@@ -49,14 +52,14 @@ public final class Expiring implements AutoCloseable {
    * @param columns of blocks
    * @param before what is known of the rows
    * @param unknown whether that is not all
-   * @param dropped columns that the part will not have, as all their values have expired
+   * @param applied the rules to carry out; the others keep their times
    */
   Expiring(
       TableDefinition table,
       List<ColumnDefinition> columns,
       PartExpiry before,
       boolean unknown,
-      Set<String> dropped,
+      Predicate<TtlRule> applied,
       Surroundings surroundings,
       BufferAllocator allocator) {
     Map<String, DataType> schema = new LinkedHashMap<>();
@@ -67,8 +70,15 @@ public final class Expiring implements AutoCloseable {
     try {
       for (TtlKind kind : ORDER) {
         for (TtlRule rule : table.ttl()) {
+          if (rule.kind() != kind) {
+            continue;
+          }
+          if (!applied.test(rule)) {
+            before.known(rule).ifPresent(known -> after.times(rule).keep(known));
+            continue;
+          }
           int index = index(columns, rule.column());
-          if (rule.kind() != kind || kind == TtlKind.COLUMN && index < 0) {
+          if (kind == TtlKind.COLUMN && index < 0) {
             continue;
           }
           PartExpiry.Times known = before.times(rule);
@@ -106,25 +116,23 @@ public final class Expiring implements AutoCloseable {
               } else {
                 times.keep(known);
               }
-              if (!dropped.contains(rule.column())) {
-                ColumnDefinition column = columns.get(index);
-                Optional<ColumnExpression> otherwise =
-                    column
-                        .expression()
-                        .map(
-                            e ->
-                                ColumnExpression.of(
-                                    column.name(),
-                                    column.defaultKind().name(),
-                                    column.type(),
-                                    e,
-                                    compiler));
-                boolean nested =
-                    !TableDependencies.of(table).nestedGroups(Set.of(column.name())).isEmpty();
-                rules.add(
-                    new ExpiredColumn(
-                        index, column, nested, otherwise, expression, due, times, allocator));
-              }
+              ColumnDefinition column = columns.get(index);
+              Optional<ColumnExpression> otherwise =
+                  column
+                      .expression()
+                      .map(
+                          e ->
+                              ColumnExpression.of(
+                                  column.name(),
+                                  column.defaultKind().name(),
+                                  column.type(),
+                                  e,
+                                  compiler));
+              boolean nested =
+                  !TableDependencies.of(table).nestedGroups(Set.of(column.name())).isEmpty();
+              rules.add(
+                  new ExpiredColumn(
+                      index, column, nested, otherwise, expression, due, times, allocator));
             }
             case MOVE, RECOMPRESSION -> rules.add(new SeenExpiry(expression, times, allocator));
           }
@@ -142,16 +150,18 @@ public final class Expiring implements AutoCloseable {
    * The TTL for a part's rows whatever its times tell, as a mutation carries it out.
    *
    * @param columns of blocks, with all that the rules look at
+   * @param applied the rules whose changes the mutation writes; the others keep their times
    * @param allocator for blocks that are made here
    */
   public static Expiring ofPart(
       LoadedPart part,
       TableDefinition table,
       List<ColumnDefinition> columns,
+      Predicate<TtlRule> applied,
       Surroundings surroundings,
       BufferAllocator allocator) {
     return new Expiring(
-        table, columns, PartExpiry.of(List.of(part)), true, Set.of(), surroundings, allocator);
+        table, columns, PartExpiry.of(List.of(part)), true, applied, surroundings, allocator);
   }
 
   private static int index(List<ColumnDefinition> columns, String name) {
@@ -161,20 +171,6 @@ public final class Expiring implements AutoCloseable {
       }
     }
     return -1;
-  }
-
-  /** Columns with a TTL by which all of their values have expired. */
-  static Set<String> dropped(TableDefinition table, PartExpiry before, long nowSeconds) {
-    Set<String> dropped = new HashSet<>();
-    for (TtlRule rule : table.ttl()) {
-      if (rule.kind() == TtlKind.COLUMN) {
-        long last = before.times(rule).last();
-        if (last != 0 && last <= nowSeconds) {
-          dropped.add(rule.column());
-        }
-      }
-    }
-    return dropped;
   }
 
   /** What is left of a block, which is taken; perhaps no rows. */

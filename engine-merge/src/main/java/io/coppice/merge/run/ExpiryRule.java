@@ -30,6 +30,11 @@ interface ExpiryRule extends AutoCloseable {
     boolean last() {
       return expired(lastSeconds);
     }
+
+    /** Whether there are times, and that of a row is outside them. */
+    boolean misses(long seconds) {
+      return firstSeconds != 0 && (seconds < firstSeconds || seconds > lastSeconds);
+    }
   }
 
   /** What becomes of a block, which is taken; the result may have no rows and no columns. */

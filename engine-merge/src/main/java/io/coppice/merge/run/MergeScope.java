@@ -1,5 +1,7 @@
 package io.coppice.merge.run;
 
+import io.coppice.language.statement.CreateTable.Assignment;
+import io.coppice.language.statement.CreateTable.TtlAction;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.table.ColumnDefinition;
@@ -18,9 +20,8 @@ import java.util.Set;
  *
  * @param whole the table with all columns: defaults may be made of those that no source has
  * @param read the table with the columns that are read
- * @param written the table with the columns that the part will have: those that no source has, and
- *     those whose values have all expired, are left out as 26.7 does, while 18.16 writes the
- *     former; with the codec of the part
+ * @param written the table with the columns that the part will have: those that no source has are
+ *     left out as 26.7 does, while 18.16 writes them; with the codec of the part
  * @param expiry when the rows of the sources expire
  * @param unknown whether the sources do not tell that by all rules of TTL
  * @param expires whether the TTL is carried out
@@ -42,12 +43,11 @@ record MergeScope(
       Surroundings surroundings) {
     TableDefinition table = RowOrigin.with(given, options);
     long now = Math.floorDiv(surroundings.time().wallMillis(), 1000);
-    boolean outdated = patchesExpiry(parts, table);
-    PartExpiry expiry = outdated ? new PartExpiry() : PartExpiry.of(parts);
+    PartExpiry expiry = PartExpiry.of(parts);
     boolean any = options.ttl() != MergeOptions.Ttl.LEFT && !table.ttl().isEmpty();
     boolean unknown =
         any
-            && (outdated
+            && (patchesExpiry(parts, table)
                 || options.ttl() == MergeOptions.Ttl.ANEW
                 || parts.stream().anyMatch(part -> !PartExpiry.calculated(part, table)));
     long first = expiry.firstSeconds();
@@ -67,14 +67,12 @@ record MergeScope(
       absent.removeAll(options.distinctIn()); // something must be compared
     }
     absent.removeAll(askedAtExpiry(table));
+    if (expires) {
+      absent.removeAll(rolledUp(table));
+    }
     absent.forEach(expiry::forget);
     TableDefinition read = absent.isEmpty() ? table : table.without(absent);
     TableDefinition written = read;
-    if (expires && !unknown && !MergePlan.compact(parts, table.settings())) {
-      Set<String> gone = Expiring.dropped(table, expiry, now);
-      gone.removeAll(needed);
-      written = gone.isEmpty() ? read : read.without(gone);
-    }
     if (expiry.codec(table, now).isPresent()) {
       written = written.with(written.settings().withDefaultCodec(expiry.codec(table, now).get()));
     }
@@ -115,6 +113,21 @@ record MergeScope(
       }
     }
     return asked;
+  }
+
+  /** Columns that the SET of a GROUP BY reads or assigns. */
+  private static Set<String> rolledUp(TableDefinition table) {
+    Set<String> columns = new HashSet<>();
+    TableDependencies dependencies = TableDependencies.of(table);
+    for (TtlRule rule : table.ttl()) {
+      if (rule.action().orElse(null) instanceof TtlAction.GroupBy groupBy) {
+        for (Assignment assignment : groupBy.assignments()) {
+          columns.add(assignment.column());
+          columns.addAll(dependencies.named(assignment.expression()));
+        }
+      }
+    }
+    return columns;
   }
 
   /** Columns that parts cannot be without. */

@@ -341,9 +341,6 @@ public final class MergeTask implements AutoCloseable {
         plan.vertical() ? part.get().first() : scope.read().storedColumns();
     places = part.get().first().stream().mapToInt(first::indexOf).toArray();
     if (scope.expires()) {
-      Set<String> dropped = new HashSet<>();
-      scope.read().storedColumns().forEach(column -> dropped.add(column.name()));
-      table.storedColumns().forEach(column -> dropped.remove(column.name()));
       expiring =
           Optional.of(
               new Expiring(
@@ -351,7 +348,7 @@ public final class MergeTask implements AutoCloseable {
                   first,
                   scope.expiry(),
                   scope.unknown(),
-                  dropped,
+                  rule -> true,
                   surroundings,
                   allocator));
     }

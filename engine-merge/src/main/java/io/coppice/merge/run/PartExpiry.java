@@ -40,10 +40,17 @@ public final class PartExpiry {
       last = Math.max(last, seconds);
     }
 
-    void unite(TtlFile.Times times) {
-      if (times.minSeconds() != 0) {
-        see(times.minSeconds());
+    /** A row remains for which the rule is still to be carried out; 0 is never. */
+    void await(long seconds) {
+      if (seconds != 0) {
+        see(seconds);
+        finish(false);
       }
+    }
+
+    void unite(TtlFile.Times times) {
+      // Earlier releases stored a first time of 0 if one row never expired.
+      see(times.minSeconds() != 0 ? times.minSeconds() : times.maxSeconds());
       last = Math.max(last, times.maxSeconds());
       finish(finished.orElse(true) && times.finished());
     }
@@ -117,6 +124,22 @@ public final class PartExpiry {
     };
   }
 
+  /** The times of a rule, if there are any. */
+  Optional<Times> known(TtlRule rule) {
+    return switch (rule.kind()) {
+      case COLUMN -> Optional.ofNullable(columns.get(rule.column()));
+      case ROWS -> Optional.of(table);
+      case ROWS_WHERE -> known(RuleKind.ROWS_WHERE, rule);
+      case GROUP_BY -> known(RuleKind.GROUP_BY, rule);
+      case RECOMPRESSION -> known(RuleKind.RECOMPRESSION, rule);
+      case MOVE -> known(RuleKind.MOVES, rule);
+    };
+  }
+
+  private Optional<Times> known(RuleKind kind, TtlRule rule) {
+    return Optional.ofNullable(others.getOrDefault(kind, Map.of()).get(rule.expression().text()));
+  }
+
   /** Times that decide when something is to be done to rows: not those of moves and codecs. */
   private List<Times> ofRows() {
     List<Times> all = new ArrayList<>(columns.values());
@@ -136,13 +159,9 @@ public final class PartExpiry {
     return ofRows().stream().mapToLong(Times::last).max().orElse(0);
   }
 
+  /** No merge finishes a move, a codec or a rule without rows, so these do not count. */
   private boolean unfinished() {
-    List<Times> all = new ArrayList<>(columns.values());
-    if (table.first != 0) {
-      all.add(table);
-    }
-    others.values().forEach(times -> all.addAll(times.values()));
-    return all.stream().anyMatch(times -> !times.finished.orElse(false));
+    return ofRows().stream().anyMatch(times -> times.first != 0 && !times.finished.orElse(false));
   }
 
   /** Whether a part tells the times of all rules of its table. */
@@ -160,7 +179,7 @@ public final class PartExpiry {
                 !part.holds(rule.column())
                     || part.ttl().map(TtlFile::columns).orElse(List.of()).stream()
                         .anyMatch(known1 -> known1.subject().equals(rule.column()));
-            case GROUP_BY -> tells(part, RuleKind.GROUP_BY, rule);
+            case GROUP_BY -> tellsRollUp(part, rule);
             case ROWS_WHERE -> tells(part, RuleKind.ROWS_WHERE, rule);
             case MOVE -> tells(part, RuleKind.MOVES, rule);
             case RECOMPRESSION -> true;
@@ -173,6 +192,14 @@ public final class PartExpiry {
       }
     }
     return true;
+  }
+
+  /** A GROUP BY that is added to a table leaves times of 0 in its parts, as in 26.7. */
+  private static boolean tellsRollUp(LoadedPart part, TtlRule rule) {
+    return of(List.of(part))
+        .known(rule)
+        .filter(times -> times.first != 0 || part.rowCount() == 0 || rule.where().isPresent())
+        .isPresent();
   }
 
   private static boolean tells(LoadedPart part, RuleKind kind, TtlRule rule) {
@@ -229,9 +256,10 @@ public final class PartExpiry {
             .min()
             .orElse(0);
     Optional<CodecChain> codec = expiry.codec(table, nowSeconds);
+    long first = expiry.firstSeconds();
     return Optional.of(
         new PartTtl(
-            Math.max(0, expiry.firstSeconds()),
+            first < 0 ? 1 : first, // a time before 1970 has come too
             Math.max(0, expiry.lastSeconds()),
             expiry.unfinished(),
             calculated(part, table),

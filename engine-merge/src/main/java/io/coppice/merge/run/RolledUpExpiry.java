@@ -172,8 +172,11 @@ final class RolledUpExpiry implements ExpiryRule {
       int given = 0;
       boolean any = false;
       for (int row = 0; row < count; row++) {
-        boolean expired =
-            due.expired(seconds[row]) && (concerned.isEmpty() || concerned.get().get(row));
+        boolean its = concerned.isEmpty() || concerned.get().get(row);
+        boolean expired = its && due.expired(seconds[row]);
+        if (its && !expired && due.misses(seconds[row])) {
+          times.await(seconds[row]);
+        }
         if (open && (!expired || !sameKey(keysHere, row))) {
           order[left++] = ~given++;
           open = false;

@@ -10,7 +10,8 @@ import java.util.Optional;
  *     if nothing does
  * @param maxSeconds the moment at which all of it has expired, seconds since 1970; 0 if it never
  *     does
- * @param unfinished whether there is a TTL that a merge has not yet carried out in full
+ * @param unfinished whether there is a TTL of rows or columns that a merge has not yet carried out
+ *     in full
  * @param calculated whether {@code ttl.txt} tells of every TTL that the table has
  * @param recompression what the table's RECOMPRESS asks of this part; empty if nothing yet
  */

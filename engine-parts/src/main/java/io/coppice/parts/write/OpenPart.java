@@ -226,19 +226,26 @@ final class OpenPart implements AutoCloseable {
 
   /**
    * Takes columns that came side by side out of a Wide part. One column always stays, and so do
-   * those that share a stream with another.
+   * those that share the sizes of a Nested with a column that stays.
    */
   void discard(Set<String> names) throws IOException {
     for (int i = open.size() - 1; i >= 0; i--) {
       String name = definitions.get(openColumns.get(i)).name();
       if (names.contains(name)
-          && open.get(i).alone()
+          && (open.get(i).alone() || names.containsAll(sameNested(name)))
           && discarded.size() < definitions.size() - 1) {
         openColumns.remove(i);
         open.remove(i).discard();
         discarded.add(name);
       }
     }
+  }
+
+  private List<String> sameNested(String column) {
+    return definitions.stream()
+        .map(ColumnDefinition::name)
+        .filter(other -> Encodings.nestedTable(other).equals(Encodings.nestedTable(column)))
+        .toList();
   }
 
   /** Whether the part has a column, which it has unless that was discarded. */

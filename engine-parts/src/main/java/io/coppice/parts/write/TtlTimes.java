@@ -47,7 +47,7 @@ final class TtlTimes {
     return new Evaluated(all, concerned);
   }
 
-  /** The content of ttl.txt for some rows of a block; empty when there are no rules. */
+  /** The content of ttl.txt for some rows of a block; empty where there is nothing to tell. */
   Optional<byte[]> file(Evaluated evaluated, int[] rows) {
     Gathered gathered = new Gathered();
     gathered.add(evaluated, rows);
@@ -64,13 +64,13 @@ final class TtlTimes {
       java.util.Arrays.fill(last, Long.MIN_VALUE);
     }
 
-    /** Adds some rows of a block. */
+    /** Adds some rows of a block. Those with a time of 0 never expire and are left out. */
     void add(Evaluated evaluated, int[] rows) {
       for (int i = 0; i < first.length; i++) {
         long[] seconds = evaluated.seconds().get(i);
         Optional<BitSet> concerned = evaluated.rows().get(i);
         for (int row : rows) {
-          if (concerned.isPresent() && !concerned.get().get(row)) {
+          if (seconds[row] == 0 || concerned.isPresent() && !concerned.get().get(row)) {
             continue;
           }
           first[i] = Math.min(first[i], seconds[row]);
@@ -79,11 +79,8 @@ final class TtlTimes {
       }
     }
 
-    /** The content of ttl.txt; empty when there are no rules. */
+    /** The content of ttl.txt; empty where there is nothing to tell. */
     Optional<byte[]> file() {
-      if (rules.isEmpty()) {
-        return Optional.empty();
-      }
       List<TtlFile.Rule> columns = new ArrayList<>();
       Optional<Times> table = Optional.empty();
       Map<RuleKind, List<TtlFile.Rule>> others = new EnumMap<>(RuleKind.class);
@@ -94,12 +91,15 @@ final class TtlTimes {
         if (rule.kind() == TtlKind.COLUMN) {
           columns.add(new TtlFile.Rule(rule.column(), times));
         } else if (rule.kind() == TtlKind.ROWS) {
-          table = Optional.of(times);
+          table = Optional.of(times).filter(known -> known.minSeconds() != 0);
         } else {
           others
               .computeIfAbsent(kind(rule.kind()), k -> new ArrayList<>())
               .add(new TtlFile.Rule(rule.expression().text(), times));
         }
+      }
+      if (table.isEmpty() && columns.isEmpty() && others.isEmpty()) {
+        return Optional.empty();
       }
       columns.sort(Comparator.comparing(TtlFile.Rule::subject));
       others.values().forEach(list -> list.sort(Comparator.comparing(TtlFile.Rule::subject)));

@@ -4,21 +4,34 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.seed.Seeds;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
+import io.coppice.query.fixture.TieredWorld;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An ALTER that comes while a merge is being chosen. */
+/** Merges beside ALTERs, and what both do to the times at which rows expire. */
 class MergeBesideAlterTest {
+  private static final String MERGE = "OPTIMIZE TABLE t FINAL";
+  private static final String LATER = " SETTINGS materialize_ttl_after_modify = 0";
+  private static final String WIDE = "min_bytes_for_wide_part = 0";
+  private static final String COMPACT = "min_bytes_for_wide_part = 1000000";
+  private static final String WAIT = " SETTINGS mutations_sync = 1";
+  private static final String VALUES = "SELECT arraySort(groupArray(x)) FROM t";
+
   /** The statements that run when the disk is next asked for its free space, as the choice does. */
   private final Deque<String> meanwhile = new ArrayDeque<>();
 
@@ -65,6 +78,200 @@ class MergeBesideAlterTest {
       assertThat(meanwhile).isEmpty();
       engine.runBackgroundWork();
       assertThat(sql("SELECT * FROM t ORDER BY k")).isEqualTo("1\t10\n2\t20");
+    }
+  }
+
+  /** A world of 2030-01-06 whose statements ran five days before. */
+  private static TieredWorld fiveDaysAfter(String... statements) throws IOException {
+    TieredWorld world = new TieredWorld(Seeds.seed());
+    world.sql(statements);
+    world.time.advance(Duration.ofDays(5));
+    return world;
+  }
+
+  /** Regression: the merge dropped the whole column by the times that its sources had stored. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ALTER TABLE t MODIFY COLUMN x Int64 TTL d + INTERVAL 7 DAY" + LATER,
+        "ALTER TABLE t MODIFY COLUMN x REMOVE TTL; ALTER TABLE t UPDATE d = d + 7 WHERE 1"
+            + WAIT
+            + "; ALTER TABLE t MODIFY COLUMN x Int64 TTL d"
+            + LATER,
+        "ALTER TABLE t MODIFY TTL d GROUP BY k SET d = greatest(max(d), toDate('2030-01-09'))"
+      })
+  void aValueExpiresByThePresentTtl(String statements) throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            ("CREATE TABLE t (k Int32, d Date, x Int64 TTL d) ORDER BY k SETTINGS "
+                    + WIDE
+                    + "; INSERT INTO t VALUES (1, '2030-01-02', 5); "
+                    + statements)
+                .split("; ", -1))) {
+      assertThat(world.sql(MERGE, VALUES)).isEqualTo("[5]");
+      world.time.advance(Duration.ofDays(5));
+      world.engine.runBackgroundWork();
+      assertThat(world.sql(VALUES)).isEqualTo("[0]");
+    }
+  }
+
+  @Test
+  void aSummedRowExpiresByItsSums() throws IOException {
+    String insert = "INSERT INTO t VALUES (1, '2030-01-01', 4, 5)";
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int32, d Date, n UInt16, x Int64 TTL d + toIntervalDay(n)) ENGINE = SummingMergeTree ORDER BY k SETTINGS "
+                + WIDE,
+            insert,
+            insert)) {
+      assertThat(world.sql(MERGE, VALUES)).isEqualTo("[10]");
+    }
+  }
+
+  @Test
+  void aNestedWhoseArraysAllExpireLeavesTheWidePart() throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int32, d Date, `n.a` Array(Int8) TTL d, `n.b` Array(Int8) TTL d) ORDER BY k SETTINGS "
+                + WIDE,
+            "INSERT INTO t VALUES (1, '2030-01-02', [1], [2])")) {
+      assertThat(world.sql(MERGE, "SELECT length(n.a) + length(n.b) FROM t")).isEqualTo("0");
+    }
+  }
+
+  /** Regression: expired rows left only the written columns, whose values moved to other rows. */
+  @Test
+  void anUpdateKeepsValuesInTheirRows() throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int32, d Date, e Date, x Int64 TTL e) ORDER BY k TTL d SETTINGS "
+                + WIDE,
+            "INSERT INTO t VALUES (1, '2030-01-02', '2090-01-01', 1), (2, '2090-01-01', '2090-01-01', 2)")) {
+      world.sql("ALTER TABLE t UPDATE e = e + 1 WHERE 1" + WAIT);
+      assertThat(world.sql("SELECT count() FROM t WHERE k != x")).isEqualTo("0");
+      world.engine.runBackgroundWork();
+      assertThat(world.sql(VALUES)).isEqualTo("[2]");
+    }
+  }
+
+  /** Regression: the update summed a deleted row into its group, or failed for a Wide part. */
+  @ParameterizedTest
+  @ValueSource(strings = {WIDE, COMPACT})
+  void anUpdateSumsNoDeletedRows(String setting) throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int32, d Date, e Date DEFAULT '2090-01-01', x Int64) ORDER BY k TTL d GROUP BY k SET x = sum(x), e RECOMPRESS CODEC(ZSTD) SETTINGS "
+                + setting,
+            "INSERT INTO t (k, d, x) VALUES (1, '2030-01-02', 1), (1, '2030-01-02', 2), (1, '2030-01-02', 4)",
+            "DELETE FROM t WHERE x = 4")) {
+      world.sql("ALTER TABLE t UPDATE e = e + 1 WHERE 1" + WAIT);
+      world.engine.runBackgroundWork();
+      assertThat(world.sql(VALUES)).isEqualTo("[3]");
+    }
+  }
+
+  /** Regression: the index was built from expired values that the update did not write. */
+  @Test
+  void anUpdateIndexesTheValuesThatStay() throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int32, d Date, e Date, x Int64 TTL d, y Int64 TTL e, INDEX i (x, y) TYPE minmax) ORDER BY k SETTINGS "
+                + WIDE,
+            "INSERT INTO t VALUES (1, '2030-01-02', '2090-01-01', 5, 6)")) {
+      world.sql("ALTER TABLE t UPDATE e = e + 1 WHERE 1" + WAIT);
+      assertThat(world.sql("SELECT count() FROM t WHERE x = 5")).isEqualTo("1");
+      world.engine.runBackgroundWork();
+      assertThat(world.sql(VALUES)).isEqualTo("[0]");
+    }
+  }
+
+  /** Regression: the merge left out an added column that SET assigns or reads. */
+  @ParameterizedTest
+  @CsvSource({"x = count(), 3", "v = sum(v + x), 2"})
+  void aRollUpHasTheAddedColumns(String assignment, String expected) throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int32, d Date, v Int64) ORDER BY k",
+            "INSERT INTO t VALUES (1, '2030-01-02', 1), (1, '2030-01-02', 1)",
+            "ALTER TABLE t ADD COLUMN x Int64",
+            "ALTER TABLE t MODIFY TTL d GROUP BY k SET " + assignment + LATER)) {
+      assertThat(world.sql(MERGE, "SELECT v + x FROM t")).isEqualTo(expected);
+    }
+  }
+
+  /** Regression: the part kept times by which its rows were never rolled up. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "UPDATE d = '2030-01-02' WHERE 1" + WAIT,
+        "MODIFY TTL d - INTERVAL 21913 DAY GROUP BY k SET x = sum(x)"
+      })
+  void aRollUpFollowsAnAlter(String command) throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int32, d Date, x Int64) ORDER BY k TTL d GROUP BY k SET x = sum(x)",
+            "INSERT INTO t VALUES (1, '2090-01-01', 1), (1, '2090-01-01', 2)",
+            "ALTER TABLE t " + command)) {
+      assertThat(world.sql(MERGE, VALUES)).isEqualTo("[3]");
+    }
+  }
+
+  /** Regression: a rule that no merge finishes had the part rolled up again without end. */
+  @ParameterizedTest
+  @ValueSource(strings = {"d + INTERVAL 9 YEAR RECOMPRESS CODEC(ZSTD)", "d WHERE x = 99"})
+  void aRollUpBesideAnotherRuleEnds(String rule) throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int32, d Date, x Int64) ORDER BY k TTL d GROUP BY k SET x = count(), "
+                + rule,
+            "INSERT INTO t VALUES (1, '2030-01-02', 7), (1, '2030-01-02', 7)")) {
+      runBoundedWork(world);
+      assertThat(world.sql(VALUES)).isEqualTo("[2]");
+    }
+  }
+
+  /** Runs the background work, and stops merges that would not end. */
+  private static void runBoundedWork(TieredWorld world) {
+    world.faultyData.runAt(
+        world.faultyData.operationCount() + 5000,
+        () -> {
+          try {
+            world.sql("SYSTEM STOP MERGES t");
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
+    world.engine.runBackgroundWork();
+  }
+
+  /** Regression: such a row went with the others, or kept them from expiring. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "TTL d) ORDER BY k SETTINGS " + WIDE + " | SELECT 1 | [0,6]",
+        ") ORDER BY k TTL d | SELECT 1 | [6]",
+        ") ORDER BY k SETTINGS ttl_only_drop_parts = 1 | ALTER TABLE t MODIFY TTL d | [6]"
+      })
+  void aTimeOfZeroIsNever(String definition, String statement, String expected) throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int32, d Date, x Int64 " + definition,
+            "INSERT INTO t VALUES (1, '2029-01-01', 5), (2, '1970-01-01', 6)",
+            statement)) {
+      runBoundedWork(world);
+      assertThat(world.sql(VALUES)).isEqualTo(expected);
+    }
+  }
+
+  @Test
+  void aTimeBefore1970HasCome() throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (d Date32, x Int64) ORDER BY x TTL d",
+            "INSERT INTO t VALUES ('1960-01-01', 5), ('2090-01-01', 6)")) {
+      world.engine.runBackgroundWork();
+      assertThat(world.sql(VALUES)).isEqualTo("[6]");
     }
   }
 }
