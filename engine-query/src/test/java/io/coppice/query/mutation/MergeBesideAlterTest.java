@@ -16,6 +16,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -30,6 +31,7 @@ class MergeBesideAlterTest {
   private static final String WIDE = "min_bytes_for_wide_part = 0";
   private static final String COMPACT = "min_bytes_for_wide_part = 1000000";
   private static final String WAIT = " SETTINGS mutations_sync = 1";
+  private static final String PENDING = " SETTINGS mutations_sync = 0";
   private static final String VALUES = "SELECT arraySort(groupArray(x)) FROM t";
 
   /** The statements that run when the disk is next asked for its free space, as the choice does. */
@@ -87,6 +89,84 @@ class MergeBesideAlterTest {
     world.sql(statements);
     world.time.advance(Duration.ofDays(5));
     return world;
+  }
+
+  /** Regression: the merge or mutation was committed after the ALTER, without the row. */
+  @ParameterizedTest
+  @CsvSource({
+    "SELECT 1, REMOVE TTL, ",
+    "SELECT 1, MODIFY TTL d + INTERVAL 1 YEAR SETTINGS alter_sync = 0, " + MERGE,
+    "ALTER TABLE t MATERIALIZE TTL SETTINGS alter_sync = 0, REMOVE TTL, ",
+    "ALTER TABLE t UPDATE d = d + 1 WHERE 1" + PENDING + ", REMOVE TTL, "
+  })
+  void workThatFollowedAnEarlierTtlBeginsAgain(String first, String command, String work)
+      throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int32, d Date, x Int64) ORDER BY k TTL d",
+            "INSERT INTO t VALUES (1, '2030-01-02', 5)",
+            first)) {
+      List<String> running = new ArrayList<>();
+      world.faultyData.runAt(
+          world.faultyData.operationCount() + 3,
+          () -> {
+            try {
+              running.add(world.sql("SELECT count() FROM system.merges"));
+              world.sql("ALTER TABLE t " + command);
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
+      if (work != null) {
+        world.sql(work);
+      }
+      world.engine.runBackgroundWork();
+      assertThat(running).containsExactly("1");
+      assertThat(world.sql(VALUES)).isEqualTo("[5]");
+      assertThat(world.sql("SELECT count() FROM system.mutations WHERE NOT is_done"))
+          .isEqualTo("0");
+    }
+  }
+
+  /** Regression: the merge judged the rows by the values that the mutation was about to replace. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        ") ORDER BY k TTL d | UPDATE d = d + 7 WHERE x = 5 | [5]",
+        ") ORDER BY k TTL d WHERE x < 9 | UPDATE x = 9 WHERE x = 5 | [9]",
+        ", m Date MATERIALIZED d) ORDER BY k TTL m | UPDATE d = d + 7 WHERE x = 5 | [5]",
+        "TTL d) ORDER BY k | UPDATE d = d + 7 WHERE x = 5 | [0,5]",
+        ") ORDER BY k TTL d GROUP BY k SET x = sum(x) | DELETE WHERE x = 6 | [5]",
+        ") ORDER BY k TTL d | UPDATE d = d + 7 WHERE x = 99 | []"
+      })
+  void aPendingMutationComesBeforeTheTtl(String definition, String command, String expected)
+      throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int32, d Date, x Int64 " + definition,
+            "INSERT INTO t VALUES (1, '2030-01-02', 5), (1, '2030-01-02', 6)",
+            "ALTER TABLE t " + command + PENDING)) {
+      world.sql(MERGE);
+      runBoundedWork(world);
+      assertThat(world.sql(VALUES)).isEqualTo(expected);
+    }
+  }
+
+  @Test
+  void aFailingMutationHoldsUpTheTtlOfItsPartsUntilItIsKilled() throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (d Date, x Int64) ORDER BY x TTL d",
+            "INSERT INTO t VALUES ('2030-01-02', 5)",
+            "ALTER TABLE t UPDATE d = d + 7 + throwIf(x = 5) WHERE 1" + PENDING,
+            "INSERT INTO t VALUES ('2030-01-02', 6)")) {
+      runBoundedWork(world);
+      assertThat(world.sql(VALUES)).isEqualTo("[5]");
+      world.sql("KILL MUTATION WHERE table = 't'");
+      world.engine.runBackgroundWork();
+      assertThat(world.sql(VALUES)).isEqualTo("[]");
+    }
   }
 
   /** Regression: the merge dropped the whole column by the times that its sources had stored. */

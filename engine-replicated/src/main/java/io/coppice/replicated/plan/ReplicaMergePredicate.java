@@ -140,7 +140,7 @@ record ReplicaMergePredicate(
   @Override
   public Optional<String> against(CandidatePart part) {
     if (mutations.pending(part.name()).values().stream().anyMatch(precedesMerges)) {
-      return Optional.of("a mutation needs the virtual columns of part " + part.name());
+      return Optional.of("part " + part.name() + " must be mutated before it is merged");
     }
     return unmerged.contains(part.name())
         ? Optional.of("part " + part.name() + " is the last of a quorum")

@@ -163,7 +163,7 @@ public interface LocalTable {
     return merge(merge, compact, atSeconds, between);
   }
 
-  /** Whether a mutation would find other rows after a merge. */
+  /** Whether a mutation would find other rows after a merge, also because a TTL acts in it. */
   default boolean precedesMerges(MutationEntry mutation) {
     return false;
   }

@@ -221,7 +221,10 @@ public final class RowRules {
     }
   }
 
-  /** The first of some commands that changes what earlier ones about rows read or write. */
+  /**
+   * The first of some commands that changes what earlier ones about rows read or write, or sets a
+   * TTL that reads what they write.
+   */
   public static Optional<Command> affecting(
       TableDefinition table, List<Command> commands, List<Command> earlier) {
     TableDependencies dependencies = TableDependencies.of(table);
@@ -241,6 +244,7 @@ public final class RowRules {
             command ->
                 needed.contains(changed(command))
                     || hidesVirtual(table, command, earlier)
+                    || PendingExpiry.awaits(command, earlier, table)
                     || !Collections.disjoint(needed, dependencies.columnsNamed(changed(command))))
         .findFirst();
   }
@@ -402,7 +406,8 @@ public final class RowRules {
 
   /** Whether such a command waits for them; DROP and RENAME are refused, as in ClickHouse. */
   public static boolean waits(Command command) {
-    return !changed(command).isEmpty()
-        && !(command instanceof Alter.RenameColumn || command instanceof Alter.DropElement);
+    return command instanceof Alter.ModifyTtl
+        || (!changed(command).isEmpty()
+            && !(command instanceof Alter.RenameColumn || command instanceof Alter.DropElement));
   }
 }

@@ -11,6 +11,7 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Durability;
 import io.coppice.engine.MergeInfo;
 import io.coppice.engine.TableProtection;
+import io.coppice.engine.alter.PendingExpiry;
 import io.coppice.engine.alter.Recomputation;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.alter.ViewRules;
@@ -387,7 +388,9 @@ final class ReplicaStore implements LocalTable {
 
   @Override
   public boolean precedesMerges(MutationEntry mutation) {
-    return RowPlaces.areIn(mutation.parsedCommands().orElse(List.of()), table.present());
+    List<Command> commands = mutation.parsedCommands().orElse(List.of());
+    return RowPlaces.areIn(commands, table.present())
+        || PendingExpiry.isChangedBy(commands, table.definition());
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.coppice.merge.select.MergeKind;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
+import io.coppice.parts.table.TableDefinition.TtlRule;
 import java.io.IOException;
 import java.util.List;
 
@@ -23,6 +24,7 @@ final class MutationRun implements BackgroundTask {
   private final MutationChain task;
   private final TableDisks.Reservation space;
   private final RowIds rowIds;
+  private final List<TtlRule> ttl;
   private final long sourceBytes;
 
   /**
@@ -39,6 +41,7 @@ final class MutationRun implements BackgroundTask {
       MutationChain task,
       TableDisks.Reservation space,
       RowIds rowIds,
+      List<TtlRule> ttl,
       long sourceBytes) {
     this.mutations = mutations;
     this.source = source;
@@ -48,6 +51,7 @@ final class MutationRun implements BackgroundTask {
     this.task = task;
     this.space = space;
     this.rowIds = rowIds;
+    this.ttl = ttl;
     this.sourceBytes = sourceBytes;
   }
 
@@ -74,6 +78,11 @@ final class MutationRun implements BackgroundTask {
 
   RowIds rowIds() {
     return rowIds;
+  }
+
+  /** The table's TTL rules when it began. */
+  List<TtlRule> ttl() {
+    return ttl;
   }
 
   MergeInfo info(long startedMillis, long elapsedNanos) {

@@ -9,6 +9,7 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.engine.MergeInfo;
 import io.coppice.engine.OptimizeOptions;
 import io.coppice.engine.TableProtection;
+import io.coppice.engine.alter.PendingExpiry;
 import io.coppice.engine.background.BackgroundPool;
 import io.coppice.engine.background.BackgroundTask;
 import io.coppice.engine.background.PartBackoff;
@@ -432,9 +433,20 @@ public final class TableMerges {
         loaded.rowCount(),
         age,
         Set.of(), // a merge builds the projections that only some sources have
-        part.name().patch()
+        part.name().patch() || awaitsOtherExpiry(definition, part.name())
             ? Optional.empty()
             : PartExpiry.of(loaded, definition, nowMillis / 1000));
+  }
+
+  /**
+   * Whether a mutation has yet to change when the rows of a part expire, or what they are rolled up
+   * to.
+   */
+  private boolean awaitsOtherExpiry(TableDefinition definition, PartName part) {
+    return !definition.ttl().isEmpty()
+        && table.present().mutations().pending(part).stream()
+            .anyMatch(
+                one -> PendingExpiry.isChangedBy(one.commands().orElse(List.of()), definition));
   }
 
   // Merging
@@ -484,6 +496,10 @@ public final class TableMerges {
         boolean marksDeleted =
             present.definition().kind() == MergingKind.REPLACING
                 && present.definition().engineArguments().size() > 1;
+        MergeOptions options = options(rowIds.applyTo(present.entry().create().settings()));
+        if (sources.stream().anyMatch(part -> awaitsOtherExpiry(present.definition(), part))) {
+          options = options.withTtl(MergeOptions.Ttl.LEFT);
+        }
         MergeTask task =
             MergeTask.of(
                 patched.parts(),
@@ -492,7 +508,7 @@ public final class TableMerges {
                     ? PatchParts.merged(
                         present.definition(), patched.parts().get(0).columns().keySet())
                     : present.definition(),
-                options(rowIds.applyTo(present.entry().create().settings()))
+                options
                     .withCleanup(asked.cleanup() || merge.cleanup())
                     .withDistinctIn(patched.result().patch() ? List.of() : asked.deduplicateBy()),
                 space.get().directory(),
@@ -663,6 +679,10 @@ public final class TableMerges {
             table.name().text(),
             name);
       }
+      if (isOutdated(run.task().followedTtl())) {
+        run.noteOvertaken();
+        throw outdatedTtl(name);
+      }
       run.rowIds().requireCurrent(table, name);
       if (yields(run)) {
         throw EngineException.of(
@@ -691,6 +711,19 @@ public final class TableMerges {
       partLog.forget(name);
       table.commits().readLock().unlock();
     }
+  }
+
+  /** Whether a part was written under TTL rules that an ALTER has replaced or removed since. */
+  boolean isOutdated(List<TableDefinition.TtlRule> followed) {
+    return !followed.isEmpty() && !followed.equals(table.definition().ttl());
+  }
+
+  EngineException outdatedTtl(PartName part) {
+    return EngineException.of(
+        ErrorCode.ABORTED,
+        "table %s: part %s is given up, because the TTL that it followed has changed",
+        table.name().text(),
+        part);
   }
 
   /** Whether an empty result of merging some parts is a cancelled part. */

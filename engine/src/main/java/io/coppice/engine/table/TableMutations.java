@@ -392,6 +392,7 @@ public final class TableMutations {
               table.backgroundAllocator()),
           space,
           rowIds,
+          definition.ttl(),
           loaded.sizeBytes());
     } catch (RuntimeException e) {
       space.close();
@@ -1030,6 +1031,9 @@ public final class TableMutations {
             "table %s: a mutation was killed while it was applied to part %s",
             table.name().text(),
             run.source());
+      }
+      if (merges.isOutdated(run.ttl())) {
+        throw merges.outdatedTtl(run.result());
       }
       table.partSet().addUnchanged(written, run.result(), run.unchangedSources());
     } finally {

@@ -1,0 +1,85 @@
+package io.coppice.simulation.story;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.coppice.base.error.ErrorCode;
+import io.coppice.simulation.SimWorld;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A TTL beside the mutations that give rows a later time. */
+class ExpiryStoriesTest extends TwoReplicas {
+  private static final String EXTEND = "ALTER TABLE t UPDATE d = d + INTERVAL 1 YEAR WHERE ";
+  private static final String PENDING = " SETTINGS mutations_sync = 0";
+
+  /** The rows 1 and 2, whose time comes in 100 seconds. */
+  private void fill(String... settings) {
+    create(settings);
+    a.sql("ALTER TABLE t ADD COLUMN d DateTime('UTC')");
+    a.sql("INSERT INTO t VALUES (0, 1, 1, now() + 100), (0, 2, 2, now() + 100)");
+    world.settle();
+  }
+
+  private void keepsBothRows() {
+    endsWith(1, 2);
+    assertThat(b.sql("SELECT v FROM t ORDER BY x")).containsExactly("1", "2");
+  }
+
+  /** Regression: a queued merge, or the first update, followed the TTL before the last update. */
+  @ParameterizedTest
+  @CsvSource({
+    "OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 0, MODIFY TTL d",
+    EXTEND + "x = 1" + PENDING + ", MODIFY TTL d",
+    EXTEND + "x = 1" + PENDING + ", MODIFY COLUMN v Int32 TTL d"
+  })
+  void aNewTtlWaitsForEarlierUpdates(String queued, String command) {
+    fill();
+    seconds(200);
+    world.everywhere("SYSTEM STOP REPLICATION QUEUES t");
+    a.sql(queued);
+    seconds(2);
+    a.sql(EXTEND + "1" + PENDING);
+    SimWorld.Task<?> alter = world.begin(() -> a.sql("ALTER TABLE t " + command));
+    seconds(2);
+    a.sql("SYSTEM START REPLICATION QUEUES t");
+    alter.join();
+    b.sql("SYSTEM START REPLICATION QUEUES t");
+    keepsBothRows();
+  }
+
+  /** Regression: the TTL was applied first. */
+  @Test
+  void aNewTtlOvertakesNoUpdateOfItsStatement() {
+    fill();
+    seconds(200);
+    refused(ErrorCode.BAD_ARGUMENTS, () -> a.sql(EXTEND + "1, MODIFY TTL d"));
+    keepsBothRows();
+  }
+
+  /** Regression: a merge for the TTL was planned while the update had no room in the queue. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPendingUpdateComesBeforeTheTtl(boolean killed) {
+    String setting = "max_replicated_mutations_in_queue";
+    fill();
+    a.sql("ALTER TABLE t MODIFY TTL d");
+    List.of(a, b).forEach(one -> one.sql("ALTER TABLE t MODIFY SETTING " + setting + " = 0"));
+    a.sql(EXTEND + "1" + PENDING);
+    seconds(900);
+    assertThat(rows(a)).containsExactly(1, 2);
+    if (killed) {
+      a.sql("KILL MUTATION WHERE NOT is_done");
+      seconds(900);
+      assertThat(rows(a)).isEmpty();
+    }
+    List.of(a, b).forEach(one -> one.sql("ALTER TABLE t RESET SETTING " + setting));
+    if (killed) {
+      endsWith();
+    } else {
+      keepsBothRows();
+    }
+  }
+}
