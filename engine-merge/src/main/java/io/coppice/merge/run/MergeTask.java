@@ -15,6 +15,7 @@ import io.coppice.parts.stream.DirectMemory;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDefinition.TtlRule;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.write.EmptyPart;
 import io.coppice.parts.write.PartAppender;
@@ -616,7 +617,13 @@ public final class MergeTask implements AutoCloseable {
     List<SerializationFile.Column> known = without.known();
     without.close();
     boolean compact = plan.form().compact();
-    Set<String> gone = compact ? Set.of() : expiring.map(Expiring::begun).orElse(Set.of());
+    Set<String> gone =
+        new HashSet<>(compact ? Set.of() : expiring.map(Expiring::begun).orElse(Set.of()));
+    TableDependencies dependencies = TableDependencies.of(table);
+    table.indexes().forEach(index -> gone.removeAll(dependencies.inputs(index.expression())));
+    if (table.storedColumns().stream().allMatch(column -> gone.contains(column.name()))) {
+      gone.clear(); // a part needs a column
+    }
     known.removeIf(column -> gone.contains(column.name()));
     EmptyPart.write(disk, directory, table.without(gone), compact, files, known, allocator);
     long bytes = 0;

@@ -219,6 +219,25 @@ class MergeBesideAlterTest {
     }
   }
 
+  /** Regression: the merge failed on the columns of its empty result, so the rows stayed. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "d Date, x Int64 TTL d, INDEX i x TYPE minmax",
+        "d Date, x Int64 TTL d, a Int64 ALIAS x, INDEX i a TYPE minmax",
+        "d Date TTL d, x Int64 TTL d"
+      })
+  void allRowsExpireBesideTheirValues(String columns) throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (" + columns + ") ORDER BY tuple() TTL d SETTINGS " + WIDE,
+            "INSERT INTO t VALUES ('2030-01-02', 5)")) {
+      assertThat(world.sql(MERGE, VALUES)).isEqualTo("[]");
+      world.reopen();
+      assertThat(world.sql("SELECT count() FROM system.detached_parts")).isEqualTo("0");
+    }
+  }
+
   /** Regression: expired rows left only the written columns, whose values moved to other rows. */
   @Test
   void anUpdateKeepsValuesInTheirRows() throws IOException {
