@@ -100,15 +100,24 @@ class RepeatedMergesTest {
     assertThat(world.sql(READ)).isEqualTo("[(1,0),(2,1)]");
   }
 
-  /** The merge is older than the ALTER, and ends after the snapshot. */
   @Test
-  void aTtlThatIsRemovedDuringItsMergeConflicts() throws IOException {
+  void aTtlThatIsRemovedAfterItsMergeConflicts() throws IOException {
+    world.sql(TABLE, ROWS);
+    begin(UPDATE);
+    world.sql(MERGE, "ALTER TABLE t REMOVE TTL");
+    commitConflicts();
+    assertThat(world.sql(READ)).isEqualTo("[(2,0)]");
+  }
+
+  /** The merge is older than the ALTER, so it begins again after the snapshot. */
+  @Test
+  void aTtlThatIsRemovedDuringItsMergeKeepsItsRows() throws IOException {
     world.sql(TABLE, ROWS);
     world.time.advance(Duration.ofDays(2));
     beginDuringNextMerge("ALTER TABLE t REMOVE TTL");
-    assertThat(world.sql(MERGE, READ)).isEqualTo("[(2,0)]");
-    commitConflicts();
-    assertThat(world.sql(READ)).isEqualTo("[(2,0)]");
+    assertThat(world.sql(MERGE, READ)).isEqualTo("[(1,0),(2,0)]");
+    own.update("COMMIT");
+    assertThat(world.sql(READ)).isEqualTo("[(1,0),(2,1)]");
   }
 
   private void beginDuringNextMerge(String alter) {
