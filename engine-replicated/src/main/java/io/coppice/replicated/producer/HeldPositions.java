@@ -8,6 +8,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.parts.set.Part;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueEntry;
+import io.coppice.replicated.replica.Checkpoint;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
 import java.io.IOException;
@@ -76,8 +77,10 @@ public final class HeldPositions {
     /** The version of the znode of all producers at the last read; empty before the first. */
     volatile Optional<Integer> rootVersion = Optional.empty();
 
-    /** When a read last found that version changed, by the monotonic clock. */
-    volatile long editSeenNanos = replica.time().monotonicNanos();
+    final long begunNanos = replica.time().monotonicNanos();
+
+    /** Was made when a read last found that version changed. */
+    volatile Optional<Checkpoint> lastEdit = Optional.empty();
 
     /** That version when parts were last pulled that may come with positions. */
     volatile int versionAtPull = -1;
@@ -237,21 +240,23 @@ public final class HeldPositions {
       now.tenure.changed(); // for the cleanup, which refreshes them
     }
     if (version.get() != now.editCount()) {
-      now.editSeenNanos = replica.time().monotonicNanos();
+      now.lastEdit = Optional.of(now.tenure.log().checkpoint(this));
     }
     now.rootVersion = version;
     return now;
   }
 
   /**
-   * Whether a position may have been set back or dropped without this replica knowing it at some
-   * moment of the monotonic clock. Any edit or pause counts, and so does a new epoch. 1 RTT.
+   * Whether a position may have been set back or dropped by an edit that this replica had not
+   * caught up with at some moment of the monotonic clock. Any edit or pause counts, and so does a
+   * new epoch. 1 RTT.
    */
   public boolean mayBeEditedSince(Tenure tenure, long nanos) {
     int edits = znodes.version(tenure).orElse(0);
     return following
         .filter(now -> now.tenure.equals(tenure))
-        .filter(now -> now.editCount() == edits && now.editSeenNanos - nanos < 0)
+        .filter(now -> now.editCount() == edits && now.begunNanos - nanos < 0)
+        .filter(now -> now.lastEdit.stream().allMatch(edit -> edit.wasReachedBefore(nanos)))
         .isEmpty();
   }
 

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -61,6 +62,9 @@ public final class LogPuller {
   private final Duty pulling;
   private final Duty settling;
   private final Runnable watch = this::noticed;
+
+  /** Those that are not reached, by their owners. */
+  private final Map<Object, Checkpoint> checkpoints = new ConcurrentHashMap<>();
 
   private volatile ObjLongConsumer<List<QueueEntry>> listener = (entries, next) -> {};
   private volatile boolean started;
@@ -145,6 +149,7 @@ public final class LogPuller {
   public void start() {
     started = true;
     tenure.onChange(this::storeSoon);
+    tenure.onChange(this::updateCheckpoints);
     if (everNoticed) {
       pulling.wake();
     }
@@ -195,6 +200,18 @@ public final class LogPuller {
     pulling.wake();
   }
 
+  /** A checkpoint for all that this session sees now. The owner's last one is no longer updated. */
+  public Checkpoint checkpoint(Object owner) {
+    Checkpoint checkpoint = new Checkpoint(tenure);
+    checkpoints.put(owner, checkpoint);
+    noticed();
+    return checkpoint;
+  }
+
+  private void updateCheckpoints() {
+    checkpoints.values().removeIf(Checkpoint::update);
+  }
+
   private void pullUnlessStopped() {
     if (!replica.stopped().contains(Activity.PULLING_REPLICATION_LOG)) {
       pull();
@@ -236,6 +253,7 @@ public final class LogPuller {
     tenure.commit(List.of(Op.set(replica.own().mutationPointer(), mutation)));
     mutationPointer = mutation;
     kept.store(this::unfinished);
+    updateCheckpoints();
     replica.progress().raise();
   }
 
@@ -272,6 +290,7 @@ public final class LogPuller {
   }
 
   private int pullAlone() {
+    List<Checkpoint> earlier = List.copyOf(checkpoints.values());
     TablePaths paths = replica.paths();
     List<Optional<Znode>> listed =
         tenure
@@ -289,6 +308,8 @@ public final class LogPuller {
     if (from < length) {
       copy(log.children().subList(from, length));
     }
+    earlier.forEach(Checkpoint::pulled);
+    updateCheckpoints();
     pulledMillis = replica.time().wallMillis();
     return log.version();
   }

@@ -19,13 +19,18 @@ public final class RestoresZnode {
   private volatile Optional<Seen> seen = Optional.empty();
 
   /**
-   * @param sinceNanos when a read first found this version, by the monotonic clock
+   * @param change was made when a read first found this version; empty without the znode
    */
-  private record Seen(Tenure tenure, int version, String text, long sinceNanos) {}
+  private record Seen(Tenure tenure, int version, String text, Optional<Checkpoint> change) {}
 
   /** The text as it was read last. It makes no request. */
   public String text() {
     return seen.map(Seen::text).orElse("");
+  }
+
+  /** The version as it was read last; -1 without the znode. It makes no request. */
+  public int version() {
+    return seen.map(Seen::version).orElse(-1);
   }
 
   /** False until the replica has first been active. */
@@ -41,19 +46,25 @@ public final class RestoresZnode {
     int version = node.map(Znode::version).orElse(-1);
     if (seen.filter(last -> last.tenure().equals(tenure) && last.version() > version).isEmpty()) {
       tenure.replica().local().copyRestores(Znodes.text(node));
-      long since =
+      Optional<Checkpoint> change =
           seen.filter(last -> last.version() == version)
-              .map(Seen::sinceNanos)
-              .orElseGet(tenure.replica().time()::monotonicNanos);
-      seen = Optional.of(new Seen(tenure, version, Znodes.text(node), since));
+              .flatMap(
+                  last ->
+                      last.change().filter(one -> one.isReached() || last.tenure().equals(tenure)))
+              .or(() -> node.map(any -> tenure.log().checkpoint(this)));
+      seen = Optional.of(new Seen(tenure, version, Znodes.text(node), change));
     }
   }
 
-  /** Whether a RESTORE may have run at or after a moment of the monotonic clock. 1 RTT. */
+  /**
+   * Whether a RESTORE may have run that this replica had not caught up with at a moment of the
+   * monotonic clock. 1 RTT.
+   */
   public boolean mayHaveRunSince(Tenure tenure, long nanos) {
     update(tenure, tenure.session().get(tenure.paths().of(NAME)));
     Seen now = seen.orElseThrow();
-    return now.version() >= 0 && (!now.text().isEmpty() || now.sinceNanos() - nanos >= 0);
+    return !now.text().isEmpty()
+        || now.change().filter(one -> !one.wasReachedBefore(nanos)).isPresent();
   }
 
   /** The operations that write it from a replica's copy, when the table's znodes are restored. */

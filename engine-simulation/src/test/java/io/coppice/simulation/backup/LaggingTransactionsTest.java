@@ -95,6 +95,108 @@ class LaggingTransactionsTest {
     }
   }
 
+  /** Regression: the replica knew of the RESTORE before BEGIN, but had yet to run the DELETE. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void norIsItIfTheTransactionBeginsAfterTheRestore(boolean catchesUp) {
+    String insert = "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (7)";
+    lagging.sql("SYSTEM START FETCHES");
+    ahead.sql("BACKUP TABLE t TO Disk('b', 't')");
+    ahead.sql(insert);
+    lagging.sql("SYSTEM SYNC REPLICA t");
+    lagging.sql("SYSTEM STOP REPLICATION QUEUES");
+    ahead.sql("DELETE FROM t WHERE 1");
+    ahead.sql("RESTORE TABLE t FROM Disk('b', 't')");
+    cluster.world.run(Duration.ofSeconds(5));
+    try (SimClient client = lagging.connect()) {
+      client.sql("BEGIN");
+      if (catchesUp) {
+        lagging.sql("SYSTEM START REPLICATION QUEUES");
+        lagging.sql("SYSTEM SYNC REPLICA t");
+      }
+      client.sql(insert);
+      assertThatThrownBy(() -> client.sql("SELECT * FROM t")).hasMessageContaining("begin again");
+    }
+  }
+
+  /** The replica learns of the RESTORE by a watch, before it learns of the DELETE. */
+  @Test
+  void norIsItIfTheReplicaPullsTheDeleteAfterTheTransactionBegan() {
+    String insert = "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (7)";
+    lagging.sql("SYSTEM START FETCHES");
+    ahead.sql("BACKUP TABLE t TO Disk('b', 't')");
+    ahead.sql(insert);
+    lagging.sql("SYSTEM SYNC REPLICA t");
+    lagging.sql("SYSTEM STOP PULLING REPLICATION LOG");
+    ahead.sql("ALTER TABLE t DELETE WHERE 1 SETTINGS mutations_sync = 1");
+    ahead.sql("RESTORE TABLE t FROM Disk('b', 't')");
+    cluster.world.run(Duration.ofSeconds(5));
+    try (SimClient client = lagging.connect()) {
+      client.sql("BEGIN");
+      lagging.sql("SYSTEM START PULLING REPLICATION LOG");
+      client.sql(insert);
+      assertThatThrownBy(() -> client.sql("SELECT * FROM t")).hasMessageContaining("begin again");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aTransactionReadsItsRowsBesideADeleteAfterAnEarlierRestore(boolean restarts) {
+    lagging.sql("SYSTEM START FETCHES");
+    ahead.sql("INSERT INTO t VALUES (1)");
+    ahead.sql("BACKUP TABLE t TO Disk('b', 't')");
+    ahead.sql("DELETE FROM t WHERE 1");
+    ahead.sql("RESTORE TABLE t FROM Disk('b', 't')");
+    if (restarts) {
+      lagging.sql("SYSTEM RESTART REPLICA t");
+    }
+    cluster.world.run(Duration.ofSeconds(5));
+    try (SimClient client = lagging.connect()) {
+      client.sql("BEGIN");
+      ahead.sql("DELETE FROM t WHERE 1");
+      client.sql("INSERT INTO t VALUES (7)");
+      assertThat(client.sql("SELECT k FROM t ORDER BY k")).containsExactly("1", "7");
+    }
+  }
+
+  /** Regression: any other insert made the read fail, for as long as the RESTORE was unfinished. */
+  @ParameterizedTest
+  @ValueSource(strings = {"t", "x"})
+  void aTransactionReadsItsRowsBesideAnUnfinishedRestore(String read) {
+    lagging.sql("SYSTEM START FETCHES");
+    lagging.sql("CREATE MATERIALIZED VIEW v TO x AS SELECT k FROM t");
+    lagging.sql("INSERT INTO t VALUES (1)");
+    lagging.sql("CREATE TABLE z (k Int32) ORDER BY k AS SELECT 1");
+    lagging.sql("SYSTEM STOP MERGES z");
+    lagging.sql("ALTER TABLE z DELETE WHERE throwIf(k = 1) SETTINGS mutations_sync = 0");
+    lagging.sql("BACKUP TABLE z TO Disk('b', 'z')");
+    String restore = "RESTORE TABLE z AS t FROM Disk('b', 'z') SETTINGS allow_non_empty_tables = 1";
+    assertThatThrownBy(() -> lagging.sql(restore)).hasMessageContaining("pending mutations");
+    try (SimClient client = lagging.connect()) {
+      client.sql("BEGIN");
+      lagging.sql("INSERT INTO t VALUES (8)");
+      client.sql("INSERT INTO t VALUES (7)");
+      assertThat(client.sql("SELECT k FROM " + read + " ORDER BY k")).containsExactly("1", "7");
+    }
+  }
+
+  @Test
+  void aViewsTargetIsNotReadTwiceAfterARestoreOfItsSource() {
+    String insert = "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (7)";
+    lagging.sql("SYSTEM START FETCHES");
+    lagging.sql("CREATE MATERIALIZED VIEW v TO x AS SELECT k FROM t");
+    lagging.sql("BACKUP TABLE t, TABLE x TO Disk('b', 't')");
+    lagging.sql(insert);
+    lagging.sql("DELETE FROM t WHERE 1");
+    try (SimClient client = lagging.connect()) {
+      client.sql("BEGIN");
+      lagging.sql("DELETE FROM x WHERE 1");
+      lagging.sql("RESTORE TABLE t, TABLE x FROM Disk('b', 't')");
+      client.sql(insert);
+      assertThatThrownBy(() -> client.sql("SELECT * FROM x")).hasMessageContaining("begin again");
+    }
+  }
+
   @Test
   void aProducersRetryComputesNothingFromASnapshotThatWithheldItsPart() {
     create(lagging, "u");

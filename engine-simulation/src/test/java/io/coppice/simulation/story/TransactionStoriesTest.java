@@ -191,6 +191,23 @@ class TransactionStoriesTest extends TwoReplicas {
     }
   }
 
+  /** Regression: the replica knew of the edit before BEGIN, but had yet to run the DELETE. */
+  @Test
+  void norDoesItIfTheTransactionBeginsAfterTheEdit() {
+    b.sql(named("t", 5, true));
+    world.settle();
+    b.sql("SYSTEM STOP MERGES");
+    b.sql("SYSTEM STOP FETCHES");
+    a.sql("DELETE FROM t WHERE x = 5");
+    a.sql("SYSTEM DROP PRODUCER 'p' FROM TABLE t");
+    seconds(5);
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      client.sql(named("t", 5, true));
+      assertThatThrownBy(() -> client.sql(SUMS)).hasMessageContaining("must then begin again");
+    }
+  }
+
   @Test
   void aProducerReadsItsRowsBesideADeleteAfterAnEarlierEdit() {
     b.sql("INSERT INTO t VALUES (0, 1, 0), (0, 2, 0)");

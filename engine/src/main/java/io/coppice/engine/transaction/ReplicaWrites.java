@@ -20,6 +20,7 @@ import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.producer.PositionChange;
+import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
@@ -73,7 +74,7 @@ final class ReplicaWrites {
 
   /**
    * @param transaction its number among those of the engine
-   * @param begunNanos when it took its snapshot, by the monotonic clock
+   * @param begunNanos just before it took its snapshot, by the monotonic clock
    */
   ReplicaWrites(
       ReplicatedStorage storage, VersionStore.Version version, long transaction, long begunNanos) {
@@ -258,8 +259,7 @@ final class ReplicaWrites {
     boolean doubtful =
         lacksRepeated
             || mayShowTwice()
-            || (!table.publisher().isCurrent(version)
-                && sources.stream().anyMatch(ReplicaWrites::mayFeedTwice));
+            || (sources.stream().anyMatch(ReplicaWrites::mayFeedTwice) && mayHaveLostRows());
     return held.with(all, files.read(), doubtful);
   }
 
@@ -302,18 +302,45 @@ final class ReplicaWrites {
   }
 
   /**
-   * Whether rows may have gone since the snapshot, and their ids or positions too. Another replica
-   * may be ahead with a mutation or merge. The caller has pulled the log.
+   * Whether rows of the snapshot may have gone, and then their ids or positions. The caller has
+   * pulled the log.
    */
   private boolean mayBeSetBack(Tenure tenure) {
-    boolean changed =
-        !tenure.log().unfinished().isEmpty()
-            || tenure.queue().hasOpen(entry -> true)
-            || !table.publisher().isCurrent(version); // last, because finished work shows here
-    return changed
+    return isRewritten(tenure)
         && (mayBeRestored(tenure)
             || (reinserts.byProducer()
                 && storage.protocol().positions().mayBeEditedSince(tenure, begunNanos)));
+  }
+
+  private boolean mayHaveLostRows() {
+    try {
+      return ReplicaWaits.during(
+          storage.protocol(),
+          tenure -> {
+            tenure.log().pull();
+            return isRewritten(tenure);
+          });
+    } catch (EngineException e) {
+      return true;
+    }
+  }
+
+  /**
+   * Whether a part of the snapshot was or will be merged, mutated, patched or dropped. Another
+   * replica may be ahead with that work. The caller has pulled the log.
+   */
+  private boolean isRewritten(Tenure tenure) {
+    Set<PartName> planned = Set.copyOf(tenure.queue().virtualParts().names());
+    List<PartName> stored = held.storedParts().stream().map(Part::name).toList();
+    MutationList mutations = tenure.log().mutations();
+    return planned.stream().anyMatch(part -> part.patch() && !stored.contains(part))
+        || TableWrites.withRows(held).stream()
+            .map(Part::name)
+            .anyMatch(
+                part ->
+                    !planned.contains(part)
+                        || tenure.queue().drops(part)
+                        || !mutations.pending(part).isEmpty());
   }
 
   private static List<PartName> comingDrops(Tenure tenure) {

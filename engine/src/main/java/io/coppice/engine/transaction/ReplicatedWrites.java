@@ -34,11 +34,12 @@ final class ReplicatedWrites {
   private final long begunNanos;
   private final Map<UUID, ReplicaWrites> tables = new ConcurrentSkipListMap<>();
 
-  ReplicatedWrites(StorageContext context, VersionStore.Version version, long transaction) {
+  ReplicatedWrites(
+      StorageContext context, VersionStore.Version version, long transaction, long begunNanos) {
     this.context = context;
     this.version = version;
     this.transaction = transaction;
-    this.begunNanos = context.resources().config().time().monotonicNanos();
+    this.begunNanos = begunNanos;
   }
 
   boolean isEmpty() {
