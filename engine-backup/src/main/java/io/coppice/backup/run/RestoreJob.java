@@ -133,6 +133,7 @@ record RestoreJob(Operation operation, RestoreTarget target) implements Job {
             .filter(one -> target.hasRecord(one.table()))
             .toList();
     RestoreTarget.Statement statement = recorded(backup, plan, staged.keySet(), sync.isPresent());
+    target.checkResumed(statement);
     String vote = EndedRun.vote(target, statement.id(), plan.tables, staged, sync.isPresent());
     EndedRun.refuseRepeat(
         sync.map(hosts -> hosts.barrier("checking files", vote)).orElse(List.of(vote)));

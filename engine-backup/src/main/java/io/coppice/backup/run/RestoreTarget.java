@@ -258,6 +258,11 @@ public interface RestoreTarget {
     default void close() {}
   }
 
+  /**
+   * Refuses to go on with an interrupted statement if another replica may have finished a table.
+   */
+  default void checkResumed(Statement statement) {}
+
   /** Checks the tables again, and records a statement before its first change. */
   default Progress begin(Statement statement) throws IOException {
     return new Progress() {};

@@ -586,7 +586,14 @@ class UnfinishedRestoreTest {
   })
   void aRunWhoseRowsWereMutatedStaysUnfinished(String mutation, boolean leavesRows) {
     cluster.machines.forEach(one -> one.sql(RESTORE + " SETTINGS structure_only = 1"));
-    first.ensemble().afterNext(UnfinishedRestoreTest::addsThirdPart, () -> last.sql(mutation));
+    first
+        .ensemble()
+        .afterNext(
+            UnfinishedRestoreTest::addsThirdPart,
+            () -> {
+              last.sql("SYSTEM SYNC REPLICA d.b"); // a mutation skips only partitions that it knows
+              last.sql(mutation);
+            });
     assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, RESTORE)).contains("was mutated");
     refused(ErrorCode.TABLE_IS_READ_ONLY, last, "INSERT INTO d.b VALUES (9)");
     cluster.world.settle();
@@ -596,6 +603,131 @@ class UnfinishedRestoreTest {
     }
     first.sql(RESTORE);
     requireEnded("6\t6\t6");
+  }
+
+  /** Regression: its numbers lay between the parts, and it was recorded after the RESTORE. */
+  @Test
+  void aMutationThatIsRecordedLateChangesAllParts() {
+    cluster.machines.forEach(one -> one.sql(RESTORE + " SETTINGS structure_only = 1"));
+    boolean[] numbered = {false};
+    boolean[] restored = {false};
+    last.ensemble()
+        .beforeNext(
+            SimEnsemble.touching("/b/mutations/"),
+            () -> {
+              numbered[0] = true;
+              cluster.world.runUntil(Duration.ofSeconds(20), () -> restored[0]);
+            });
+    List<SimWorld.Task<List<String>>> mutation = new ArrayList<>();
+    first
+        .ensemble()
+        .afterNext(
+            UnfinishedRestoreTest::addsThirdPart,
+            () -> {
+              mutation.add(cluster.world.begin(() -> last.sql("DELETE FROM d.b WHERE k % 2 = 0")));
+              cluster.world.runUntil(Duration.ofSeconds(5), () -> numbered[0]);
+            });
+    first.sql(RESTORE);
+    restored[0] = true;
+    mutation.get(0).join();
+    assertThat(numbered[0]).isTrue();
+    requireEnded("6\t3\t6");
+  }
+
+  /** Regression: the second run did not look again, so only the first one's rows were mutated. */
+  @Test
+  void aClosedTableIsCheckedForMutationsWhateverTheSettings() {
+    interrupt(RESTORE, UnfinishedRestoreTest::addsThirdPart);
+    last.sql(RESTORE + " SETTINGS structure_only = 1");
+    last.ensemble()
+        .afterNext(
+            SimEnsemble.touching("coppice_unfinished_restores"),
+            () -> first.sql("DELETE FROM d.b WHERE k % 2 = 0"));
+    String adding = RESTORE + " SETTINGS allow_non_empty_tables = 1";
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, last, adding)).contains("was mutated");
+  }
+
+  /** Regression: the first server still asked for another run, which added a second copy. */
+  @ParameterizedTest
+  @CsvSource({
+    "DATABASE d, coppice_unfinished_restores, true",
+    "DATABASE d, coppice_unfinished_restores, false",
+    "TABLE d.b, coppice_unfinished_restores, true",
+    "DATABASE d, /b/replicas, false",
+    "DATABASE d EXCEPT TABLES a, /parts/2_, true"
+  })
+  void aTableThatAnotherReplicaHasFinishedGetsNoSecondCopy(
+      String what, String point, boolean exists) {
+    String adding = "RESTORE " + what + FROM + " SETTINGS allow_non_empty_tables = 1";
+    if (exists) {
+      cluster.machines.forEach(one -> one.sql(RESTORE + " SETTINGS structure_only = 1"));
+    }
+    interrupt(adding, SimEnsemble.touching(point));
+    last.sql(adding);
+    cluster.world.settle();
+    assertThat(findings(first)).containsExactly("error");
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, adding)).contains("would double");
+    assertThat(last.sql("SELECT count() FROM d.b")).containsExactly("6");
+    first.sql("SYSTEM ABANDON RESTORE");
+    first.sql(adding);
+    assertThat(first.sql("SELECT count() FROM d.b")).containsExactly("12");
+  }
+
+  /** The first server has no replica of the table until the second run creates it. */
+  @Test
+  void norDoesItFromARunThatCreatesItsReplica() {
+    String adding = RESTORE + " SETTINGS allow_non_empty_tables = 1";
+    interrupt(adding, UnfinishedRestoreTest::addsThirdPart);
+    last.sql(adding);
+    first.sql("DROP TABLE d.b SYNC");
+    for (int run = 0; run < 2; run++) {
+      assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, adding)).contains("would double");
+    }
+    first.sql(adding.replace(FROM, " EXCEPT TABLES b" + FROM));
+    first.sql("SYSTEM ABANDON RESTORE d.b");
+    requireEnded("6\t6\t6");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theOtherTablesAreFinishedWithoutIt(boolean onCluster) {
+    String settings = " SETTINGS allow_non_empty_tables = 1";
+    interrupt(RESTORE + settings, UnfinishedRestoreTest::addsThirdPart);
+    last.sql("CREATE DATABASE d");
+    last.sql("RESTORE TABLE d.b" + FROM + settings);
+    String again = (onCluster ? BackupWorld.RESTORE : RESTORE) + settings;
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, again)).contains("would double");
+    cluster.requireQuiet(again);
+    first.sql("RESTORE DATABASE d EXCEPT TABLES b" + FROM + settings);
+    first.sql("SYSTEM ABANDON RESTORE d.b");
+    requireEnded("6\t6\t6");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void aRunThatCrashedWhileItWasRecordedGoesOnBesideRestoredRows(
+      boolean onCluster, boolean entered) {
+    String adding =
+        (onCluster ? BackupWorld.RESTORE : RESTORE) + " SETTINGS allow_non_empty_tables = 1";
+    first.sql(BackupWorld.RESTORE);
+    Predicate<List<Op>> entering = SimEnsemble.touching("coppice_unfinished_restores");
+    if (entered) {
+      first.ensemble().afterNext(entering, first.disk()::crash);
+    } else {
+      first
+          .ensemble()
+          .beforeNext(
+              entering,
+              () -> {
+                first.ensemble().expireSession();
+                first.disk().crash();
+              });
+    }
+    Assertions.assertThrows(EngineException.class, () -> first.sql(adding));
+    cluster.restart();
+    cluster.requireQuiet(adding);
+    first.sql(adding);
+    requireEnded("12\t12\t12");
   }
 
   @ParameterizedTest

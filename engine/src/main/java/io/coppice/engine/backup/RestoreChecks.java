@@ -5,6 +5,7 @@ import io.coppice.backup.run.RestoreTarget.Wanted;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Op;
 import io.coppice.engine.Replication;
 import io.coppice.engine.Table;
 import io.coppice.engine.catalog.TableEntry;
@@ -236,7 +237,8 @@ record RestoreChecks(TableRestores restores) {
 
   /**
    * A check that a closed replica gets no mutation from now on. Its parts come one at a time, so a
-   * mutation could change only some of them.
+   * mutation could change only some of them. A mutation that has its block numbers and is not
+   * recorded yet must take new ones, because the check changes the version that it commits on.
    */
   static Runnable againstMutations(AbstractMergeTreeStorage table) {
     if (!(table instanceof ReplicatedStorage replica) || !table.state().isClosedByRestore()) {
@@ -244,6 +246,9 @@ record RestoreChecks(TableRestores restores) {
     }
     Set<String> earlier = Set.copyOf(mutationIds(replica));
     return () -> {
+      ReplicaWaits.during(
+          replica.protocol(),
+          tenure -> tenure.commit(List.of(Op.set(tenure.paths().mutations(), ""))));
       if (!earlier.containsAll(mutationIds(replica))) {
         throw EngineException.of(
             ErrorCode.CANNOT_RESTORE_TABLE,

@@ -37,6 +37,7 @@ final class RestoreProgress implements RestoreTarget.Progress {
   private final TableRestores restores;
   private final RestoreTarget.Statement statement;
   private final Instant started;
+  private final InterruptedRun earlier;
   private final Set<TableName> names = new HashSet<>();
   private final Set<TableName> closed = new HashSet<>();
   private final List<Entered> entered = new ArrayList<>();
@@ -59,6 +60,7 @@ final class RestoreProgress implements RestoreTarget.Progress {
   private RestoreProgress(TableRestores restores, RestoreTarget.Statement statement) {
     this.restores = restores;
     this.statement = statement;
+    this.earlier = InterruptedRun.of(restores, statement);
     this.started = Instant.ofEpochMilli(restores.resources().config().time().wallMillis());
   }
 
@@ -134,7 +136,8 @@ final class RestoreProgress implements RestoreTarget.Progress {
       String planned =
           create.view().flatMap(CreateTable.Source.View::innerUuid).or(create::uuid).orElseThrow();
       entries.add(
-          entry(share, table.map(Storage::uuid).orElseGet(() -> UUID.fromString(planned)), ""));
+          entry(share, table.map(Storage::uuid).orElseGet(() -> UUID.fromString(planned)), "")
+              .withContents(earlier.versionBefore(share)));
     }
     restores
         .resources()
@@ -203,6 +206,7 @@ final class RestoreProgress implements RestoreTarget.Progress {
     UnfinishedRestores.edit(
         table.get(),
         list -> {
+          earlier.requireNotEnded(share); // the table may be new here, or have ended just now
           list.stream()
               .filter(one -> one.key().equals(share.table().key()))
               .forEach(one -> operations.add(one.operation()));

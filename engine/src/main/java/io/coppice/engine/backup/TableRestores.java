@@ -195,6 +195,11 @@ record TableRestores(
   }
 
   @Override
+  public void checkResumed(RestoreTarget.Statement statement) {
+    statement.tables().forEach(InterruptedRun.of(this, statement)::requireNotEnded);
+  }
+
+  @Override
   public Progress begin(RestoreTarget.Statement statement) throws IOException {
     return RestoreProgress.begin(this, statement);
   }
@@ -380,7 +385,7 @@ record TableRestores(
     table.refuseIfReadOnly("restore");
     RestoreChecks.checkUniqueKey(table.create(), wanted);
     Runnable requireNoMutation = RestoreChecks.againstMutations(storage);
-    if (wanted.mustBeEmpty()) {
+    if (wanted.mustBeEmpty() || table.isClosedByRestore()) {
       RestoreChecks.requireFillable(
           storage, wanted); // while a refusal still leaves the staged parts
     }

@@ -50,6 +50,12 @@ record SharedRestoreList(ReplicatedTable protocol, RestoreList onDisk) implement
   }
 
   @Override
+  public int version() {
+    current();
+    return znode().version();
+  }
+
+  @Override
   public String replica() {
     return protocol.name();
   }

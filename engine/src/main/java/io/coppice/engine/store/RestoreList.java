@@ -14,6 +14,13 @@ public interface RestoreList {
     return known();
   }
 
+  /**
+   * A number that changes with each edit of a shared list; -1 before the first, or if not shared.
+   */
+  default int version() {
+    return -1;
+  }
+
   /** The name of this server in the entries. */
   default String replica() {
     return "";

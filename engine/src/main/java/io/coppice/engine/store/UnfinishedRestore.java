@@ -19,7 +19,8 @@ import java.util.stream.Stream;
  * @param closed whether the table refuses other rows meanwhile
  * @param renamed whether the table has another name than in the backup
  * @param contents a digest of the table in the backup; empty text if another replica fills it, and
- *     {@code lost} if the receipts are
+ *     {@code lost} if the receipts are. In the engine's list it tells the version that the table's
+ *     list had before the statement.
  */
 public record UnfinishedRestore(
     String operation,
