@@ -347,6 +347,41 @@ class UpdatesBesideMergesTest {
     assertThat(world.sql("SELECT n.c FROM t")).isEqualTo("[0,0]");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "UPDATE t SET x = 9 WHERE 1 | ADD COLUMN m Int64 MATERIALIZED x + 1 | m | 10",
+        "UPDATE t SET x = 9 WHERE 1 | MODIFY TTL toDateTime(if(x = 9, 4e9, 1)) | x | 9",
+        "UPDATE t SET x = 9 WHERE 1 | MODIFY COLUMN z Int64 TTL toDateTime(if(x = 9, 4e9, 1)) | z | 1",
+        "ALTER TABLE t UPDATE x = 9 WHERE 1 | MODIFY TTL toDateTime(if(x = 9, 4e9, 1)) | x | 9"
+      })
+  void aNewExpressionIsNotComputedFromOverwrittenValues(
+      String update, String alter, String column, String expected) throws IOException {
+    String later = " SETTINGS alter_sync = 0, mutations_sync = 0";
+    createWith("x Int64, z Int64", true, "(1, 1, 1)");
+    world.sql(
+        "UPDATE t SET x = 2 WHERE 1",
+        "ALTER TABLE t UPDATE x = 3 WHERE 1" + later,
+        update + later,
+        "SYSTEM STOP MERGES t");
+    assertThatThrownBy(() -> world.sql("ALTER TABLE t " + alter + later))
+        .hasMessageContaining("is not finished yet");
+    world.sql("SYSTEM START MERGES t", "ALTER TABLE t " + alter + later);
+    world.sql("ALTER TABLE t APPLY PATCHES");
+    assertThat(world.sql("SELECT " + column + " FROM t")).isEqualTo(expected);
+  }
+
+  @Test
+  void aClearedColumnIsNotComputedFromOverwrittenValues() throws IOException {
+    createWith("x Int64, m Int64 MATERIALIZED x + 1", true, "(1, 1)");
+    world.sql(
+        "ALTER TABLE t CLEAR COLUMN x SETTINGS alter_sync = 0, mutations_sync = 0",
+        "UPDATE t SET x = 9 WHERE 1",
+        "ALTER TABLE t CLEAR COLUMN m SETTINGS alter_sync = 0, mutations_sync = 0");
+    assertStays("SELECT m FROM t", "10", "ALTER TABLE t APPLY PATCHES");
+  }
+
   @Test
   void anUpdateBesideInsertsChangesAllRowsThatItCounts() throws Exception {
     try (Engine engine =

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.statement.Column;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
@@ -247,6 +248,34 @@ public final class RowRules {
                     || PendingExpiry.awaits(command, earlier, table)
                     || !Collections.disjoint(needed, dependencies.columnsNamed(changed(command))))
         .findFirst();
+  }
+
+  /** Whether a command sets a TTL, or has a column computed from others. */
+  public static boolean computesFromRows(TableDefinition table, Command command) {
+    if (command instanceof Alter.AddColumn add) {
+      return add.column().kind() != DefaultKind.ALIAS && computesFromRows(add.column());
+    }
+    if (command instanceof Alter.ModifyColumn modify) {
+      return computesFromRows(modify.column());
+    }
+    if (command instanceof Alter.ClearElement clear && clear.element() == Alter.Element.COLUMN) {
+      return TableDependencies.of(table).columnsNamed(clear.name()).stream()
+          .flatMap(name -> table.column(name).flatMap(ColumnDefinition::expression).stream())
+          .anyMatch(RowRules::readsColumns);
+    }
+    return command instanceof Alter.ModifyTtl;
+  }
+
+  private static boolean computesFromRows(Column column) {
+    return column.ttl().isPresent()
+        || column.defaults().flatMap(Column.Default::expression).stream()
+            .anyMatch(RowRules::readsColumns);
+  }
+
+  private static boolean readsColumns(Expression value) {
+    Set<String> names = new TreeSet<>();
+    value.collectNames(names);
+    return !names.isEmpty();
   }
 
   /**

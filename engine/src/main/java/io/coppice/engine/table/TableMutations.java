@@ -802,6 +802,7 @@ public final class TableMutations {
       if (!merges.stopped()
           && RowRules.affecting(table.definition(), commands, mutation.commands().orElse(List.of()))
               .filter(RowRules::waits)
+              .or(() -> computingBetweenPatches(commands, mutation))
               .isPresent()) {
         finish(mutation);
       }
@@ -825,6 +826,21 @@ public final class TableMutations {
       }
       finish(wide, heldUp);
     }
+  }
+
+  /**
+   * A command whose new expression would see values that have since been overwritten. A part goes
+   * through its patches and mutations in separate steps, each under the present definition.
+   */
+  private Optional<Command> computingBetweenPatches(List<Command> commands, Mutation mutation) {
+    return commands.stream()
+        .filter(command -> RowRules.computesFromRows(table.definition(), command))
+        .findFirst()
+        .filter(any -> waiting.all().stream().filter(mutation::awaits).anyMatch(this::hasPatches));
+  }
+
+  private boolean hasPatches(PartName part) {
+    return !Patches.of(part, table.partSet().patchesOf(part.partition()), Long.MAX_VALUE).isEmpty();
   }
 
   /** Links a part under the version of its next mutation, which cannot touch its rows. */
@@ -859,10 +875,17 @@ public final class TableMutations {
    * @throws EngineException BAD_ARGUMENTS naming column and mutation
    */
   public void refuseAffected(List<Command> commands) {
-    unfinished()
-        .forEach(
-            mutation ->
-                refuseAffected(commands, mutation.file(), mutation.commands().orElse(List.of())));
+    for (Mutation mutation : unfinished()) {
+      refuseAffected(commands, mutation.file(), mutation.commands().orElse(List.of()));
+      Optional<Command> command = computingBetweenPatches(commands, mutation);
+      if (command.isPresent()) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "%s: the table has patch parts, and %s is not finished yet; wait for it",
+            command.get().text(),
+            mutation.file());
+      }
+    }
   }
 
   /** Refuses commands that would affect one unfinished mutation. */
