@@ -383,6 +383,16 @@ class UpdatesBesideMergesTest {
   }
 
   @Test
+  void anArrayIsAddedAfterTheMutationsOfItsNested() throws IOException {
+    createWith("n Nested(a Int32)", true, "(1, [1])");
+    world.sql(
+        "ALTER TABLE t UPDATE `n.a` = [1, 2] WHERE 1 SETTINGS mutations_sync = 0",
+        "ALTER TABLE t ADD COLUMN `n.c` Array(Int32)",
+        "ALTER TABLE t APPLY PATCHES");
+    assertThat(world.sql("SELECT n.a, n.c FROM t")).isEqualTo("[1,2] [0,0]");
+  }
+
+  @Test
   void anUpdateBesideInsertsChangesAllRowsThatItCounts() throws Exception {
     try (Engine engine =
         Engine.open(

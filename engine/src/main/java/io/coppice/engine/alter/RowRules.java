@@ -10,6 +10,7 @@ import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
 import io.coppice.merge.mutate.MutationTask;
+import io.coppice.parts.column.Encodings;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.projection.Projection;
 import io.coppice.parts.scan.Scan;
@@ -248,6 +249,23 @@ public final class RowRules {
                     || PendingExpiry.awaits(command, earlier, table)
                     || !Collections.disjoint(needed, dependencies.columnsNamed(changed(command))))
         .findFirst();
+  }
+
+  /** Whether a command adds an array to a Nested, whose lengths earlier ones may change. */
+  public static boolean extendsUpdatedNested(Command command, List<Command> earlier) {
+    if (!(command instanceof Alter.AddColumn add)
+        || add.column().type().filter(DataType::isArray).isEmpty()) {
+      return false;
+    }
+    Optional<String> nested = Encodings.nestedTable(add.column().name());
+    return nested.isPresent()
+        && earlier.stream()
+            .flatMap(
+                one ->
+                    one instanceof Alter.Update update
+                        ? update.assignments().stream()
+                        : Stream.empty())
+            .anyMatch(assignment -> Encodings.nestedTable(assignment.column()).equals(nested));
   }
 
   /** Whether a command sets a TTL, or has a column computed from others. */

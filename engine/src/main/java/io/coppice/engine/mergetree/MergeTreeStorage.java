@@ -369,11 +369,17 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     }
     Cancellation.current().check();
     List<Mutation> stored;
-    table.commits().writeLock().lock();
-    try {
-      stored = alterExclusively(commands, pinned, settings, preflight);
-    } finally {
-      table.commits().writeLock().unlock();
+    while (true) {
+      table.commits().writeLock().lock();
+      try {
+        if (!mutating.mustFinishBefore(commands)) {
+          stored = alterExclusively(commands, pinned, settings, preflight);
+          break;
+        }
+      } finally {
+        table.commits().writeLock().unlock();
+      }
+      mutating.finishAll(); // one has come since the first wait
     }
     for (int i = 0; i < stored.size(); i++) {
       boolean ofRows = !rows.isEmpty() && i == stored.size() - 1;

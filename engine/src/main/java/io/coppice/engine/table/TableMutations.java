@@ -802,7 +802,7 @@ public final class TableMutations {
       if (!merges.stopped()
           && RowRules.affecting(table.definition(), commands, mutation.commands().orElse(List.of()))
               .filter(RowRules::waits)
-              .or(() -> computingBetweenPatches(commands, mutation))
+              .or(() -> tooEarly(commands, mutation))
               .isPresent()) {
         finish(mutation);
       }
@@ -828,15 +828,27 @@ public final class TableMutations {
     }
   }
 
+  /** Whether commands about the definition can and must wait for an unfinished mutation. */
+  public boolean mustFinishBefore(List<Command> commands) {
+    return !merges.stopped()
+        && unfinished().stream().anyMatch(mutation -> tooEarly(commands, mutation).isPresent());
+  }
+
   /**
-   * A command whose new expression would see values that have since been overwritten. A part goes
-   * through its patches and mutations in separate steps, each under the present definition.
+   * A command whose new column or TTL would be computed from values that are yet to be overwritten.
+   * A part goes through its patches and mutations in separate steps, each under the present
+   * definition.
    */
-  private Optional<Command> computingBetweenPatches(List<Command> commands, Mutation mutation) {
+  private Optional<Command> tooEarly(List<Command> commands, Mutation mutation) {
     return commands.stream()
-        .filter(command -> RowRules.computesFromRows(table.definition(), command))
-        .findFirst()
-        .filter(any -> waiting.all().stream().filter(mutation::awaits).anyMatch(this::hasPatches));
+        .filter(
+            command ->
+                RowRules.extendsUpdatedNested(command, mutation.commands().orElse(List.of()))
+                    || (RowRules.computesFromRows(table.definition(), command)
+                        && waiting.all().stream()
+                            .filter(mutation::awaits)
+                            .anyMatch(this::hasPatches)))
+        .findFirst();
   }
 
   private boolean hasPatches(PartName part) {
@@ -877,11 +889,11 @@ public final class TableMutations {
   public void refuseAffected(List<Command> commands) {
     for (Mutation mutation : unfinished()) {
       refuseAffected(commands, mutation.file(), mutation.commands().orElse(List.of()));
-      Optional<Command> command = computingBetweenPatches(commands, mutation);
+      Optional<Command> command = tooEarly(commands, mutation);
       if (command.isPresent()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
-            "%s: the table has patch parts, and %s is not finished yet; wait for it",
+            "%s: %s must come first and is not finished yet; wait for it",
             command.get().text(),
             mutation.file());
       }
