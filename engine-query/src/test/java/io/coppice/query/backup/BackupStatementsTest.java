@@ -34,6 +34,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
+import io.coppice.query.fixture.TieredWorld;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Proxy;
@@ -691,6 +692,21 @@ class BackupStatementsTest {
     sql("CREATE TABLE b (k Int64, d Date) ORDER BY k TTL d + INTERVAL 100 YEAR");
     sql(fill);
     assertThat(sql("SELECT k, d FROM b")).isEqualTo("1\t2000-06-01");
+  }
+
+  @Test
+  void aPartThatIsRewrittenByItsOldDefaultsSurvivesAPowerCut() throws IOException {
+    try (TieredWorld world = new TieredWorld(1)) {
+      world.sql(
+          "CREATE TABLE a (k Int64) ORDER BY k",
+          "INSERT INTO a VALUES (1)",
+          "ALTER TABLE a ADD COLUMN v Int64 DEFAULT 5",
+          "BACKUP TABLE a TO Disk('backups', 'a')",
+          "CREATE TABLE b (k Int64, v Int64 DEFAULT 6) ORDER BY k",
+          "RESTORE TABLE a AS b FROM Disk('backups', 'a')");
+      world.restart();
+      assertThat(world.sql("SELECT k, v FROM b")).isEqualTo("1 5");
+    }
   }
 
   @Test

@@ -393,7 +393,9 @@ record TableRestores(
         () -> {
           Map<PartName, String> ready = new LinkedHashMap<>();
           PartAdaptation adaptation = new PartAdaptation(table);
-          TableDefinition original = definition(wanted.create());
+          // Parts are rewritten with the table's settings, which say whether files are synced.
+          TableDefinition original =
+              definition(wanted.create()).with(table.definition().settings());
           StoredObjects objects = engine.objects().forRestore();
           try {
             for (StagedPart part : parts) {
