@@ -146,6 +146,16 @@ public final class Expiring implements AutoCloseable {
     }
   }
 
+  /** All rules of the TTL for a part's rows, whatever its times tell. */
+  public static Expiring ofPart(
+      LoadedPart part,
+      TableDefinition table,
+      List<ColumnDefinition> columns,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
+    return ofPart(part, table, columns, rule -> true, surroundings, allocator);
+  }
+
   /**
    * The TTL for a part's rows whatever its times tell, as a mutation carries it out.
    *

@@ -146,6 +146,11 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
 
   public abstract void dropAllParts(Map<String, Literal> settings) throws IOException;
 
+  @Override
+  public boolean hasUnfinishedRestore() {
+    return !table.restores().known().isEmpty();
+  }
+
   /** The record of what an unfinished RESTORE has added. */
   public abstract RestoredParts restored(String key);
 

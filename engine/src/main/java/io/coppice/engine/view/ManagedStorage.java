@@ -169,4 +169,9 @@ public interface ManagedStorage extends Storage, WorkSource {
   default OptionalLong removalMark() {
     return OptionalLong.of(0);
   }
+
+  /** Whether a RESTORE into this table is recorded and has not finished. */
+  default boolean hasUnfinishedRestore() {
+    return false;
+  }
 }

@@ -4,7 +4,6 @@ import io.coppice.engine.DistributedTable;
 import io.coppice.engine.Storage;
 import io.coppice.engine.catalog.NameIndex;
 import io.coppice.engine.catalog.PersistentMap;
-import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.language.parse.TableReferences;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
@@ -292,11 +291,7 @@ public final class Routes {
 
   /** Whether a RESTORE of any served table is unfinished. */
   public boolean hasUnfinishedRestore() {
-    return served.values().stream()
-        .anyMatch(
-            one ->
-                one.storage() instanceof AbstractMergeTreeStorage table
-                    && !table.state().restores().known().isEmpty());
+    return served.values().stream().anyMatch(one -> one.storage().hasUnfinishedRestore());
   }
 
   private record Needs(Set<ManagedStorage> tables, boolean newTables, boolean definer) {}
