@@ -709,6 +709,27 @@ class BackupStatementsTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "5, a MOVE PARTITION tuple() TO TABLE b",
+    "6, a MOVE PARTITION tuple() TO TABLE b",
+    "6, b ATTACH PARTITION tuple() FROM a",
+    "6, b REPLACE PARTITION tuple() FROM a"
+  })
+  void soDoesOneFromATableThatSyncsNoFiles(int value, String copy) throws IOException {
+    try (TieredWorld world = new TieredWorld(1)) {
+      world.sql(
+          "CREATE TABLE a (k Int64) ORDER BY k",
+          "INSERT INTO a VALUES (1)",
+          "ALTER TABLE a ADD COLUMN v Int64 DEFAULT 5",
+          "ALTER TABLE a MODIFY SETTING fsync_after_insert = 0, fsync_part_directory = 0",
+          "CREATE TABLE b (k Int64, v Int64 DEFAULT %d) ORDER BY k".formatted(value),
+          "ALTER TABLE " + copy);
+      world.restart();
+      assertThat(world.sql("SELECT k, v FROM b")).isEqualTo("1 5");
+    }
+  }
+
   @Test
   void anImplicitIndexDoesNotOutliveATableWithoutIt() throws IOException {
     String create =

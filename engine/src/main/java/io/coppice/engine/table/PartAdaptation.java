@@ -116,7 +116,9 @@ public final class PartAdaptation {
     List<Command> defaults =
         keepingDefaults(source.definition(), definition, table.directory(), directory);
     if (!defaults.isEmpty()) {
-      replace(directory, name, defaults, withoutOtherTtl(source.definition(), definition));
+      // This table's settings say whether files are synced.
+      TableDefinition original = source.definition().with(definition.settings());
+      replace(directory, name, defaults, withoutOtherTtl(original, definition));
     }
     adopted(directory, name);
     redefined(source.create(), source.definition(), directory, name);
