@@ -673,6 +673,35 @@ class UnfinishedRestoreTest {
     assertThat(first.sql("SELECT count() FROM d.b")).containsExactly("12");
   }
 
+  /** Regression: the table looked as if it had got no rows, so the cancelled ones came back. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void norDoesOneWhoseRestoredRowsWereCancelled(boolean dropped) {
+    first.sql("CREATE DATABASE d");
+    first.sql("CREATE TABLE d.a ORDER BY k AS SELECT 1 AS k");
+    first.sql(
+        "CREATE TABLE d.b (k Int64, s Int8) ENGINE = ReplicatedCollapsingMergeTree('/b', '{replica}', s) PARTITION BY k ORDER BY k");
+    first.sql("INSERT INTO d.b SELECT number, 1 FROM numbers(6)");
+    first.sql("BACKUP DATABASE d TO Disk('b', 'signs')");
+    first.sql("DROP DATABASE d SYNC");
+    String adding =
+        "RESTORE DATABASE d FROM Disk('b', 'signs') SETTINGS allow_non_empty_tables = 1";
+    interrupt(adding, UnfinishedRestoreTest::addsThirdPart);
+    last.sql(adding);
+    last.sql("INSERT INTO d.b SELECT number, -1 FROM numbers(6)");
+    last.sql("OPTIMIZE TABLE d.b FINAL");
+    cluster.world.settle();
+    assertThat(refused(ErrorCode.CANNOT_RESTORE_TABLE, first, adding)).contains("would double");
+    assertThat(first.sql("SELECT count() FROM d.b")).containsExactly("0");
+    if (dropped) {
+      cluster.machines.forEach(one -> one.sql("DROP TABLE d.b SYNC"));
+    } else {
+      first.sql("SYSTEM ABANDON RESTORE");
+    }
+    first.sql(adding);
+    assertThat(first.sql("SELECT count() FROM d.b")).containsExactly("6");
+  }
+
   /** The first server has no replica of the table until the second run creates it. */
   @Test
   void norDoesItFromARunThatCreatesItsReplica() {

@@ -4,6 +4,7 @@ import io.coppice.backup.run.RestoreTarget;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.replicated.ReplicatedStorage;
+import io.coppice.engine.replicated.RestoreIds;
 import io.coppice.engine.store.UnfinishedRestore;
 import io.coppice.engine.table.RestoredParts;
 import java.io.IOException;
@@ -65,7 +66,7 @@ record InterruptedRun(TableRestores restores, List<UnfinishedRestore> entries) {
           && !restores.hasRecord(wanted)
           && !version(share).equals(versionBefore(share))
           && !hasAllReceipts(share) // this makes the replica fetch
-          && restores.hasRows(wanted)) {
+          && (restores.hasRows(wanted) || mayHaveCancelled(share))) {
         throw EngineException.of(
             ErrorCode.CANNOT_RESTORE_TABLE,
             "another replica may have finished the interrupted RESTORE of table %1$s, so this run would double its rows. Restore the other tables without it, then run SYSTEM ABANDON RESTORE %1$s here",
@@ -74,6 +75,14 @@ record InterruptedRun(TableRestores restores, List<UnfinishedRestore> entries) {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /**
+   * Other rows may have cancelled the restored ones. SYSTEM ABANDON RESTORE lets them come again.
+   */
+  private boolean mayHaveCancelled(RestoreTarget.Share share) {
+    ReplicatedStorage table = replica(share).orElseThrow();
+    return table.state().cancelsRows() && RestoreIds.wereWritten(table.protocol());
   }
 
   private boolean hasAllReceipts(RestoreTarget.Share share) throws IOException {

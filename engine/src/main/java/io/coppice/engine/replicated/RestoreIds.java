@@ -44,6 +44,12 @@ public record RestoreIds(
     return !session.children(directory(paths, key)).isEmpty();
   }
 
+  /** Whether any restore has begun to add parts since the last SYSTEM ABANDON RESTORE. 1 RTT. */
+  public static boolean wereWritten(ReplicatedTable protocol) {
+    String all = directory(protocol.tenures().replica().paths(), "");
+    return ReplicaWaits.ask(protocol, session -> session.get(all)).isPresent();
+  }
+
   /**
    * Forgets the ids of inserts in chosen partitions. An insert that comes meanwhile keeps its own.
    */
