@@ -3,9 +3,17 @@ package io.coppice.simulation.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.coordination.Op;
+import io.coppice.parts.name.PartName;
+import io.coppice.replicated.log.Action;
+import io.coppice.replicated.log.LogEntry;
+import io.coppice.replicated.znode.PartHeader;
 import io.coppice.simulation.SimClient;
 import io.coppice.simulation.SimReplica;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -137,6 +145,61 @@ class LaggingTransactionsTest {
       client.sql(insert);
       assertThatThrownBy(() -> client.sql("SELECT * FROM t")).hasMessageContaining("begin again");
     }
+  }
+
+  /** The patch changes no part's name. A ClickHouse replica that has left may have written it. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void norIsItIfAPatchHasDeletedIt(boolean fetched) throws IOException {
+    String insert = "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (7)";
+    ahead.sql("BACKUP TABLE t TO Disk('b', 't')");
+    ahead.sql("INSERT INTO t VALUES (1)"); // the next part is named as the first of a plain table
+    ahead.sql("ALTER TABLE t DROP PART 'all_0_0_0'");
+    ahead.sql(insert);
+    lagging.sql("SYSTEM START FETCHES");
+    cluster.world.settle();
+    lagging.sql("SYSTEM STOP FETCHES");
+    try (SimClient client = lagging.connect()) {
+      client.sql("BEGIN");
+      deleteByPatch();
+      assertThat(ahead.sql("SELECT k FROM t")).isEmpty();
+      ahead.sql("RESTORE TABLE t FROM Disk('b', 't')");
+      if (fetched) {
+        lagging.sql("SYSTEM START FETCHES");
+        lagging.sql("SYSTEM SYNC REPLICA t");
+        assertThat(lagging.sql("SELECT k FROM t")).isEmpty();
+      }
+      client.sql(insert);
+      assertThatThrownBy(() -> client.sql("SELECT * FROM t")).hasMessageContaining("begin again");
+    }
+  }
+
+  /** Coppice writes patches only for plain tables, so the first replica gets a copy of one. */
+  private void deleteByPatch() throws IOException {
+    ahead.sql(
+        "CREATE TABLE p (k Int32) ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1");
+    ahead.sql("SYSTEM STOP MERGES p");
+    ahead.sql("INSERT INTO p VALUES (7)");
+    ahead.sql(
+        "DELETE FROM p WHERE k = 7 SETTINGS lightweight_delete_mode = 'lightweight_update_force'");
+    String name = ahead.sql("SELECT name FROM system.parts WHERE name LIKE 'patch-%'").get(0);
+    Disk patch = ahead.table("p").directory().within(name);
+    Disk table = ahead.table("t").directory();
+    ahead.stop();
+    table.createDirectories(name);
+    for (Disk.Entry file : patch.list("")) {
+      AtomicFile.write(table, name + "/" + file.name(), patch.readAll(file.name(), 1 << 20));
+    }
+    String entry = LogEntry.of(0, ahead.name(), new Action.GetPart(PartName.parse(name))).text(4);
+    cluster
+        .world
+        .keeper()
+        .apply(
+            Op.create(
+                "/t/replicas/" + ahead.name() + "/parts/" + name, PartHeader.of(patch).bytes()));
+    cluster.world.keeper().apply(Op.create(Op.Kind.CREATE_SEQUENTIAL, "/t/log/log-", entry));
+    cluster.restart();
+    ahead.sql("SYSTEM SYNC REPLICA t");
   }
 
   @ParameterizedTest
