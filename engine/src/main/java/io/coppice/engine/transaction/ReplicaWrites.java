@@ -54,7 +54,6 @@ final class ReplicaWrites {
 
   private final HeldTable held;
   private final TableContents snapshot;
-  private final VersionStore.Version version;
   private final long transaction;
   private final long begunNanos;
   private final Map<String, SplitClaim> splits = new HashMap<>();
@@ -78,7 +77,6 @@ final class ReplicaWrites {
    */
   ReplicaWrites(
       ReplicatedStorage storage, VersionStore.Version version, long transaction, long begunNanos) {
-    this.version = version;
     this.begunNanos = begunNanos;
     this.storage = storage;
     this.transaction = transaction;
