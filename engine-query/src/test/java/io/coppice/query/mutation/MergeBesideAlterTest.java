@@ -153,6 +153,68 @@ class MergeBesideAlterTest {
     }
   }
 
+  /** Regression: these were refused. The rows 5 and 6 have expired by their first values. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "UPDATE d = d + 7 WHERE x = 5, MODIFY TTL d | [5]",
+        "UPDATE d = d + 7 WHERE y, MODIFY COLUMN x Int64 TTL d | [0,5]",
+        "UPDATE x = 9 WHERE x = 5, MODIFY TTL d WHERE x < 9 | [9]",
+        "DELETE WHERE x = 6, MODIFY TTL d GROUP BY k SET x = sum(x) | [5]",
+        "ADD COLUMN e Date DEFAULT d + 7 * (x = 5), MATERIALIZE COLUMN e, MODIFY TTL e | [5]",
+        "UPDATE d = d + 7 WHERE x = 5, ADD COLUMN e Date MATERIALIZED d, MODIFY TTL e | [5]"
+      })
+  void aNewTtlJudgesRowsAsItsStatementLeavesThem(String commands, String expected)
+      throws IOException {
+    for (String settings : List.of(WIDE, COMPACT, "ttl_only_drop_parts = 1")) {
+      try (TieredWorld world = withoutTtl(settings)) {
+        world.sql("ALTER TABLE t " + commands);
+        assertThat(world.sql(MERGE, VALUES)).as(settings).isEqualTo(expected);
+      }
+    }
+  }
+
+  /** The patch would be written in a pass of its own, under the new TTL. */
+  @Test
+  void aNewTtlDoesNotJudgeAPatchThatItsStatementOverwrites() throws IOException {
+    try (TieredWorld world =
+        withoutTtl("enable_block_number_column = 1, enable_block_offset_column = 1")) {
+      world.sql(
+          "UPDATE t SET d = d + 1 WHERE 1",
+          "ALTER TABLE t UPDATE d = d + 7 WHERE x = 5, MODIFY TTL d");
+      assertThat(world.sql(VALUES)).isEqualTo("[5]");
+    }
+  }
+
+  /** Regression: the ALTER was refused. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "MODIFY TTL d SETTINGS alter_sync = 0",
+        "MODIFY TTL d" + LATER,
+        "MODIFY COLUMN x Int64 TTL d SETTINGS alter_sync = 0"
+      })
+  void aNewTtlFollowsUpdatesWhileMergesAreStopped(String command) throws IOException {
+    try (TieredWorld world = withoutTtl(WIDE)) {
+      world.sql(
+          "SYSTEM STOP MERGES t",
+          "ALTER TABLE t UPDATE d = d + 7 WHERE y" + PENDING,
+          "ALTER TABLE t UPDATE d = d + 7 WHERE NOT y" + PENDING,
+          "ALTER TABLE t " + command,
+          "SYSTEM START MERGES t",
+          MERGE);
+      runBoundedWork(world);
+      assertThat(world.sql(VALUES)).isEqualTo("[5,6]");
+    }
+  }
+
+  private static TieredWorld withoutTtl(String settings) throws IOException {
+    return fiveDaysAfter(
+        "CREATE TABLE t (k Int32, d Date, x Int64, y Bool) ORDER BY k SETTINGS " + settings,
+        "INSERT INTO t VALUES (1, '2030-01-02', 5, true), (1, '2030-01-02', 6, false)");
+  }
+
   @Test
   void aFailingMutationHoldsUpTheTtlOfItsPartsUntilItIsKilled() throws IOException {
     try (TieredWorld world =

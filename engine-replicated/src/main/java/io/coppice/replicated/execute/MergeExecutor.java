@@ -18,6 +18,8 @@ import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.QueueEntry;
+import io.coppice.replicated.replica.FormerSchema;
+import io.coppice.replicated.replica.FormerSchemasFile;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
@@ -204,7 +206,7 @@ final class MergeExecutor {
     if (entry.action() instanceof Action.MergeParts merge) {
       return replica
           .local()
-          .merge(merge, compact(entry.entry()), schema(result, 0), seconds, between);
+          .merge(merge, compact(entry.entry()), mergeSchema(result), seconds, between);
     }
     PartName source = entry.sources().get(0);
     NavigableMap<Long, MutationEntry> pending = tenure.log().mutations().pending(source);
@@ -217,6 +219,29 @@ final class MergeExecutor {
             result,
             List.of(new LocalTable.Pass(commands, schema(source, due.size()), seconds)),
             between);
+  }
+
+  private LocalTable.SchemaChoice mergeSchema(PartName result) {
+    return new LocalTable.SchemaChoice() {
+      @Override
+      public Optional<FormerSchema> between(int ofParts, int ofTable) {
+        return schema(result, 0).between(ofParts, ofTable);
+      }
+
+      /** A TTL that was set after a mutation must not judge the rows before it. */
+      @Override
+      public boolean leavesTtl() {
+        return tenure.log().mutations().pending(result).values().stream()
+            .filter(replica.local()::precedesMerges)
+            .filter(one -> FormerSchemasFile.find(replica.local().directory(), one).isEmpty())
+            .anyMatch(one -> alteredSince(one.createTimeSeconds()));
+      }
+    };
+  }
+
+  private boolean alteredSince(long seconds) {
+    Znode columns = tenure.require(Read.data(replica.paths().columns()));
+    return columns.version() > 0 && columns.modifiedMillis() >= 1000 * seconds;
   }
 
   private LocalTable.SchemaChoice schema(PartName part, int due) {
@@ -242,9 +267,7 @@ final class MergeExecutor {
 
   /** Whether replicas may have carried an entry out under different definitions or mutations. */
   private boolean changedSince(QueueEntry entry) {
-    long plannedMillis = 1000 * entry.entry().createTimeSeconds();
-    Znode columns = tenure.require(Read.data(replica.paths().columns()));
-    if (columns.version() > 0 && columns.modifiedMillis() >= plannedMillis) {
+    if (alteredSince(entry.entry().createTimeSeconds())) {
       return true;
     }
     // No znode tells which mutation was deleted, so any deletion may have been a KILL MUTATION.

@@ -150,6 +150,11 @@ public interface LocalTable {
 
     /** Empty for the present definition. The arguments are versions. */
     Optional<FormerSchema> between(int ofParts, int ofTable);
+
+    /** Whether a merge must not carry out the TTL. It is asked after the definition is chosen. */
+    default boolean leavesTtl() {
+      return false;
+    }
   }
 
   /** A merge under a chosen definition. */

@@ -32,6 +32,7 @@ class ExpiryStoriesTest extends TwoReplicas {
   @ParameterizedTest
   @CsvSource({
     "OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 0, MODIFY TTL d",
+    "OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 0, 'ADD COLUMN m DateTime DEFAULT d, MODIFY TTL m'",
     EXTEND + "x = 1" + PENDING + ", MODIFY TTL d",
     EXTEND + "x = 1" + PENDING + ", MODIFY COLUMN v Int32 TTL d"
   })
@@ -51,11 +52,75 @@ class ExpiryStoriesTest extends TwoReplicas {
   }
 
   /** Regression: the TTL was applied first. */
-  @Test
-  void aNewTtlOvertakesNoUpdateOfItsStatement() {
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        EXTEND + "1, MODIFY TTL d",
+        EXTEND + "1, MODIFY TTL d, MATERIALIZE TTL" + PENDING + ", alter_sync = 0",
+        EXTEND + "1, MODIFY COLUMN v Int32 TTL d",
+        EXTEND + "1, ADD COLUMN m DateTime MATERIALIZED d, MODIFY TTL m",
+        "ALTER TABLE t ADD COLUMN m DateTime DEFAULT d + INTERVAL 1 YEAR, MATERIALIZE COLUMN m,"
+            + " MODIFY TTL m"
+      })
+  void aNewTtlOvertakesNoUpdateOfItsStatement(String statement) {
     fill();
     seconds(200);
-    refused(ErrorCode.BAD_ARGUMENTS, () -> a.sql(EXTEND + "1, MODIFY TTL d"));
+    a.sql(statement);
+    keepsBothRows();
+    assertThat(b.sql("SHOW CREATE TABLE t").toString()).contains("TTL");
+  }
+
+  /** The replaced TTL would find the new values expired. */
+  @ParameterizedTest
+  @ValueSource(strings = {"MODIFY TTL d", "MODIFY COLUMN v Int32 TTL d"})
+  void onlyTheNewTtlJudgesAnUpdateOfItsStatement(String command) {
+    fill();
+    a.sql("ALTER TABLE t " + command);
+    a.sql("ALTER TABLE t UPDATE d = d - 1000 WHERE 1, " + command + " + INTERVAL 1 YEAR");
+    keepsBothRows();
+  }
+
+  @Test
+  void aStatementWithAWrongTtlChangesNoRow() {
+    fill();
+    refused(
+        ErrorCode.BAD_TTL_EXPRESSION,
+        () -> a.sql("ALTER TABLE t UPDATE v = 9 WHERE 1, MODIFY TTL v"));
+    keepsBothRows();
+  }
+
+  /** The queued merge runs under the new definition. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "MODIFY TTL d",
+        "MODIFY COLUMN v Int32 TTL d",
+        "ADD COLUMN m DateTime MATERIALIZED d, MODIFY TTL m"
+      })
+  void aNewTtlFollowsAnUpdateWhileMergesAreStopped(String command) {
+    fill();
+    seconds(200);
+    world.everywhere("SYSTEM STOP MERGES t");
+    a.sql("OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 0");
+    a.sql("ALTER TABLE t DELETE WHERE x = 3" + PENDING);
+    a.sql(EXTEND + "1" + PENDING);
+    a.sql("ALTER TABLE t " + command + " SETTINGS alter_sync = 0");
+    seconds(2);
+    world.everywhere("SYSTEM START MERGES t");
+    keepsBothRows();
+  }
+
+  /** The first update may get a pass of its own, which would carry out the TTL. */
+  @Test
+  void aNewTtlIsRefusedBehindTwoUpdatesWhileMergesAreStopped() {
+    fill();
+    seconds(200);
+    world.everywhere("SYSTEM STOP MERGES t");
+    a.sql(EXTEND + "x = 1" + PENDING);
+    a.sql(EXTEND + "x = 2" + PENDING);
+    refused(
+        ErrorCode.BAD_ARGUMENTS, () -> a.sql("ALTER TABLE t MODIFY TTL d SETTINGS alter_sync = 0"));
+    world.everywhere("SYSTEM START MERGES t");
     keepsBothRows();
   }
 

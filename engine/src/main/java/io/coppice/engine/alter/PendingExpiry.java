@@ -31,8 +31,27 @@ public final class PendingExpiry {
                         || rule.where().filter(w -> changeValueOf(commands, table, w)).isPresent());
   }
 
-  /** Whether a command sets a TTL that must judge the rows as earlier commands leave them. */
-  static boolean awaits(Command command, List<Command> earlier, TableDefinition table) {
+  /** Whether a mutation of these commands may carry out a TTL. */
+  public static boolean isCarriedOutBy(List<Command> commands, TableDefinition table) {
+    TableDependencies dependencies = TableDependencies.of(table);
+    return commands.stream().anyMatch(Alter.MaterializeTtl.class::isInstance)
+        || table.ttl().stream()
+            .map(rule -> dependencies.closure(dependencies.ttlInputs(rule), column -> true))
+            .anyMatch(inputs -> !Collections.disjoint(inputs, written(commands)));
+  }
+
+  /** Whether a command sets a TTL of the table or of a column. */
+  public static boolean isSetBy(Command command) {
+    return command instanceof Alter.ModifyTtl
+        || (command instanceof Alter.ModifyColumn modify && modify.column().ttl().isPresent());
+  }
+
+  /**
+   * Whether a command sets a TTL that must judge the rows as earlier commands leave them.
+   *
+   * @param table the definition that the command's statement leaves
+   */
+  public static boolean awaits(Command command, List<Command> earlier, TableDefinition table) {
     if (command instanceof Alter.ModifyColumn modify) {
       return modify.column().ttl().filter(ttl -> changeValueOf(earlier, table, ttl)).isPresent();
     }

@@ -223,10 +223,7 @@ public final class RowRules {
     }
   }
 
-  /**
-   * The first of some commands that changes what earlier ones about rows read or write, or sets a
-   * TTL that reads what they write.
-   */
+  /** The first of some commands that changes what earlier ones about rows read or write. */
   public static Optional<Command> affecting(
       TableDefinition table, List<Command> commands, List<Command> earlier) {
     TableDependencies dependencies = TableDependencies.of(table);
@@ -246,7 +243,6 @@ public final class RowRules {
             command ->
                 needed.contains(changed(command))
                     || hidesVirtual(table, command, earlier)
-                    || PendingExpiry.awaits(command, earlier, table)
                     || !Collections.disjoint(needed, dependencies.columnsNamed(changed(command))))
         .findFirst();
   }
@@ -453,8 +449,7 @@ public final class RowRules {
 
   /** Whether such a command waits for them; DROP and RENAME are refused, as in ClickHouse. */
   public static boolean waits(Command command) {
-    return command instanceof Alter.ModifyTtl
-        || (!changed(command).isEmpty()
-            && !(command instanceof Alter.RenameColumn || command instanceof Alter.DropElement));
+    return !changed(command).isEmpty()
+        && !(command instanceof Alter.RenameColumn || command instanceof Alter.DropElement);
   }
 }

@@ -17,6 +17,7 @@ import io.coppice.engine.TableInsert;
 import io.coppice.engine.TableProtection;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.MutationSettings;
+import io.coppice.engine.alter.PendingExpiry;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.TableEntry;
@@ -489,6 +490,7 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       dropIgnoredRows();
     }
     List<Alter.Command> parts = new ArrayList<>();
+    boolean ttlFollows = false;
     for (Alter.Command command : alter.commands()) {
       if (PartitionCommands.serves(command)) {
         parts.add(command);
@@ -504,6 +506,10 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
               command.text());
         }
         definition.add(command);
+        ttlFollows |=
+            !rows.isEmpty()
+                && PendingExpiry.isSetBy(command)
+                && PendingExpiry.awaits(command, rows, definitionAfter(alter));
       }
     }
     if (!parts.isEmpty() && !rows.isEmpty()) { // commands about parts write the patches
@@ -516,7 +522,9 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
           together,
           () -> withTarget(together.get(0), () -> alterParts(together, alter.settings())));
     }
-    if (!definition.isEmpty() && !rows.isEmpty()) {
+    if (ttlFollows) {
+      addRowsAndTtl(steps, definition, rows, alter.settings());
+    } else if (!definition.isEmpty() && !rows.isEmpty()) {
       addDefinitionAndRows(steps, definition, rows, alter.settings());
     } else if (!definition.isEmpty()) {
       steps.add(definition, () -> table.using(() -> alterDefinition(definition, alter.settings())));
@@ -528,17 +536,16 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
 
   /** Whether a command about the definition changes what earlier ones of its statement mean. */
   private boolean overtakes(Alter.Command command, List<Alter.Command> rows, Alter alter) {
+    return RowRules.overtakes(table.definition(), () -> definitionAfter(alter), command, rows);
+  }
+
+  private TableDefinition definitionAfter(Alter alter) {
     List<Alter.Command> definition =
         alter.commands().stream()
             .filter(one -> !PartitionCommands.serves(one) && !RowRules.serves(one))
             .toList();
-    return RowRules.overtakes(
-        table.definition(),
-        () ->
-            table.definition(
-                Alteration.of(create(), definition, table.profile(), alter.settings()).create()),
-        command,
-        rows);
+    return table.definition(
+        Alteration.of(create(), definition, table.profile(), alter.settings()).create());
   }
 
   /** Runs a command about parts. MOVE PARTITION counts as an insert into its target. */
@@ -569,8 +576,49 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     if (!planned.mutation().isEmpty()) {
       new RowPlaces(table, rows, settings).checkBeforeRenaming();
     }
-    steps.add(definition, () -> table.using(() -> alterDefinition(definition, settings)));
+    if (!definition.isEmpty()) {
+      steps.add(definition, () -> table.using(() -> alterDefinition(definition, settings)));
+    }
     steps.add(rows, () -> mutate(rows, settings, ChangeKeys.MUTATIONS_SYNC));
+  }
+
+  /**
+   * Adds the steps of an ALTER whose new TTL reads what it changes in the rows. The table is
+   * without that TTL until they are changed, and without the one that it replaces.
+   */
+  void addRowsAndTtl(
+      AlterSteps steps,
+      List<Alter.Command> definition,
+      List<Alter.Command> rows,
+      Map<String, Literal> settings) {
+    CreateTable after = Alteration.of(create(), definition, table.profile(), settings).create();
+    boolean ofTable = definition.stream().anyMatch(Alter.ModifyTtl.class::isInstance);
+    List<Alter.Command> first = new ArrayList<>();
+    List<Alter.Command> last = new ArrayList<>();
+    for (Alter.Command command : definition) {
+      if (command instanceof Alter.MaterializeTtl) {
+        last.add(command);
+      } else if (command instanceof Alter.ModifyColumn modify && PendingExpiry.isSetBy(modify)) {
+        first.add(modify);
+        first.add(
+            new Alter.RemoveProperty(
+                modify.column().name(), modify.ifExists(), Alter.Property.TTL));
+        last.add(modify);
+      } else if (!ofTable
+          || !(command instanceof Alter.ModifyTtl || command instanceof Alter.RemoveTtl)) {
+        first.add(command);
+      }
+    }
+    if (ofTable && !create().ttl().isEmpty()) {
+      first.add(0, new Alter.RemoveTtl());
+    }
+    if (ofTable && !after.ttl().isEmpty()) {
+      last.add(new Alter.ModifyTtl(after.ttl()));
+    }
+    Map<String, Literal> unapplied = new LinkedHashMap<>(settings);
+    unapplied.put(ChangeKeys.MATERIALIZE_TTL_AFTER_MODIFY.name(), Literal.IntegerLiteral.of(0));
+    addDefinitionAndRows(steps, first, rows, unapplied);
+    steps.add(last, () -> table.using(() -> alterDefinition(last, settings)));
   }
 
   private void alterParts(List<Alter.Command> commands, Map<String, Literal> settings)

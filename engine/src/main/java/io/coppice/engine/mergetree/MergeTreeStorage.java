@@ -344,6 +344,24 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     steps.add(definition, () -> table.using(() -> alter(definition, rows, settings)));
   }
 
+  /** A part goes through both in one pass, whose end carries out the TTL. A patch has its own. */
+  @Override
+  void addRowsAndTtl(
+      AlterSteps steps,
+      List<Alter.Command> definition,
+      List<Alter.Command> rows,
+      Map<String, Literal> settings) {
+    steps.add(
+        definition,
+        () -> {
+          RowPlaces places = new RowPlaces(table, rows, settings);
+          places.requireUnpatched(table.partSet().active());
+          places.checkBeforeWaiting();
+          table.using(this::writePatches);
+          table.using(() -> alter(definition, rows, settings));
+        });
+  }
+
   /** Stores a change of the definition, and a mutation of rows that follows it, all or nothing. */
   private void alter(
       List<Alter.Command> commands, List<Alter.Command> rows, Map<String, Literal> settings)

@@ -462,6 +462,9 @@ final class ReplicaStore implements LocalTable {
               .options(shape.create().settings())
               .withCleanup(merge.cleanup())
               .withDistinctIn(distinct);
+      if (!shape.definition().ttl().isEmpty() && schema.leavesTtl()) {
+        options = options.withTtl(MergeOptions.Ttl.LEFT);
+      }
       MergeKind kind =
           switch (merge.mergeType()) {
             case 2 -> MergeKind.TTL_DELETE;

@@ -16,6 +16,7 @@ import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.TableInsert;
 import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.MutationSettings;
+import io.coppice.engine.alter.PendingExpiry;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.insert.EarlierAttempts;
@@ -765,6 +766,15 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                       .isPresent(),
               awaited.limit());
     }
+    if (atOnce.stream().anyMatch(PendingExpiry::isSetBy)) {
+      protocol.alters().follow();
+      TableDefinition after =
+          table.definition(
+              Alteration.of(table.create(), shared, store.profile(), settings).create());
+      protocol
+          .alters()
+          .finish(mutation -> ttlAwaiting(mutation, atOnce, after).isPresent(), awaited.limit());
+    }
     if (atOnce.stream().anyMatch(Alter.RenameColumn.class::isInstance)) {
       protocol
           .alters()
@@ -791,6 +801,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
                 (id, mutation) ->
                     mutating.refuseAffected(
                         atOnce, id, mutation.parsedCommands().orElse(List.of())));
+            refuseEarlyTtl(atOnce, table.definition(alteration.create()), unfinished);
             RowRules.refuseRenamingCleared(
                 unfinished.values().stream()
                     .flatMap(mutation -> mutation.parsedCommands().orElse(List.of()).stream())
@@ -808,6 +819,39 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       protocol.alters().run(plan, awaited);
     } finally {
       store.required.endCommit();
+    }
+  }
+
+  private static Optional<Command> ttlAwaiting(
+      MutationEntry mutation, List<Command> commands, TableDefinition after) {
+    return commands.stream()
+        .filter(PendingExpiry::isSetBy)
+        .filter(
+            one -> PendingExpiry.awaits(one, mutation.parsedCommands().orElse(List.of()), after))
+        .findFirst();
+  }
+
+  /**
+   * Refuses a new TTL that could be carried out before a mutation that changes what it reads. An
+   * earlier mutation may do that in its own pass, and so may a merge of a ClickHouse server.
+   */
+  private void refuseEarlyTtl(
+      List<Command> commands, TableDefinition after, Map<String, MutationEntry> unfinished) {
+    if (commands.stream().noneMatch(PendingExpiry::isSetBy)) {
+      return;
+    }
+    boolean exposed = !replica.allCurrent();
+    for (Map.Entry<String, MutationEntry> next : new TreeMap<>(unfinished).entrySet()) {
+      Optional<Command> early = ttlAwaiting(next.getValue(), commands, after);
+      if (exposed && early.isPresent()) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "%s could expire rows before mutation %s has changed them; wait for it",
+            early.get().text(),
+            next.getKey());
+      }
+      exposed |=
+          PendingExpiry.isCarriedOutBy(next.getValue().parsedCommands().orElse(List.of()), after);
     }
   }
 
