@@ -8,7 +8,10 @@ import io.coppice.coordination.MultiResult.Committed;
 import io.coppice.coordination.Op;
 import io.coppice.coordination.Read;
 import io.coppice.coordination.Znode;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.CreateTable.TtlElement;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
@@ -37,7 +40,9 @@ import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -49,14 +54,17 @@ import java.util.function.Consumer;
 final class MergeExecutor {
   private final Tenure tenure;
   private final Replica replica;
+  private final SchemaFollower follower;
   private final FetchExecutor fetches;
   private final ServerWork servers;
   private final MergeClaims claims;
   private final Consumer<PartName> suspect;
 
-  MergeExecutor(Tenure tenure, FetchExecutor fetches, Consumer<PartName> suspect) {
+  MergeExecutor(
+      Tenure tenure, SchemaFollower follower, FetchExecutor fetches, Consumer<PartName> suspect) {
     this.tenure = tenure;
     this.replica = tenure.replica();
+    this.follower = follower;
     this.fetches = fetches;
     this.servers = new ServerWork(tenure);
     this.claims = new MergeClaims(tenure);
@@ -79,13 +87,13 @@ final class MergeExecutor {
           against.get());
     }
     if (replica.shared().isEmpty()) {
-      produce(entry, directory -> commit(entry, directory, result));
+      produce(entry, (directory, ttl) -> commit(entry, directory, result, ttl));
       return;
     }
     Optional<List<ListedPart>> sources = claims.take(entry);
     if (sources.isPresent()) {
       try {
-        produce(entry, directory -> publish(directory, result, sources.get()));
+        produce(entry, (directory, ttl) -> publish(directory, result, sources.get(), ttl));
       } finally {
         claims.release(entry);
       }
@@ -95,13 +103,50 @@ final class MergeExecutor {
     }
   }
 
-  /** Commits the result in a directory, which it deletes; false if another result counts. */
+  /**
+   * Commits the result in a directory, which it deletes. Returns false if another result counts, or
+   * if the TTL is no longer the one that it was written under.
+   */
   private interface Commit {
-    boolean run(String directory) throws IOException;
+    boolean run(String directory, Ttl ttl) throws IOException;
+  }
+
+  /** The TTL rules of a definition. */
+  private record Ttl(List<TtlElement> ofTable, Map<String, Expression> ofColumns) {
+    static Ttl of(CreateTable create) {
+      Map<String, Expression> ofColumns = new HashMap<>();
+      create.columns().forEach(one -> one.ttl().ifPresent(ttl -> ofColumns.put(one.name(), ttl)));
+      return new Ttl(create.ttl(), ofColumns);
+    }
+
+    boolean isEmpty() {
+      return ofTable.isEmpty() && ofColumns.isEmpty();
+    }
+  }
+
+  private boolean isOutdated(Ttl ttl) {
+    return !ttl.isEmpty() && !ttl.equals(Ttl.of(replica.local().create()));
+  }
+
+  /** Adds the check that no ALTER overtakes a commit; false if one has changed the TTL already. */
+  private boolean requireCurrent(Ttl ttl, List<Op> ops) {
+    if (!ttl.isEmpty()) {
+      ops.add(Op.check(replica.paths().metadata(), follower.follow().metadataVersion()));
+    }
+    return !isOutdated(ttl);
   }
 
   private void produce(QueueEntry entry, Commit commit) throws IOException {
+    boolean done = false;
+    while (!done) {
+      done = attempt(entry, commit);
+    }
+  }
+
+  /** False if the work must begin again under another TTL. */
+  private boolean attempt(QueueEntry entry, Commit commit) throws IOException {
     PartName result = entry.produces().get(0);
+    Ttl ttl = Ttl.of(replica.local().create());
     String directory;
     try {
       directory = write(entry, result);
@@ -112,11 +157,14 @@ final class MergeExecutor {
         entry.sources().forEach(suspect);
       }
       if (!replica.stopped().contains(Activity.FETCHES) && fetch(entry)) {
-        return;
+        return true;
       }
       throw e;
     }
-    if (!commit.run(directory) && !fetch(entry)) {
+    if (commit.run(directory, ttl) || fetch(entry)) {
+      return true;
+    }
+    if (!isOutdated(ttl)) {
       throw replica.error(
           ErrorCode.NO_REPLICA_HAS_PART,
           "part %s %s",
@@ -125,6 +173,7 @@ final class MergeExecutor {
               ? "is being dropped"
               : "has other bytes on a replica that is not active; start it, or SYSTEM DROP REPLICA");
     }
+    return false;
   }
 
   private boolean fetch(QueueEntry entry) throws IOException {
@@ -276,8 +325,8 @@ final class MergeExecutor {
         && mutations.childrenVersion() != mutations.childCount();
   }
 
-  /** Replaces the sources in a shared table; false if they have been merged or dropped. */
-  private boolean publish(String directory, PartName result, List<ListedPart> sources)
+  /** Replaces the sources in a shared table; false if they are gone or the table was altered. */
+  private boolean publish(String directory, PartName result, List<ListedPart> sources, Ttl ttl)
       throws IOException {
     Disk disk = replica.local().directory();
     List<PartRegistry.Placed> placed = new ArrayList<>();
@@ -294,6 +343,9 @@ final class MergeExecutor {
         throw e;
       }
       ops.addAll(placed.get(0).publication());
+      if (!requireCurrent(ttl, ops)) {
+        return false;
+      }
       if (!(tenure.multi(ops) instanceof Committed)) {
         replica.hit(Probe.SHARED_RESULT_REFUSED);
         return false;
@@ -306,8 +358,9 @@ final class MergeExecutor {
     }
   }
 
-  /** False if another replica has committed other bytes. */
-  private boolean commit(QueueEntry entry, String directory, PartName result) throws IOException {
+  /** False if another replica has committed other bytes, or the TTL has changed. */
+  private boolean commit(QueueEntry entry, String directory, PartName result, Ttl ttl)
+      throws IOException {
     Disk disk = replica.local().directory();
     List<PartRegistry.Placed> placed = new ArrayList<>();
     try {
@@ -321,6 +374,9 @@ final class MergeExecutor {
         List<Op> ops = new ArrayList<>(PartRegistry.creation(replica, result, header));
         if (first.isEmpty()) {
           others.forEach(peer -> ops.add(Op.checkAbsent(peer.paths().part(result))));
+          if (!requireCurrent(ttl, ops)) {
+            return false;
+          }
         } else if (!header.sameColumns(first.get().header())
             || !header.sameData(first.get().header())) {
           replica.hit(Probe.RESULT_DIFFERED);

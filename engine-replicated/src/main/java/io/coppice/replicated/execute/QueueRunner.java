@@ -67,7 +67,7 @@ public final class QueueRunner {
     this.schema = schema;
     this.downloads = downloads;
     this.fetches = new FetchExecutor(tenure, schema, downloads, producers);
-    this.merges = new MergeExecutor(tenure, fetches, suspect);
+    this.merges = new MergeExecutor(tenure, schema, fetches, suspect);
     this.ranges = new Ranges(tenure, fetches);
     for (Lane lane : List.of(Lane.COORDINATION, Lane.FETCH, Lane.MERGE)) {
       Lane threads = lane == Lane.FETCH && replica.shared().isPresent() ? Lane.SHARED_FETCH : lane;

@@ -3,7 +3,10 @@ package io.coppice.simulation.story;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.sim.SimEnsemble;
+import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -121,6 +124,53 @@ class ExpiryStoriesTest extends TwoReplicas {
     refused(
         ErrorCode.BAD_ARGUMENTS, () -> a.sql("ALTER TABLE t MODIFY TTL d SETTINGS alter_sync = 0"));
     world.everywhere("SYSTEM START MERGES t");
+    keepsBothRows();
+  }
+
+  /** Regression: a read after the ALTER found the rows, and then the older result replaced them. */
+  @ParameterizedTest
+  @CsvSource({
+    "MODIFY TTL d, OPTIMIZE TABLE t FINAL, a, REMOVE TTL",
+    "MODIFY TTL d, OPTIMIZE TABLE t FINAL, b, MODIFY TTL d + INTERVAL 1 YEAR",
+    "MODIFY TTL d, ALTER TABLE t MATERIALIZE TTL, b, REMOVE TTL",
+    "MODIFY COLUMN v Int32 TTL d, OPTIMIZE TABLE t FINAL, a, MODIFY COLUMN v REMOVE TTL"
+  })
+  void workThatFollowedAnEarlierTtlBeginsAgain(
+      String rule, String work, String altering, String command) {
+    fill();
+    a.sql("ALTER TABLE t " + rule);
+    world.settle();
+    world.everywhere("SYSTEM STOP MERGES t");
+    seconds(200);
+    a.sql(work + " SETTINGS alter_sync = 0");
+    List<String> seen = new ArrayList<>();
+    a.ensemble()
+        .beforeNext(
+            SimEnsemble.touching("/replicas/a/parts/"),
+            () -> {
+              SimReplica on = altering.equals("a") ? a : b;
+              on.sql("ALTER TABLE t " + command + " SETTINGS alter_sync = 0");
+              seen.addAll(on.sql("SELECT v FROM t ORDER BY x"));
+            });
+    a.sql("SYSTEM START MERGES t");
+    seconds(10);
+    assertThat(seen).containsExactly("1", "2");
+    b.sql("SYSTEM START MERGES t");
+    keepsBothRows();
+  }
+
+  @Test
+  void aQueuedMergeFollowsThePresentTtl() {
+    fill();
+    a.sql("ALTER TABLE t MODIFY TTL d");
+    world.settle();
+    world.everywhere("SYSTEM STOP REPLICATION QUEUES t");
+    seconds(200);
+    a.sql("OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 0");
+    a.sql("ALTER TABLE t REMOVE TTL SETTINGS alter_sync = 0");
+    b.sql("SYSTEM START REPLICATION QUEUES t");
+    seconds(10);
+    a.sql("SYSTEM START REPLICATION QUEUES t");
     keepsBothRows();
   }
 
