@@ -36,6 +36,14 @@ record MergeScope(
     boolean expires,
     boolean fewer) {
 
+  /** The engines that compute a row from several. */
+  private static final Set<MergingKind> FOLDING =
+      Set.of(
+          MergingKind.SUMMING,
+          MergingKind.AGGREGATING,
+          MergingKind.COALESCING,
+          MergingKind.GRAPHITE);
+
   static MergeScope of(
       List<LoadedPart> parts,
       TableDefinition given,
@@ -48,6 +56,7 @@ record MergeScope(
     boolean unknown =
         any
             && (patchesExpiry(parts, table)
+                || foldsCondition(table)
                 || options.ttl() == MergeOptions.Ttl.ANEW
                 || parts.stream().anyMatch(part -> !PartExpiry.calculated(part, table)));
     long first = expiry.firstSeconds();
@@ -80,6 +89,17 @@ record MergeScope(
     boolean fewer =
         expires || masked || !options.distinctIn().isEmpty() || table.kind() != MergingKind.PLAIN;
     return new MergeScope(table, read, written, expiry, unknown, expires, fewer);
+  }
+
+  /** Whether a merged row can meet the condition of a TTL that none of its source rows meets. */
+  private static boolean foldsCondition(TableDefinition table) {
+    if (!FOLDING.contains(table.kind())) {
+      return false;
+    }
+    TableDependencies dependencies = TableDependencies.of(table);
+    return table.ttl().stream()
+        .flatMap(rule -> rule.where().stream())
+        .anyMatch(where -> !dependencies.keyColumns().containsAll(dependencies.inputs(where)));
   }
 
   /** Whether patches bring values that the stored expiry times of the parts do not cover. */

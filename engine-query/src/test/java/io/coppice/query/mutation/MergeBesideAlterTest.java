@@ -209,6 +209,29 @@ class MergeBesideAlterTest {
     }
   }
 
+  /** Regression: no source had a time for the rule, so the merged row never expired. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "Int64) ENGINE = SummingMergeTree | d | []",
+        "Int64) ENGINE = SummingMergeTree | d + 30 | [11]",
+        "SimpleAggregateFunction(sum, Int64)) ENGINE = AggregatingMergeTree | d + 30 | [11]"
+      })
+  void aRowExpiresThatMeetsTheConditionOnlyAfterAMerge(String type, String time, String merged)
+      throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (d Date, x " + type + " ORDER BY d TTL " + time + " WHERE x > 9",
+            "INSERT INTO t VALUES ('2030-01-02', 5)",
+            "INSERT INTO t VALUES ('2030-01-02', 6)")) {
+      assertThat(world.sql(MERGE, VALUES)).isEqualTo(merged);
+      world.time.advance(Duration.ofDays(30));
+      runBoundedWork(world);
+      assertThat(world.sql(VALUES)).isEqualTo("[]");
+    }
+  }
+
   private static TieredWorld withoutTtl(String settings) throws IOException {
     return fiveDaysAfter(
         "CREATE TABLE t (k Int32, d Date, x Int64, y Bool) ORDER BY k SETTINGS " + settings,
