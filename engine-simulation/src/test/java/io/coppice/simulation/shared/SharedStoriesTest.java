@@ -95,6 +95,20 @@ class SharedStoriesTest {
   }
 
   @Test
+  void aMergeBeginsAgainIfItsTtlIsRemoved() {
+    a.sql("ALTER TABLE t MODIFY TTL toDateTime(id) SETTINGS materialize_ttl_after_modify = 0");
+    b.sql("SYSTEM STOP MERGES t");
+    a.ensemble()
+        .beforeNext(
+            SimEnsemble.touching("/replicas/a/parts/"),
+            () -> b.sql("ALTER TABLE t REMOVE TTL SETTINGS alter_sync = 0"));
+    a.sql("OPTIMIZE TABLE t PARTITION 0 FINAL");
+    assertThat(a.ensemble().waitingHooks()).isZero();
+    b.sql("SYSTEM START MERGES t");
+    requireEverywhere(IDS, "1", "2");
+  }
+
+  @Test
   void aSmallPartIsOneObjectAndADuplicateLeavesNone() {
     AtomicInteger uploads = uploads();
     a.sql("INSERT INTO t VALUES (3, 3, 'a', 'b')");
