@@ -20,6 +20,7 @@ import io.coppice.replicated.log.LogEntry;
 import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.replica.FormerSchema;
 import io.coppice.replicated.replica.FormerSchemasFile;
@@ -280,17 +281,25 @@ final class MergeExecutor {
       /** A TTL that was set after a mutation must not judge the rows before it. */
       @Override
       public boolean leavesTtl() {
-        return tenure.log().mutations().pending(result).values().stream()
-            .filter(replica.local()::precedesMerges)
-            .filter(one -> FormerSchemasFile.find(replica.local().directory(), one).isEmpty())
-            .anyMatch(one -> alteredSince(one.createTimeSeconds()));
+        return tenure.log().mutations().entries().entrySet().stream()
+            .filter(one -> MutationList.awaits(one.getValue(), result))
+            .filter(one -> replica.local().precedesMerges(one.getValue()))
+            .filter(
+                one ->
+                    FormerSchemasFile.find(replica.local().directory(), one.getValue()).isEmpty())
+            .anyMatch(one -> alteredAfter(one.getKey()));
       }
     };
   }
 
-  private boolean alteredSince(long seconds) {
-    Znode columns = tenure.require(Read.data(replica.paths().columns()));
-    return columns.version() > 0 && columns.modifiedMillis() >= 1000 * seconds;
+  /** Goes by the order of the commits, because the time in a mutation is that of its replica. */
+  private boolean alteredAfter(String mutation) {
+    long altered = tenure.require(Read.data(replica.paths().columns())).modifiedZxid();
+    return tenure
+        .session()
+        .get(replica.paths().mutations() + "/" + mutation)
+        .filter(node -> node.createdZxid() <= altered)
+        .isPresent();
   }
 
   private LocalTable.SchemaChoice schema(PartName part, int due) {
@@ -316,7 +325,9 @@ final class MergeExecutor {
 
   /** Whether replicas may have carried an entry out under different definitions or mutations. */
   private boolean changedSince(QueueEntry entry) {
-    if (alteredSince(entry.entry().createTimeSeconds())) {
+    long plannedMillis = 1000 * entry.entry().createTimeSeconds();
+    Znode columns = tenure.require(Read.data(replica.paths().columns()));
+    if (columns.version() > 0 && columns.modifiedMillis() >= plannedMillis) {
       return true;
     }
     // No znode tells which mutation was deleted, so any deletion may have been a KILL MUTATION.

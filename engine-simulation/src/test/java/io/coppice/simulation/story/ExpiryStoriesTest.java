@@ -3,11 +3,15 @@ package io.coppice.simulation.story;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -111,6 +115,43 @@ class ExpiryStoriesTest extends TwoReplicas {
     seconds(2);
     world.everywhere("SYSTEM START MERGES t");
     keepsBothRows();
+  }
+
+  /** Regression: by its own time the update seemed later than the TTL, so the merge expired. */
+  @Test
+  void aNewTtlFollowsTheUpdateOfAReplicaWhoseClockIsAhead() {
+    SimReplica c = world.add("c", config -> config.withTime(ahead(config.time())), own -> own);
+    fill();
+    seconds(200);
+    world.everywhere("SYSTEM STOP MERGES t");
+    a.sql("OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 0");
+    c.sql(EXTEND + "1, MODIFY TTL d" + PENDING + ", alter_sync = 0");
+    world.everywhere("SYSTEM START MERGES t");
+    keepsBothRows();
+  }
+
+  private static TimeSource ahead(TimeSource time) {
+    return new TimeSource() {
+      @Override
+      public long wallMillis() {
+        return time.wallMillis() + 2000;
+      }
+
+      @Override
+      public long monotonicNanos() {
+        return time.monotonicNanos();
+      }
+
+      @Override
+      public void pause(Duration length) {
+        time.pause(length);
+      }
+
+      @Override
+      public void await(Lock lock, Condition signal, long untilNanos) throws InterruptedException {
+        time.await(lock, signal, untilNanos);
+      }
+    };
   }
 
   /** The first update may get a pass of its own, which would carry out the TTL. */
