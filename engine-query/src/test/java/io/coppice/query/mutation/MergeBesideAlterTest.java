@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.seed.Seeds;
+import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
+import io.coppice.language.statement.TableName;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import io.coppice.query.fixture.TieredWorld;
@@ -15,10 +18,12 @@ import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -206,6 +211,42 @@ class MergeBesideAlterTest {
           MERGE);
       runBoundedWork(world);
       assertThat(world.sql(VALUES)).isEqualTo("[5,6]");
+    }
+  }
+
+  /** Regression: a part went through MATERIALIZE TTL without the UPDATE of the same statement. */
+  @Test
+  void aStopOfMergesDoesNotSeparateANewTtlFromItsUpdate() throws IOException {
+    Deque<Runnable> atClockReads = new ArrayDeque<>();
+    TimeSource time =
+        new TimeSource() {
+          @Override
+          public long wallMillis() {
+            return Instant.parse("2030-01-06T00:00:00Z").toEpochMilli();
+          }
+
+          @Override
+          public long monotonicNanos() {
+            Optional.ofNullable(atClockReads.poll()).ifPresent(Runnable::run);
+            return 0;
+          }
+        };
+    try (Engine opened =
+        Engine.open(EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0).withTime(time))) {
+      engine = opened;
+      sql("CREATE TABLE t (d Date, x Int64) ORDER BY ()");
+      sql("INSERT INTO t VALUES ('2030-01-02', 5), ('2030-01-02', 6)");
+      sql(
+          "ALTER TABLE t UPDATE d = d + 7 WHERE x = 5, MODIFY TTL d"
+              + PENDING
+              + ", alter_sync = 0");
+      AbstractMergeTreeStorage table = engine.table(TableName.of("default", "t")).storage();
+      // The second read follows the check whether merges are stopped.
+      atClockReads.addAll(List.of(() -> {}, () -> table.stopMerges(true)));
+      assertThat(table.mutating().finishWithin(Duration.ofSeconds(1))).isFalse();
+      sql("SYSTEM START MERGES t");
+      engine.runBackgroundWork();
+      assertThat(sql(VALUES)).isEqualTo("[5]");
     }
   }
 

@@ -121,7 +121,7 @@ public final class TableMutations {
   public Optional<BackgroundTask> next() {
     return merges.stopped() || TableProtection.readOnly(table)
         ? Optional.empty()
-        : begin(Long.MAX_VALUE, part -> !backoffs.waits(part)).map(run -> run);
+        : begin(Long.MAX_VALUE, false, part -> !backoffs.waits(part)).map(run -> run);
   }
 
   /** Whether no part waited at the last look. It takes no lock. */
@@ -268,9 +268,9 @@ public final class TableMutations {
   }
 
   /** Takes a wanted part that has yet to go through a mutation up to a number. */
-  private Optional<MutationRun> begin(long upTo, Predicate<PartName> wanted) {
+  private Optional<MutationRun> begin(long upTo, boolean despiteStop, Predicate<PartName> wanted) {
     Set<PartName> tried = new HashSet<>();
-    while (table.isOpen()) {
+    while (table.isOpen() && (despiteStop || !merges.stopped())) {
       Optional<PartName> part =
           waiting.first(
               upTo,
@@ -284,7 +284,7 @@ public final class TableMutations {
       }
       TableState.Present present = table.present();
       tried.add(part.get());
-      List<Mutation> todo = runnable(part.get(), upTo);
+      List<Mutation> todo = despiteStop ? runnable(part.get(), upTo) : mutations.due(part.get());
       Optional<MutationRun> run =
           todo.isEmpty()
               ? Optional.empty()
@@ -553,10 +553,15 @@ public final class TableMutations {
    *     when merges and mutations are stopped. The mutation stays then, unless it was killed
    */
   void finish(Mutation mutation) throws IOException {
-    finish(mutation, merges::stopped);
+    finish(mutation, false, merges::stopped);
   }
 
-  private void finish(Mutation mutation, BooleanSupplier stopped) throws IOException {
+  /**
+   * @param despiteStop only for a mutation that changes no row. It then runs without the later
+   *     ones, which a new TTL may have to follow
+   */
+  private void finish(Mutation mutation, boolean despiteStop, BooleanSupplier stopped)
+      throws IOException {
     while (true) {
       boolean done = waiting.first(mutation.number(), mutation::awaits).isEmpty();
       if (!mutations.has(List.of(mutation.number()))
@@ -584,7 +589,7 @@ public final class TableMutations {
             mutation.file(),
             table.name().text());
       }
-      Optional<MutationRun> run = begin(mutation.number(), mutation::awaits);
+      Optional<MutationRun> run = begin(mutation.number(), despiteStop, mutation::awaits);
       if (run.isPresent()) {
         help(run.get());
       }
@@ -727,7 +732,10 @@ public final class TableMutations {
     long start = time.monotonicNanos();
     for (Mutation mutation : unfinished()) {
       try {
-        finish(mutation, () -> merges.stopped() || time.monotonicNanos() - start > limit.toNanos());
+        finish(
+            mutation,
+            false,
+            () -> merges.stopped() || time.monotonicNanos() - start > limit.toNanos());
       } catch (EngineException e) {
         Cancellation.current().checkWaiting();
         return !hasUnfinished(); // system.mutations has the reason
@@ -824,7 +832,7 @@ public final class TableMutations {
           }
         }
       }
-      finish(wide, heldUp);
+      finish(wide, true, heldUp);
     }
   }
 
