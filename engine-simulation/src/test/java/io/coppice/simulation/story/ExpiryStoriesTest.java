@@ -1,7 +1,9 @@
 package io.coppice.simulation.story;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.TimeSource;
 import io.coppice.coordination.sim.SimEnsemble;
@@ -94,6 +96,54 @@ class ExpiryStoriesTest extends TwoReplicas {
         ErrorCode.BAD_TTL_EXPRESSION,
         () -> a.sql("ALTER TABLE t UPDATE v = 9 WHERE 1, MODIFY TTL v"));
     keepsBothRows();
+  }
+
+  /** Regression: the error came after the earlier TTL was removed. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "UPDATE d = d + 1, v = 9 IN PARTITION (1, 2) WHERE 1, MODIFY TTL d" + PENDING,
+        "UPDATE d = d + 1, v = 9 WHERE 1, MODIFY TTL d, MATERIALIZE TTL IN PARTITION (1, 2)",
+        "UPDATE d = d + 1, v = 9 WHERE 1, MODIFY TTL d SETTINGS mutations_sync = 7",
+        "UPDATE d = d + 1, v = 9 WHERE 1, MODIFY TTL d SETTINGS number_of_mutations_to_throw = 1"
+      })
+  void aStatementThatIsRefusedKeepsTheEarlierTtl(String commands) {
+    refusedBehind("ALTER TABLE t DELETE WHERE x = 3", commands);
+  }
+
+  /** Regression: the rows were changed, and the table was left without a TTL. */
+  @Test
+  void aStatementWhoseTtlCannotWaitChangesNothing() {
+    refusedBehind(
+        EXTEND + "x = 1",
+        "UPDATE d = d + 1, v = 9 WHERE 1, MODIFY TTL d" + PENDING + ", alter_sync = 0");
+  }
+
+  private void refusedBehind(String mutation, String commands) {
+    fill();
+    a.sql("ALTER TABLE t MODIFY TTL d + 9000");
+    world.everywhere("SYSTEM STOP MERGES t");
+    a.sql(mutation + PENDING);
+    assertThatThrownBy(() -> a.sql("ALTER TABLE t " + commands))
+        .isInstanceOf(EngineException.class)
+        .hasMessageNotContaining("have taken effect");
+    world.everywhere("SYSTEM START MERGES t");
+    keepsBothRows();
+    assertThat(b.sql("SHOW CREATE TABLE t").toString()).contains("TTL d + 9000");
+  }
+
+  /** Regression: the command that sets the TTL was repeated after the later ones. */
+  @ParameterizedTest
+  @CsvSource({
+    "MODIFY COLUMN v Int64, `v` Int64 TTL d",
+    "MODIFY COLUMN v REMOVE TTL, '`v` Int32,'",
+    "DROP COLUMN v, TABLE"
+  })
+  void aLaterCommandAboutTheColumnOfANewTtlCounts(String command, String expected) {
+    fill();
+    a.sql(EXTEND + "1, MODIFY COLUMN v Int32 TTL d, " + command);
+    endsWith(1, 2);
+    assertThat(b.sql("SHOW CREATE TABLE t").toString()).contains(expected);
   }
 
   /** The queued merge runs under the new definition. */

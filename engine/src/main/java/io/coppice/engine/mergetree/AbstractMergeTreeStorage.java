@@ -50,6 +50,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
+import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.OptimizeTable;
@@ -68,6 +69,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +82,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The code that plain and replicated MergeTree tables share: reading, building parts, and the
@@ -595,18 +598,25 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     boolean ofTable = definition.stream().anyMatch(Alter.ModifyTtl.class::isInstance);
     List<Alter.Command> first = new ArrayList<>();
     List<Alter.Command> last = new ArrayList<>();
+    Set<String> ofColumns = new HashSet<>();
     for (Alter.Command command : definition) {
       if (command instanceof Alter.MaterializeTtl) {
         last.add(command);
       } else if (command instanceof Alter.ModifyColumn modify && PendingExpiry.isSetBy(modify)) {
         first.add(modify);
-        first.add(
-            new Alter.RemoveProperty(
-                modify.column().name(), modify.ifExists(), Alter.Property.TTL));
-        last.add(modify);
+        ofColumns.add(modify.column().name());
       } else if (!ofTable
           || !(command instanceof Alter.ModifyTtl || command instanceof Alter.RemoveTtl)) {
         first.add(command);
+      }
+    }
+    checkRows(table.definition(after), Stream.concat(rows.stream(), last.stream()).toList());
+    TableProtection.requireFewMutations(this, settings);
+    checkRowsAndTtl(definition, table.definition(after), rows, settings);
+    for (Column column : after.columns()) {
+      if (ofColumns.contains(column.name()) && column.ttl().isPresent()) {
+        first.add(new Alter.RemoveProperty(column.name(), false, Alter.Property.TTL));
+        last.add(settingTtl(column));
       }
     }
     if (ofTable && !create().ttl().isEmpty()) {
@@ -619,6 +629,30 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     unapplied.put(ChangeKeys.MATERIALIZE_TTL_AFTER_MODIFY.name(), Literal.IntegerLiteral.of(0));
     addDefinitionAndRows(steps, first, rows, unapplied);
     steps.add(last, () -> table.using(() -> alterDefinition(last, settings)));
+  }
+
+  /** Refuses what a later step of {@link #addRowsAndTtl} would, while the table has its TTL. */
+  protected void checkRowsAndTtl(
+      List<Alter.Command> definition,
+      TableDefinition after,
+      List<Alter.Command> rows,
+      Map<String, Literal> settings) {}
+
+  /** The command that gives a column its TTL and changes nothing else. */
+  private static Alter.Command settingTtl(Column column) {
+    return new Alter.ModifyColumn(
+        new Column(
+            column.name(),
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            List.of(),
+            List.of(),
+            column.ttl(),
+            Map.of()),
+        false,
+        Optional.empty(),
+        Optional.empty());
   }
 
   private void alterParts(List<Alter.Command> commands, Map<String, Literal> settings)

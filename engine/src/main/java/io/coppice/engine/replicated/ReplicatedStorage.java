@@ -1,5 +1,6 @@
 package io.coppice.engine.replicated;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.duty.Signal;
@@ -831,14 +832,36 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
         .findFirst();
   }
 
+  @Override
+  protected void checkRowsAndTtl(
+      List<Command> definition,
+      TableDefinition after,
+      List<Command> rows,
+      Map<String, Literal> settings) {
+    Awaited awaited = awaited(settings, ChangeKeys.MUTATIONS_SYNC);
+    if (awaited.who() == Awaited.Who.NOBODY && replica.stopped().contains(Activity.MERGES)) {
+      Map<String, MutationEntry> unfinished =
+          protocol.tenures().during(tenure -> tenure.log().unfinished());
+      if (refuseEarlyTtl(definition, after, unfinished)) {
+        throw EngineException.of(
+            ErrorCode.BAD_ARGUMENTS,
+            "the new TTL could expire rows before this statement has changed them, because merges"
+                + " are stopped; run SYSTEM START MERGES first");
+      }
+    }
+  }
+
   /**
    * Refuses a new TTL that could be carried out before a mutation that changes what it reads. An
    * earlier mutation may do that in its own pass, and so may a merge of a ClickHouse server.
+   *
+   * @return whether that could happen to a further mutation
    */
-  private void refuseEarlyTtl(
+  @CanIgnoreReturnValue
+  private boolean refuseEarlyTtl(
       List<Command> commands, TableDefinition after, Map<String, MutationEntry> unfinished) {
     if (commands.stream().noneMatch(PendingExpiry::isSetBy)) {
-      return;
+      return false;
     }
     boolean exposed = !replica.allCurrent();
     for (Map.Entry<String, MutationEntry> next : new TreeMap<>(unfinished).entrySet()) {
@@ -853,6 +876,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       exposed |=
           PendingExpiry.isCarriedOutBy(next.getValue().parsedCommands().orElse(List.of()), after);
     }
+    return exposed;
   }
 
   /**
