@@ -166,16 +166,16 @@ public final class EmptyPart {
                     .map(d -> new ColumnsFile.Column(d.name(), d.type().text()))
                     .toList())
             .write());
+    if (OpenPart.listsStreams(compact, settings)) {
+      files.writeUnlisted(
+          ColumnsSubstreamsFile.NAME,
+          new ColumnsSubstreamsFile(
+                  columns(table, compact, infos).stream().map(Column::named).toList())
+              .write());
+    }
     if (modern) {
       if (!infos.isEmpty() || OpenPart.versioned(settings)) {
         files.write(SerializationFile.NAME, OpenPart.serialization(infos, settings).write());
-      }
-      if (!compact || settings.marksForSubstreams()) {
-        files.writeUnlisted(
-            ColumnsSubstreamsFile.NAME,
-            new ColumnsSubstreamsFile(
-                    columns(table, compact, infos).stream().map(Column::named).toList())
-                .write());
       }
       files.writeUnlisted(
           DefaultCodecFile.NAME, new DefaultCodecFile(settings.defaultCodec()).write());

@@ -297,7 +297,7 @@ final class OpenPart implements AutoCloseable {
                     .map(d -> new ColumnsFile.Column(d.name(), d.type().text()))
                     .toList())
             .write());
-    if (modern && (!compact || settings.marksForSubstreams())) {
+    if (listsStreams(compact, settings)) {
       List<ColumnsSubstreamsFile.Column> substreams = new ArrayList<>();
       for (int i = 0; i < definitions.size(); i++) {
         if (has(definitions.get(i).name())) {
@@ -320,6 +320,11 @@ final class OpenPart implements AutoCloseable {
         checksums.write(tools.compressor(), CodecChain.LZ4, ChecksumsFile.BLOCK_BYTES));
     return new PartWriter.Result(
         compact, granules.count() + (settings.adaptive() ? 1 : 0), files.sizeBytes(), checksums);
+  }
+
+  /** Whether a part gets the list of its streams. Marks of streams need it in any profile. */
+  static boolean listsStreams(boolean compact, TableSettings settings) {
+    return compact ? settings.marksForSubstreams() : settings.profile() == Profile.MODERN;
   }
 
   /** Whether types have other forms than the oldest, which the file then says. */

@@ -32,6 +32,7 @@ import io.coppice.language.statement.BackupLocation;
 import io.coppice.language.statement.BackupTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
+import io.coppice.parts.table.TableSettings;
 import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import io.coppice.query.fixture.TieredWorld;
@@ -727,6 +728,29 @@ class BackupStatementsTest {
           "ALTER TABLE " + copy);
       world.restart();
       assertThat(world.sql("SELECT k, v FROM b")).isEqualTo("1 5");
+    }
+  }
+
+  /** Regression: the new part had marks of streams, but no list of them. */
+  @ParameterizedTest
+  @CsvSource({
+    "ALTER TABLE a DELETE WHERE k = 1 SETTINGS mutations_sync = 1, 2",
+    "INSERT INTO a VALUES (3), 6",
+    "ALTER TABLE a DROP PARTITION tuple(), 0"
+  })
+  void theClassicProfileWritesCompactPartsThatCanBeRead(String change, String sum)
+      throws IOException {
+    EngineConfig config = EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0);
+    try (Engine classic = Engine.open(config.withProfile(TableSettings.Profile.CLASSIC))) {
+      Session client = new Session(classic);
+      for (String statement :
+          List.of(
+              "CREATE TABLE a (k Int64) ORDER BY k SETTINGS index_granularity_bytes = 100000, min_bytes_for_wide_part = 100000",
+              "INSERT INTO a VALUES (1), (2)",
+              change)) {
+        Texts.tsv(client, classic.allocator(), statement);
+      }
+      assertThat(Texts.tsv(client, classic.allocator(), "SELECT sum(k) FROM a")).isEqualTo(sum);
     }
   }
 

@@ -702,6 +702,22 @@ class UnfinishedRestoreTest {
     assertThat(first.sql("SELECT count() FROM d.b")).containsExactly("6");
   }
 
+  /** Regression: the error said that a file was missing from the part. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "RESTORE TABLE a AS b FROM Disk('b', 'compact')",
+        "ALTER TABLE b ATTACH PARTITION tuple() FROM a"
+      })
+  void aRewrittenCompactPartIsRefusedForItsGranularity(String statement) {
+    first.sql("CREATE TABLE a ORDER BY k AS SELECT toInt64(1) AS k");
+    first.sql("ALTER TABLE a ADD COLUMN v Int64 DEFAULT 5");
+    first.sql("BACKUP TABLE a TO Disk('b', 'compact')");
+    first.sql(
+        "CREATE TABLE b (k Int64, v Int64 DEFAULT 6) ENGINE = ReplicatedMergeTree('/fixed', '{replica}') ORDER BY k SETTINGS index_granularity_bytes = 0");
+    assertThat(refused(ErrorCode.BAD_ARGUMENTS, first, statement)).contains("adaptive granularity");
+  }
+
   /** The first server has no replica of the table until the second run creates it. */
   @Test
   void norDoesItFromARunThatCreatesItsReplica() {
