@@ -24,6 +24,8 @@ import io.coppice.distributed.cluster.Cluster;
 import io.coppice.engine.Durability;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
+import io.coppice.engine.storage.StoragePolicy;
+import io.coppice.engine.storage.Volume;
 import io.coppice.fixtures.Golden;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
@@ -728,6 +730,36 @@ class BackupStatementsTest {
           "ALTER TABLE " + copy);
       world.restart();
       assertThat(world.sql("SELECT k, v FROM b")).isEqualTo("1 5");
+    }
+  }
+
+  /** Regression: the target got hard links to files that nobody had synced. */
+  @ParameterizedTest
+  @CsvSource({
+    "fsync_after_insert, default, ALTER TABLE a MOVE PARTITION tuple() TO TABLE b",
+    "fsync_after_insert, default, ALTER TABLE b ATTACH PARTITION tuple() FROM a",
+    "fsync_after_insert, default, BEGIN;ALTER TABLE b REPLACE PARTITION tuple() FROM a;COMMIT",
+    "fsync_after_insert, default, DROP TABLE b;CREATE TABLE b CLONE AS a ENGINE = MergeTree ORDER BY k SETTINGS fsync_after_insert = 1",
+    "fsync_after_insert, far, ALTER TABLE a MOVE PARTITION tuple() TO TABLE b",
+    "min_rows_to_fsync_after_merge, default, OPTIMIZE TABLE a FINAL;ALTER TABLE b REPLACE PARTITION tuple() FROM a"
+  })
+  void soDoesAPartThatWasNeverSynced(String setting, String place, String copy) throws IOException {
+    StoragePolicy policy = StoragePolicy.of("one", Volume.of("main", place));
+    try (TieredWorld world = new TieredWorld(1, policy)) {
+      String create =
+          "CREATE TABLE %s (k Int64, v Int64, PROJECTION p (SELECT k ORDER BY v)) ORDER BY k SETTINGS storage_policy = 'one'";
+      world.sql(
+          create.formatted("a") + ", " + setting + " = 0",
+          create.formatted("b"),
+          "INSERT INTO a VALUES (1, 5)");
+      Session client = new Session(world.engine);
+      for (String statement : copy.split(";", -1)) {
+        Texts.tsv(client, world.engine.allocator(), statement);
+      }
+      world.restart();
+      assertThat(world.sql("SELECT k, v FROM b")).isEqualTo("1 5");
+      assertThat(world.sql("CHECK TABLE b SETTINGS check_query_single_value_result = 1"))
+          .isEqualTo("1");
     }
   }
 

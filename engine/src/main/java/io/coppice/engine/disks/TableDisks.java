@@ -2,6 +2,7 @@ package io.coppice.engine.disks;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
+import io.coppice.base.disk.EditableFile;
 import io.coppice.base.disk.SecondNames;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -18,6 +19,7 @@ import io.coppice.parts.set.Part;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.Placement;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -553,8 +555,11 @@ public final class TableDisks {
   /**
    * Gives this table a durable copy of a table's directory, but for its own name. The files are
    * hard links if this table has their disk too, and both use it as it is configured.
+   *
+   * @param synced whether the other table syncs the files that it writes
    */
-  public void copy(TableDefinition table, TableDisks from, String source, String target)
+  public void copy(
+      TableDefinition table, TableDisks from, String source, String target, boolean synced)
       throws IOException {
     if (equals(from)) {
       SecondNames.ofDirectory(directory(), source, target);
@@ -564,9 +569,32 @@ public final class TableDisks {
     Optional<Member> same = sharing(holder.disk()).filter(any -> holder.plain());
     if (same.isPresent()) {
       SecondNames.ofDirectory(same.get().root(), from.store + "/" + source, store + "/" + target);
-    } else {
-      copyIn(table, holder.directory().within(source), target);
+      if (synced
+          || !table.settings().fsyncAfterInsert()
+          || same.get().disk().objects().isPresent() // its links sync the metadata files
+          || trySync(same.get().directory(), target)) {
+        return;
+      }
+      same.get().directory().deleteRecursively(target);
     }
+    copyIn(table, holder.directory().within(source), target);
+  }
+
+  /** Syncs all files below a directory; false if they cannot be opened for that. */
+  private static boolean trySync(Disk disk, String directory) throws IOException {
+    for (Disk.Entry entry : disk.list(directory)) {
+      String path = directory + "/" + entry.name();
+      if (!entry.directory()) {
+        try (EditableFile file = disk.edit(path)) {
+          file.sync();
+        } catch (UnsupportedOperationException | AccessDeniedException e) {
+          return false;
+        }
+      } else if (!trySync(disk, path)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Moves a durable directory of one of the engine's disks into the table's directory. */

@@ -88,7 +88,7 @@ public final class PartCopier {
       throws IOException {
     String name = part.name().text();
     if (changes.isEmpty()) {
-      to.disks().copy(to.definition(), table.disks(), name, directory);
+      to.disks().copy(to.definition(), table.disks(), name, directory, table.syncsParts());
       return;
     }
     String place = table.temporary();
@@ -100,7 +100,13 @@ public final class PartCopier {
               part.name(),
               changes,
               table.hooks().forWriting(definition));
-      to.disks().copy(to.definition(), table.disks(), place + "/" + followed, directory);
+      to.disks()
+          .copy(
+              to.definition(),
+              table.disks(),
+              place + "/" + followed,
+              directory,
+              table.syncsParts());
     } finally {
       Cleanup.run("delete " + place, () -> table.directory().deleteRecursively(place));
     }
