@@ -15,6 +15,8 @@ import io.coppice.query.fixture.TieredWorld;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -420,6 +422,43 @@ class UpdatesBesideMergesTest {
       assertThat(Texts.tsv(session, engine.allocator(), "SELECT sum(x) FROM t").strip())
           .isEqualTo(Long.toString(counted));
     }
+  }
+
+  /** Runs a statement while other threads repeat some work, which ends only after it. */
+  private void beside(String statement, Runnable... others) throws Exception {
+    AtomicBoolean ended = new AtomicBoolean();
+    List<FutureTask<Void>> tasks = new ArrayList<>();
+    for (Runnable other : others) {
+      other.run();
+      tasks.add(
+          new FutureTask<>(
+              () -> {
+                while (!ended.get()) {
+                  other.run();
+                }
+                return null;
+              }));
+    }
+    FutureTask<String> own = new FutureTask<>(() -> sql(statement));
+    try {
+      tasks.forEach(task -> new Thread(task).start());
+      new Thread(own).start();
+      assertThat(own).succeedsWithin(Duration.ofMinutes(1));
+    } finally {
+      ended.set(true);
+    }
+    for (FutureTask<Void> task : tasks) {
+      task.get();
+    }
+  }
+
+  @Test
+  void aBackupEndsBesideFrequentUpdates() throws Exception {
+    createWith("x Int64", false, "(1, 0), (2, 0)");
+    Runnable update = () -> sql("UPDATE t SET x = x + 1 WHERE 1");
+    beside("BACKUP TABLE t TO Disk('backups', 'b')", update, update);
+    world.sql("RESTORE TABLE t AS u FROM Disk('backups', 'b')");
+    assertThat(world.sql("SELECT count(), uniqExact(x), min(x) >= 2 FROM u")).isEqualTo("2 1 1");
   }
 
   private void duringMergeTo(String part, Runnable action) {

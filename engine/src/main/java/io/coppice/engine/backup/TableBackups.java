@@ -25,6 +25,7 @@ import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.EngineResources;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.UnfinishedRestore;
+import io.coppice.engine.table.StatementLock;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MemoryStorage;
@@ -49,6 +50,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -122,6 +124,11 @@ record TableBackups(
             .flatMap(storage -> storage.table().stream())
             .map(Table::storage)
             .toList();
+    List<AbstractMergeTreeStorage> updated =
+        tables.stream()
+            .filter(table -> withData && table.state().partSet().hasPatches())
+            .sorted(Comparator.comparing(AbstractMergeTreeStorage::uuid))
+            .toList();
     Map<ReplicatedStorage, PartitionVersion> synced = new LinkedHashMap<>();
     // A RESTORE may end or begin while the replicas catch up, so it is looked for before and after.
     Set<TableName> restoring = new LinkedHashSet<>();
@@ -146,10 +153,12 @@ record TableBackups(
         }
       }
     }
+    List<StatementLock.Held> pauses = new ArrayList<>();
     try (BackupPositions positions = new BackupPositions()) {
       synced.keySet().stream()
           .filter(replica -> replica.state().isOpen())
           .forEach(replica -> positions.add(replica, replicaWait.orElseThrow()));
+      settlePatches(updated, pauses);
       Taken taken = new Taken(elements, replicaWait.map(any -> synced), positions);
       try {
         restoring.addAll(beingRestored(elements, withData ? tables : List.of()));
@@ -166,6 +175,25 @@ record TableBackups(
       } catch (IOException | RuntimeException e) {
         taken.close();
         throw e;
+      }
+    } finally {
+      pauses.forEach(StatementLock.Held::close);
+    }
+  }
+
+  /** Pauses updates and writes their last patches. Frequent ones would spoil every snapshot. */
+  private static void settlePatches(
+      List<AbstractMergeTreeStorage> tables, List<StatementLock.Held> pauses) throws IOException {
+    for (AbstractMergeTreeStorage table : tables) {
+      pauses.add(table.pauseUpdates());
+    }
+    for (AbstractMergeTreeStorage table : tables) {
+      try {
+        table.writePatches();
+      } catch (EngineException e) {
+        if (table.state().isOpen()) {
+          throw e;
+        }
       }
     }
   }

@@ -35,6 +35,7 @@ import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.table.SnapshotReader;
+import io.coppice.engine.table.StatementLock;
 import io.coppice.engine.table.TableCleaner;
 import io.coppice.engine.table.TableMerges;
 import io.coppice.engine.table.TableMoves;
@@ -217,6 +218,11 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
 
   /** Writes patch parts into their parts, before those go where patches do not follow. */
   public void writePatches() throws IOException {}
+
+  /** Lets lightweight updates wait. Several tables are paused in the order of their UUIDs. */
+  public StatementLock.Held pauseUpdates() {
+    return updates.pause();
+  }
 
   /** Deletes the files of dropped parts. Those that a scan reads go when it ends. */
   void deleteDropped() {}
@@ -695,15 +701,14 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
       }
     }
     // An update between these steps would stay behind when its part leaves the table.
-    source.updates.paused(
-        () -> {
-          List<Part> before = table.partSet().active();
-          writePatches();
-          source.writePatches();
-          if (!partitionCommands.runOnFiles(table, command, settings)) {
-            changeParts(commands.stream().map(one -> renamed(one, before)).toList(), settings);
-          }
-        });
+    try (StatementLock.Held paused = source.pauseUpdates()) {
+      List<Part> before = table.partSet().active();
+      writePatches();
+      source.writePatches();
+      if (!partitionCommands.runOnFiles(table, command, settings)) {
+        changeParts(commands.stream().map(one -> renamed(one, before)).toList(), settings);
+      }
+    }
     deleteDropped();
   }
 

@@ -922,7 +922,7 @@ public final class TableMutations {
     }
   }
 
-  /** Writes all patches into the parts that they are about. */
+  /** Writes the present patches into their parts. Those that come meanwhile may be left. */
   public void writePatches() throws IOException {
     for (String partition : table.partSet().patchedPartitions()) {
       writePatches(partition);
@@ -931,6 +931,11 @@ public final class TableMutations {
 
   private void writePatches(String partition) throws IOException {
     int failures = 0;
+    long last =
+        table.partSet().patchesOf(partition).stream()
+            .mapToLong(patch -> patch.name().dataVersion())
+            .max()
+            .orElse(0);
     while (true) {
       TableState.Present present = table.present();
       List<Part> allPatches = table.partSet().patchesOf(partition);
@@ -939,7 +944,7 @@ public final class TableMutations {
       for (Part active : table.partSet().activeIn(partition)) {
         PartName part = active.name();
         List<Part> patches = Patches.of(part, allPatches, Long.MAX_VALUE);
-        if (!patches.isEmpty() && run.isEmpty()) {
+        if (!patches.isEmpty() && part.dataVersion() < last && run.isEmpty()) {
           List<Mutation> todo = mutations.due(part);
           patched.add(part);
           run =

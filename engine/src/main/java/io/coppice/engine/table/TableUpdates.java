@@ -8,7 +8,6 @@ import io.coppice.base.time.TimeSource;
 import io.coppice.engine.Replication;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.RowRules;
-import io.coppice.engine.runtime.IoAction;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
@@ -38,7 +37,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 
 /**
@@ -61,7 +59,7 @@ public final class TableUpdates {
   private final Renumbering renumbering;
   private final TimeSource time;
   private final SplittableRandom chance = new SplittableRandom();
-  private final ReentrantLock turn = new ReentrantLock(true);
+  private final StatementLock turn = new StatementLock();
 
   /** Gives the rows of some partitions new ids. */
   public interface Renumbering {
@@ -145,16 +143,13 @@ public final class TableUpdates {
   public void run(Alter.Update update, Map<String, Literal> settings, ChangedRows changed)
       throws IOException {
     requireEnabled(update);
-    turn.lock();
-    try {
+    try (StatementLock.Held own = turn.take()) {
       table.using(
           () -> {
             while (!attempt(update, settings, changed)) {
               Cancellation.current().check();
             }
           });
-    } finally {
-      turn.unlock();
     }
   }
 
@@ -251,18 +246,9 @@ public final class TableUpdates {
             });
   }
 
-  /** Runs work while updates wait. */
-  public void paused(IoAction work) throws IOException {
-    if (obstacle().isPresent()) {
-      work.run();
-      return;
-    }
-    turn.lock();
-    try {
-      work.run();
-    } finally {
-      turn.unlock();
-    }
+  /** Lets updates wait until the result is closed. */
+  public StatementLock.Held pause() {
+    return obstacle().isPresent() ? () -> {} : turn.take();
   }
 
   /** Returns the partitions whose rows need new ids first; the update is done if there are none. */
