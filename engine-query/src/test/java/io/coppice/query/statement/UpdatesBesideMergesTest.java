@@ -24,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lightweight updates beside merges that combine rows. The patch once overwrote their result. */
 class UpdatesBesideMergesTest {
@@ -435,6 +436,7 @@ class UpdatesBesideMergesTest {
               () -> {
                 while (!ended.get()) {
                   other.run();
+                  world.time.advance(Duration.ofMillis(10)); // a BACKUP pauses between attempts
                 }
                 return null;
               }));
@@ -455,10 +457,33 @@ class UpdatesBesideMergesTest {
   @Test
   void aBackupEndsBesideFrequentUpdates() throws Exception {
     createWith("x Int64", false, "(1, 0), (2, 0)");
+    for (int i = 0; i < 4; i++) {
+      world.sql("INSERT INTO t VALUES (1, 0), (2, 0)");
+    }
     Runnable update = () -> sql("UPDATE t SET x = x + 1 WHERE 1");
     beside("BACKUP TABLE t TO Disk('backups', 'b')", update, update);
     world.sql("RESTORE TABLE t AS u FROM Disk('backups', 'b')");
-    assertThat(world.sql("SELECT count(), uniqExact(x), min(x) >= 2 FROM u")).isEqualTo("2 1 1");
+    assertThat(world.sql("SELECT count(), uniqExact(x), min(x) >= 2 FROM u")).isEqualTo("10 1 1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"ALTER TABLE t ADD COLUMN `n.b` Array(Int64)", "UPDATE t SET x = n.a[1] WHERE 1"})
+  void aStatementThatAwaitsMutationsEndsBesideFrequentOnes(String statement) throws Exception {
+    createWith("x Int64, n Nested(a Int64)", false, "(1, 0, []), (2, 0, [])");
+    Runnable mutate =
+        () -> {
+          if (world.engine.table("t").mutations().stream()
+                  .filter(one -> !one.toDo().isEmpty())
+                  .count()
+              < 50) {
+            sql("ALTER TABLE t UPDATE `n.a` = [7] WHERE 1 SETTINGS mutations_sync = 0");
+          }
+        };
+    beside(statement, mutate, mutate);
+    world.sql("ALTER TABLE t APPLY PATCHES");
+    assertThat(world.sql("SELECT DISTINCT * FROM (SELECT * EXCEPT k FROM t)"))
+        .isIn("0 [7] [0]", "7 [7]");
   }
 
   private void duringMergeTo(String part, Runnable action) {

@@ -36,6 +36,7 @@ import io.coppice.engine.table.PartFileRules;
 import io.coppice.engine.table.RestoreReceipts;
 import io.coppice.engine.table.RestoredParts;
 import io.coppice.engine.table.RowPlaces;
+import io.coppice.engine.table.StatementLock;
 import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.table.TranslationBasis;
@@ -387,17 +388,19 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     }
     Cancellation.current().check();
     List<Mutation> stored;
-    while (true) {
-      table.commits().writeLock().lock();
-      try {
-        if (!mutating.mustFinishBefore(commands)) {
-          stored = alterExclusively(commands, pinned, settings, preflight);
-          break;
+    try (StatementLock.Held alone = mutating.holdBackOthers()) {
+      while (true) {
+        table.commits().writeLock().lock();
+        try {
+          if (!mutating.mustFinishBefore(commands)) {
+            stored = alterExclusively(commands, pinned, settings, preflight);
+            break;
+          }
+        } finally {
+          table.commits().writeLock().unlock();
         }
-      } finally {
-        table.commits().writeLock().unlock();
+        mutating.finishAll(); // one has come since the first wait, and no more can
       }
-      mutating.finishAll(); // one has come since the first wait
     }
     for (int i = 0; i < stored.size(); i++) {
       boolean ofRows = !rows.isEmpty() && i == stored.size() - 1;
@@ -465,7 +468,9 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
               new RowPlaces(table, commands, settings).checkBeforeWaiting();
             }
             boolean alone = changed.wanted() && waits && mutating.tryToFinish();
-            mutation = storeMutation(commands, settings, alone, changed);
+            try (StatementLock.Held admitted = mutating.holdBackOthers()) {
+              mutation = storeMutation(commands, settings, alone, changed);
+            }
           }
           mutating.forgetOld();
           follow(mutation.get(), waits, TableMutations.Stored.ALONE);

@@ -80,6 +80,7 @@ public final class TableMutations {
   private final TimeSource time;
   private final SplittableRandom chance = new SplittableRandom();
   private final ReentrantLock lock = new ReentrantLock();
+  private final StatementLock admission = new StatementLock();
 
   @GuardedBy("lock")
   private final Map<MutationRun, Start> running = new LinkedHashMap<>();
@@ -113,6 +114,14 @@ public final class TableMutations {
 
   TableMerges merges() {
     return merges;
+  }
+
+  /**
+   * Keeps other statements from storing mutations until the result is closed. It comes after the
+   * turn of an update, and before the commits' lock.
+   */
+  public StatementLock.Held holdBackOthers() {
+    return admission.take();
   }
 
   // Choosing

@@ -148,6 +148,13 @@ public final class TableUpdates {
           () -> {
             while (!attempt(update, settings, changed)) {
               Cancellation.current().check();
+              if (mutating.hasUnfinished()) { // frequent mutations would overtake every attempt
+                try (StatementLock.Held alone = mutating.holdBackOthers()) {
+                  if (attempt(update, settings, changed)) {
+                    return;
+                  }
+                }
+              }
             }
           });
     }
