@@ -376,6 +376,24 @@ class UpdatesBesideMergesTest {
   }
 
   @Test
+  void aColumnWhoseInputsStayIsAddedBesidePendingMutations() throws IOException {
+    String later = " SETTINGS alter_sync = 0, mutations_sync = 0";
+    createWith("x Int64, y Int64, z Int64", false, "(1, 1, 1, 5)");
+    world.sql(
+        "SYSTEM STOP MERGES t",
+        "UPDATE t SET x = 2 WHERE 1",
+        "ALTER TABLE t UPDATE y = 3 WHERE 1" + later,
+        "ALTER TABLE t RENAME COLUMN x TO w" + later,
+        "ALTER TABLE t ADD COLUMN m Int64 MATERIALIZED k + z");
+    for (String input : List.of("w", "y")) {
+      assertThatThrownBy(() -> world.sql("ALTER TABLE t ADD COLUMN o Int64 DEFAULT " + input))
+          .hasMessageContaining("is not finished yet");
+    }
+    world.sql("SYSTEM START MERGES t", "ALTER TABLE t APPLY PATCHES");
+    assertThat(world.sql("SELECT w, y, m FROM t")).isEqualTo("2 3 6");
+  }
+
+  @Test
   void aClearedColumnIsNotComputedFromOverwrittenValues() throws IOException {
     createWith("x Int64, m Int64 MATERIALIZED x + 1", true, "(1, 1)");
     world.sql(

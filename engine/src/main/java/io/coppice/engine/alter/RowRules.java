@@ -247,6 +247,21 @@ public final class RowRules {
         .findFirst();
   }
 
+  /** The columns that the UPDATE and MATERIALIZE COLUMN among some commands write. */
+  public static Set<String> written(TableDefinition table, List<Command> commands) {
+    Set<String> names = new HashSet<>();
+    for (Command command : commands) {
+      if (command instanceof Alter.Update update) {
+        update.assignments().forEach(assignment -> names.add(assignment.column()));
+      } else if (command instanceof Alter.MaterializeElement element
+          && element.element() == Alter.Element.COLUMN) {
+        names.add(element.name());
+      }
+    }
+    TableDependencies.of(table).materializedFrom(names).forEach(column -> names.add(column.name()));
+    return names;
+  }
+
   /** Whether a command adds an array to a Nested, whose lengths earlier ones may change. */
   public static boolean extendsUpdatedNested(Command command, List<Command> earlier) {
     if (!(command instanceof Alter.AddColumn add)

@@ -22,8 +22,10 @@ import io.coppice.engine.store.Mutations;
 import io.coppice.engine.store.Mutations.Mutation;
 import io.coppice.engine.store.Patches;
 import io.coppice.expression.compile.Effects;
+import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
+import io.coppice.language.statement.Column;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.merge.mutate.MutationChain;
 import io.coppice.merge.mutate.MutationOptions;
@@ -34,6 +36,8 @@ import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.Part;
 import io.coppice.parts.set.PartSnapshot;
 import io.coppice.parts.table.TableDefinition;
+import io.coppice.parts.table.TableDefinition.TtlKind;
+import io.coppice.parts.table.TableDependencies;
 import io.coppice.replicated.replica.LookupDigests;
 import java.io.IOException;
 import java.time.Duration;
@@ -862,10 +866,40 @@ public final class TableMutations {
             command ->
                 RowRules.extendsUpdatedNested(command, mutation.commands().orElse(List.of()))
                     || (RowRules.computesFromRows(table.definition(), command)
+                        && !addsFromSettled(commands)
                         && waiting.all().stream()
                             .filter(mutation::awaits)
                             .anyMatch(this::hasPatches)))
         .findFirst();
+  }
+
+  /** Whether commands only add columns whose inputs no patch or unfinished mutation changes. */
+  private boolean addsFromSettled(List<Command> commands) {
+    List<Expression> defaults = new ArrayList<>();
+    for (Command command : commands) {
+      if (!(command instanceof Alter.AddColumn add) || add.column().ttl().isPresent()) {
+        return false;
+      }
+      add.column().defaults().flatMap(Column.Default::expression).ifPresent(defaults::add);
+    }
+    TableState.Present present = table.present();
+    TableDefinition now = present.definition();
+    List<Command> pending = MutationChain.ofRows(unfinishedCommands(), now);
+    Set<String> changed = RowRules.written(now, pending);
+    for (Part patch : Patches.among(table.partSet().active())) {
+      changed.addAll(present.seen(patch).columns().keySet());
+    }
+    TableDependencies dependencies = TableDependencies.of(now);
+    Set<String> inputs = dependencies.closure(dependencies.named(defaults), column -> true);
+    // A TTL may change any column in any step, and an array follows the lengths of its Nested.
+    return now.ttl().stream().noneMatch(rule -> rule.kind() == TtlKind.COLUMN)
+        && !CombinedRows.areMadeByTtl(now)
+        && inputs.stream()
+            .allMatch(
+                name ->
+                    !changed.contains(name)
+                        && now.column(name).isPresent()
+                        && TableDependencies.nestedTable(name).isEmpty());
   }
 
   private boolean hasPatches(PartName part) {

@@ -221,16 +221,7 @@ public final class TableUpdates {
         .anyMatch(column -> Encodings.nestedTable(column.name()).isPresent())) {
       return true;
     }
-    Set<String> changed = new HashSet<>();
-    for (Alter.Command command : commands) {
-      if (command instanceof Alter.Update earlier) {
-        changed.addAll(assigned(earlier));
-      } else if (command instanceof Alter.MaterializeElement element
-          && element.element() == Alter.Element.COLUMN) {
-        changed.add(element.name());
-      }
-    }
-    dependencies.materializedFrom(changed).forEach(column -> changed.add(column.name()));
+    Set<String> changed = RowRules.written(now, commands);
     List<Expression> read = new ArrayList<>(List.of(update.where()));
     update.assignments().forEach(assignment -> read.add(assignment.expression()));
     dependencies.materializedFrom(assigned).forEach(one -> one.expression().ifPresent(read::add));
