@@ -520,7 +520,7 @@ final class PatchScript {
       return;
     }
     String backup = " Disk('backups', 'b%d')".formatted(names++);
-    tables.run("BACKUP TABLE t TO" + backup);
+    tables.backUp("BACKUP TABLE t TO" + backup);
     if (rarely()) {
       tables.run(
           lightweight(), "RESTORE TABLE t FROM" + backup + " SETTINGS allow_non_empty_tables = 1");
