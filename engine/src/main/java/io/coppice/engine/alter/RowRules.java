@@ -285,7 +285,7 @@ public final class RowRules {
       return add.column().kind() != DefaultKind.ALIAS && computesFromRows(add.column());
     }
     if (command instanceof Alter.ModifyColumn modify) {
-      return computesFromRows(modify.column());
+      return computesFromRows(modify.column()) && !isUnreadAlias(table, modify.column());
     }
     if (command instanceof Alter.ClearElement clear && clear.element() == Alter.Element.COLUMN) {
       return TableDependencies.of(table).columnsNamed(clear.name()).stream()
@@ -299,6 +299,19 @@ public final class RowRules {
     return column.ttl().isPresent()
         || column.defaults().flatMap(Column.Default::expression).stream()
             .anyMatch(RowRules::readsColumns);
+  }
+
+  /** Such an ALIAS is computed only by queries, which see all patches. */
+  private static boolean isUnreadAlias(TableDefinition table, Column column) {
+    TableDependencies dependencies = TableDependencies.of(table);
+    Stream<Set<String>> inputs =
+        Stream.concat(
+            table.columns().stream()
+                .flatMap(one -> one.expression().stream())
+                .map(dependencies::named),
+            table.ttl().stream().map(dependencies::ttlInputs));
+    return column.kind() == DefaultKind.ALIAS
+        && inputs.noneMatch(names -> names.contains(column.name()));
   }
 
   private static boolean readsColumns(Expression value) {
