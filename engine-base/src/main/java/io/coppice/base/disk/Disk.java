@@ -114,6 +114,17 @@ public interface Disk {
     throw new UnsupportedOperationException("can't change " + describe(path) + " in place");
   }
 
+  /**
+   * Makes the content of an existing file durable, and does not change it.
+   *
+   * @throws UnsupportedOperationException if the disk syncs only files that it is writing
+   */
+  default void syncFile(String path) throws IOException {
+    try (EditableFile file = edit(path)) {
+      file.sync();
+    }
+  }
+
   /** Deletes a file or an empty directory. */
   void delete(String path) throws IOException;
 

@@ -292,6 +292,17 @@ public final class LocalDisk implements Disk {
   }
 
   @Override
+  public void syncFile(String path) throws IOException {
+    if (windows) {
+      Disk.super.syncFile(path); // it flushes only files that are open for writing
+      return;
+    }
+    try (UninterruptibleFile channel = openToRead(below(path))) {
+      channel.sync();
+    }
+  }
+
+  @Override
   public void delete(String path) throws IOException {
     fence.check();
     WindowsFiles.delete(below(path));

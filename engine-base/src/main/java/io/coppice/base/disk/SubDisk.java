@@ -97,6 +97,11 @@ public final class SubDisk implements Disk {
   }
 
   @Override
+  public void syncFile(String path) throws IOException {
+    disk.syncFile(below(path));
+  }
+
+  @Override
   public void delete(String path) throws IOException {
     disk.delete(below(path));
   }

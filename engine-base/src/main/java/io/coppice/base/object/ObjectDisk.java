@@ -567,6 +567,11 @@ public final class ObjectDisk implements Disk {
   }
 
   @Override
+  public void syncFile(String path) throws IOException {
+    shared.root().syncFile(shared.metadataFiles().localPath(settled(path)));
+  }
+
+  @Override
   public void delete(String path) throws IOException {
     String full = below(path);
     // A failed upload is forgotten even if the local disk fails, or it would block its directory.

@@ -9,6 +9,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -35,6 +36,17 @@ class LocalDiskTest extends DiskContract {
     disk().deleteRecursively("top");
     assertThat(directory).isEmptyDirectory();
     assertThat(outside.resolve("precious")).exists();
+  }
+
+  @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "syncs only files that it may write")
+  void aReadOnlyFileIsSyncedAndKeepsItsTime() throws IOException {
+    Path file = Files.writeString(directory.resolve("f"), "x");
+    Files.setLastModifiedTime(file, FileTime.fromMillis(86_400_000));
+    assertThat(file.toFile().setReadOnly()).isTrue();
+    disk().syncFile("f");
+    assertThat(file).hasContent("x");
+    assertThat(disk().modifiedMillis("f")).hasValue(86_400_000);
   }
 
   @Test

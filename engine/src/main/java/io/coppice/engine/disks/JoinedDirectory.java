@@ -341,6 +341,11 @@ final class JoinedDirectory implements Disk {
   }
 
   @Override
+  public void syncFile(String path) throws IOException {
+    of(path).syncFile(path);
+  }
+
+  @Override
   public void delete(String path) throws IOException {
     for (Disk member : path.equals(unit(path)) ? having(path) : List.of(of(path))) {
       member.delete(path);

@@ -2,8 +2,8 @@ package io.coppice.engine.disks;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
-import io.coppice.base.disk.EditableFile;
 import io.coppice.base.disk.SecondNames;
+import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.catalog.DiskList;
@@ -555,11 +555,8 @@ public final class TableDisks {
   /**
    * Gives this table a durable copy of a table's directory, but for its own name. The files are
    * hard links if this table has their disk too, and both use it as it is configured.
-   *
-   * @param synced whether the other table syncs the files that it writes
    */
-  public void copy(
-      TableDefinition table, TableDisks from, String source, String target, boolean synced)
+  public void copy(TableDefinition table, TableDisks from, String source, String target)
       throws IOException {
     if (equals(from)) {
       SecondNames.ofDirectory(directory(), source, target);
@@ -569,10 +566,8 @@ public final class TableDisks {
     Optional<Member> same = sharing(holder.disk()).filter(any -> holder.plain());
     if (same.isPresent()) {
       SecondNames.ofDirectory(same.get().root(), from.store + "/" + source, store + "/" + target);
-      if (synced
-          || !table.settings().fsyncAfterInsert()
-          || same.get().disk().objects().isPresent() // its links sync the metadata files
-          || trySync(same.get().directory(), target)) {
+      // The other table's present settings do not tell whether its files were synced.
+      if (!table.settings().fsyncAfterInsert() || trySync(same.get().directory(), target)) {
         return;
       }
       same.get().directory().deleteRecursively(target);
@@ -580,13 +575,14 @@ public final class TableDisks {
     copyIn(table, holder.directory().within(source), target);
   }
 
-  /** Syncs all files below a directory; false if they cannot be opened for that. */
+  /** Syncs a directory and all below it; false if a file cannot be opened for that. */
   private static boolean trySync(Disk disk, String directory) throws IOException {
     for (Disk.Entry entry : disk.list(directory)) {
+      Cancellation.current().check();
       String path = directory + "/" + entry.name();
       if (!entry.directory()) {
-        try (EditableFile file = disk.edit(path)) {
-          file.sync();
+        try {
+          disk.syncFile(path);
         } catch (UnsupportedOperationException | AccessDeniedException e) {
           return false;
         }
@@ -594,6 +590,21 @@ public final class TableDisks {
         return false;
       }
     }
+    disk.syncDirectory(directory);
+    return true;
+  }
+
+  /**
+   * Syncs a directory that others may have put into the table's, if the table syncs its files.
+   *
+   * @return true if that is not possible, and {@code target} is a durable copy instead
+   */
+  public boolean syncOrCopy(TableDefinition table, String source, String target)
+      throws IOException {
+    if (!table.settings().fsyncAfterInsert() || trySync(directory(), source)) {
+      return false;
+    }
+    copyIn(table, directory().within(source), target);
     return true;
   }
 

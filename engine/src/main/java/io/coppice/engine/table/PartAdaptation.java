@@ -78,7 +78,8 @@ public final class PartAdaptation {
    * Writes what a directory of {@code detached/} is under the present definition.
    *
    * @param to a directory of the table's that does not exist
-   * @return false, and nothing is written, if the part fits as it is
+   * @return false, and nothing is written, if the part fits as it is and is now as durable as the
+   *     table's own
    * @throws EngineException if it cannot be made to fit
    */
   public boolean detached(String detached, PartName name, String to) throws IOException {
@@ -99,10 +100,16 @@ public final class PartAdaptation {
         requireValuesKept(part, commands);
       }
       commands.addAll(dropRowIds(part.columns().keySet()));
-      if (!commands.isEmpty()) {
+      boolean copied = table.disks().syncOrCopy(definition, from, to);
+      if (commands.isEmpty()) {
+        return copied;
+      }
+      if (copied) {
+        replace(to, name, commands, definition);
+      } else {
         rewrite(part, from, to, commands, definition);
       }
-      return !commands.isEmpty();
+      return true;
     } catch (EngineException e) {
       throw e.within("can't attach " + from);
     }

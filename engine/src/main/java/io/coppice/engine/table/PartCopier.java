@@ -88,7 +88,7 @@ public final class PartCopier {
       throws IOException {
     String name = part.name().text();
     if (changes.isEmpty()) {
-      to.disks().copy(to.definition(), table.disks(), name, directory, table.syncsParts());
+      to.disks().copy(to.definition(), table.disks(), name, directory);
       return;
     }
     String place = table.temporary();
@@ -100,13 +100,7 @@ public final class PartCopier {
               part.name(),
               changes,
               table.hooks().forWriting(definition));
-      to.disks()
-          .copy(
-              to.definition(),
-              table.disks(),
-              place + "/" + followed,
-              directory,
-              table.syncsParts());
+      to.disks().copy(to.definition(), table.disks(), place + "/" + followed, directory);
     } finally {
       Cleanup.run("delete " + place, () -> table.directory().deleteRecursively(place));
     }

@@ -25,7 +25,6 @@ import io.coppice.engine.store.RestoreList;
 import io.coppice.engine.store.UnfinishedRestore;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
-import io.coppice.language.setting.MergeKeys;
 import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
@@ -258,12 +257,6 @@ public final class TableState {
     settings.put(PartKeys.FSYNC_PART_DIRECTORY.name(), Literal.IntegerLiteral.of(1));
     settings.putAll(TableSettings.usable(create.settings(), profile));
     return definition.with(TableSettings.of(settings, profile));
-  }
-
-  /** False if the table's settings leave inserted or merged parts without a sync. */
-  public boolean syncsParts() {
-    return definition().settings().fsyncAfterInsert()
-        && MergeKeys.MIN_ROWS_TO_FSYNC_AFTER_MERGE.given(create().settings()).orElse(1L) == 1;
   }
 
   /** The definition that the table would have after a change. */

@@ -185,14 +185,7 @@ final class PrivateParts {
     PartitionCommands.requireGranularityFits(part, table);
     String copy = table.temporary();
     try {
-      table
-          .disks()
-          .copy(
-              schema.definition(),
-              from.table.disks(),
-              from.directory(part),
-              copy,
-              from.table.syncsParts());
+      table.disks().copy(schema.definition(), from.table.disks(), from.directory(part), copy);
       new PartAdaptation(table).copied(from.table, copy, name);
     } catch (IOException | RuntimeException | Error e) {
       table.deleteTemporary(copy);
