@@ -35,6 +35,7 @@ import io.coppice.replicated.znode.PartHeader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -192,7 +193,7 @@ public final class PartImport implements AutoCloseable {
     Disk own = table.directory().within(to);
     TableSettings durability = begun.definition().settings();
     for (String file : part.files().keySet()) {
-      if (!linked(from.resolve(file), own, file)) {
+      if (!linked(from.resolve(file), own, file, durability.fsyncAfterInsert())) {
         copy(from.resolve(file), own, file, durability.fsyncAfterInsert());
       }
     }
@@ -202,15 +203,23 @@ public final class PartImport implements AutoCloseable {
     }
   }
 
-  private static boolean linked(Path from, Disk to, String file) throws IOException {
+  private static boolean linked(Path from, Disk to, String file, boolean sync) throws IOException {
     if (!(to instanceof LocalDisk local)) {
       return false;
     }
     try {
       Files.createLink(local.root().resolve(file), from);
-      return true;
     } catch (FileSystemException | UnsupportedOperationException e) {
       return false; // another file system or owner; the copy reports what else may be wrong
+    }
+    try {
+      if (sync) {
+        to.syncFile(file); // the builder has synced it, but it may have been copied since
+      }
+      return true;
+    } catch (AccessDeniedException e) {
+      to.delete(file);
+      return false;
     }
   }
 
