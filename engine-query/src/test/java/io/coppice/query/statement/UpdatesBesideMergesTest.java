@@ -504,6 +504,17 @@ class UpdatesBesideMergesTest {
         .isIn("0 [7] [0]", "7 [7]");
   }
 
+  @Test
+  void aTtlBehindAMutationSparesItsRowsBesideFrequentUpdates() throws Exception {
+    createWith("d Date", false, "(1, '2020-01-01'), (2, '2020-01-01')");
+    for (int i = 0; i < 4; i++) {
+      world.sql("INSERT INTO t VALUES (1, '2020-01-01'), (2, '2020-01-01')");
+    }
+    Runnable update = () -> sql("UPDATE t SET d = d + 1 WHERE d < '2029-01-01'");
+    beside("ALTER TABLE t UPDATE d = '2090-01-01' WHERE 1, MODIFY TTL d", update, update);
+    assertThat(world.sql("SELECT count(), min(d) FROM t")).isEqualTo("10 2090-01-01");
+  }
+
   private void duringMergeTo(String part, Runnable action) {
     String running = "SELECT count() FROM system.merges WHERE result_part_name LIKE '" + part + "'";
     world.faultyData.runAt(

@@ -881,10 +881,14 @@ public abstract class AbstractMergeTreeStorage implements ManagedStorage, Insert
     }
     TableProtection.requireWritable(table, "update");
     if (updates.obstacle(update.update()).isEmpty()) {
-      updates.run(update.update(), update.settings(), changed);
-    } else {
-      alter(new Alter(update.table(), List.of(update.update()), update.settings()), changed);
+      try (StatementLock.Held turn = pauseUpdates()) {
+        if (updates.obstacle(update.update()).isEmpty()) { // it may have waited for a new TTL
+          updates.run(update.update(), update.settings(), changed);
+          return;
+        }
+      }
     }
+    alter(new Alter(update.table(), List.of(update.update()), update.settings()), changed);
   }
 
   /** Stores a definition and files in one step with the views that follow its commands. */

@@ -356,15 +356,28 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
         definition,
         () -> {
           RowPlaces places = new RowPlaces(table, rows, settings);
-          places.requireUnpatched(table.partSet().active());
-          places.checkBeforeWaiting();
-          table.using(this::writePatches);
-          table.using(() -> alter(definition, rows, settings));
+          table.using(
+              () -> {
+                List<Mutation> stored;
+                try (StatementLock.Held paused = pauseUpdates()) {
+                  places.requireUnpatched(table.partSet().active());
+                  places.checkBeforeWaiting();
+                  writePatches();
+                  stored = storeAlter(definition, rows, settings);
+                }
+                followAlter(stored, rows, settings);
+              });
         });
   }
 
-  /** Stores a change of the definition, and a mutation of rows that follows it, all or nothing. */
   private void alter(
+      List<Alter.Command> commands, List<Alter.Command> rows, Map<String, Literal> settings)
+      throws IOException {
+    followAlter(storeAlter(commands, rows, settings), rows, settings);
+  }
+
+  /** Stores a change of the definition, and a mutation of rows that follows it, all or nothing. */
+  private List<Mutation> storeAlter(
       List<Alter.Command> commands, List<Alter.Command> rows, Map<String, Literal> settings)
       throws IOException {
     UniqueKey.checkAlter(commands);
@@ -387,14 +400,12 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
       preflight.checkMutation(planned, after, pinned);
     }
     Cancellation.current().check();
-    List<Mutation> stored;
     try (StatementLock.Held alone = mutating.holdBackOthers()) {
       while (true) {
         table.commits().writeLock().lock();
         try {
           if (!mutating.mustFinishBefore(commands)) {
-            stored = alterExclusively(commands, pinned, settings, preflight);
-            break;
+            return alterExclusively(commands, pinned, settings, preflight);
           }
         } finally {
           table.commits().writeLock().unlock();
@@ -402,6 +413,11 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
         mutating.finishAll(); // one has come since the first wait, and no more can
       }
     }
+  }
+
+  private void followAlter(
+      List<Mutation> stored, List<Alter.Command> rows, Map<String, Literal> settings)
+      throws IOException {
     for (int i = 0; i < stored.size(); i++) {
       boolean ofRows = !rows.isEmpty() && i == stored.size() - 1;
       follow(
