@@ -88,6 +88,23 @@ class ClusterBackupTest {
     }
   }
 
+  /** The simulation would stop if the BACKUP kept updates waiting while it asks ZooKeeper. */
+  @Test
+  void aPlainTableIsUpdatedWhileTheBackupAsksZooKeeper() {
+    first.sql(
+        "ALTER TABLE d.p MODIFY SETTING enable_block_number_column = 1, enable_block_offset_column = 1");
+    String update = "UPDATE d.p SET v = v + 1 WHERE 1";
+    first.sql(update);
+    world.setWeather(new Weather(1, 0, 0, 0));
+    SimWorld.Task<List<String>> backup =
+        world.begin(() -> first.sql("BACKUP DATABASE d TO Disk('b', 'one')"));
+    while (!backup.done()) {
+      first.sql(update);
+      world.run(Duration.ofNanos(200_000));
+    }
+    assertThat(backup.join()).singleElement().asString().contains("BACKUP_CREATED");
+  }
+
   /** An initiator of ba281d02 does not say what its user may create. */
   @ParameterizedTest
   @ValueSource(strings = {"own users", "shared users", "initiator of ba281d02"})

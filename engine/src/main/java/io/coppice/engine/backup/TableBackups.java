@@ -23,6 +23,7 @@ import io.coppice.engine.mergetree.MergeTreeStorage;
 import io.coppice.engine.replicated.ReplicaWaits;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.resources.EngineResources;
+import io.coppice.engine.runtime.IoAction;
 import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.store.UnfinishedRestore;
 import io.coppice.engine.table.StatementLock;
@@ -153,16 +154,18 @@ record TableBackups(
         }
       }
     }
-    List<StatementLock.Held> pauses = new ArrayList<>();
     try (BackupPositions positions = new BackupPositions()) {
       synced.keySet().stream()
           .filter(replica -> replica.state().isOpen())
           .forEach(replica -> positions.add(replica, replicaWait.orElseThrow()));
-      settlePatches(updated, pauses);
       Taken taken = new Taken(elements, replicaWait.map(any -> synced), positions);
       try {
-        restoring.addAll(beingRestored(elements, withData ? tables : List.of()));
-        registry.lock().reading(() -> taken.take(withData));
+        withoutPatches(
+            updated,
+            () -> {
+              restoring.addAll(beingRestored(elements, withData ? tables : List.of()));
+              registry.lock().reading(() -> taken.take(withData));
+            });
         restoring.addAll(beingRestored(elements, withData ? tables : List.of()));
         restoring.forEach(
             name ->
@@ -176,25 +179,34 @@ record TableBackups(
         taken.close();
         throw e;
       }
-    } finally {
-      pauses.forEach(StatementLock.Held::close);
     }
   }
 
-  /** Pauses updates and writes their last patches. Frequent ones would spoil every snapshot. */
-  private static void settlePatches(
-      List<AbstractMergeTreeStorage> tables, List<StatementLock.Held> pauses) throws IOException {
-    for (AbstractMergeTreeStorage table : tables) {
-      pauses.add(table.pauseUpdates());
-    }
-    for (AbstractMergeTreeStorage table : tables) {
-      try {
-        table.writePatches();
-      } catch (EngineException e) {
-        if (table.state().isOpen()) {
-          throw e;
+  /**
+   * Pauses updates, writes their last patches and takes a snapshot, which frequent ones would
+   * spoil.
+   *
+   * @param taking must not wait for ZooKeeper
+   */
+  private static void withoutPatches(List<AbstractMergeTreeStorage> tables, IoAction taking)
+      throws IOException {
+    List<StatementLock.Held> pauses = new ArrayList<>();
+    try {
+      for (AbstractMergeTreeStorage table : tables) {
+        pauses.add(table.pauseUpdates());
+      }
+      for (AbstractMergeTreeStorage table : tables) {
+        try {
+          table.writePatches();
+        } catch (EngineException e) {
+          if (table.state().isOpen()) {
+            throw e;
+          }
         }
       }
+      taking.run();
+    } finally {
+      pauses.forEach(StatementLock.Held::close);
     }
   }
 
