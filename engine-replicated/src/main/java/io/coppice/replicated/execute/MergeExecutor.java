@@ -23,7 +23,6 @@ import io.coppice.replicated.queue.Activity;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.replica.FormerSchema;
-import io.coppice.replicated.replica.FormerSchemasFile;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
@@ -47,6 +46,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Runs merges and mutations, or fetches their results. The first result that is committed under a
@@ -278,15 +278,15 @@ final class MergeExecutor {
         return schema(result, 0).between(ofParts, ofTable);
       }
 
-      /** A TTL that was set after a mutation must not judge the rows before it. */
+      /**
+       * A TTL that was set after a mutation must not judge the rows before it. A former definition
+       * may have such a TTL too.
+       */
       @Override
-      public boolean leavesTtl() {
+      public boolean leavesTtl(Predicate<MutationEntry> changesExpiry) {
         return tenure.log().mutations().entries().entrySet().stream()
             .filter(one -> MutationList.awaits(one.getValue(), result))
-            .filter(one -> replica.local().precedesMerges(one.getValue()))
-            .filter(
-                one ->
-                    FormerSchemasFile.find(replica.local().directory(), one.getValue()).isEmpty())
+            .filter(one -> changesExpiry.test(one.getValue()))
             .anyMatch(one -> alteredAfter(one.getKey()));
       }
     };

@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -151,8 +152,12 @@ public interface LocalTable {
     /** Empty for the present definition. The arguments are versions. */
     Optional<FormerSchema> between(int ofParts, int ofTable);
 
-    /** Whether a merge must not carry out the TTL. It is asked after the definition is chosen. */
-    default boolean leavesTtl() {
+    /**
+     * Whether a merge must not carry out the TTL. It is asked after the definition is chosen.
+     *
+     * @param changesExpiry tells the mutations that change what the TTL of that definition reads
+     */
+    default boolean leavesTtl(Predicate<MutationEntry> changesExpiry) {
       return false;
     }
   }

@@ -167,6 +167,26 @@ class ExpiryStoriesTest extends TwoReplicas {
     keepsBothRows();
   }
 
+  /** Regression: the merge expired the rows by the definition that was kept for the update. */
+  @ParameterizedTest
+  @ValueSource(strings = {"ADD COLUMN z Int8", "REMOVE TTL"})
+  void aNewTtlFollowsAnUpdateOnAReplicaThatMissesAnotherAlter(String command) {
+    fill("old_parts_lifetime = 1");
+    seconds(200);
+    world.everywhere("SYSTEM STOP MERGES t");
+    a.sql("OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 0");
+    a.sql(EXTEND + "1, MODIFY TTL d" + PENDING + ", alter_sync = 0");
+    a.sql("SYSTEM START MERGES t");
+    seconds(900);
+    a.sql("ALTER TABLE t " + command + " SETTINGS alter_sync = 0");
+    a.stop();
+    b.sql("SYSTEM START MERGES t");
+    seconds(30);
+    assertThat(rows(b)).containsExactly(1, 2);
+    a.start();
+    keepsBothRows();
+  }
+
   /** Regression: by its own time the update seemed later than the TTL, so the merge expired. */
   @Test
   void aNewTtlFollowsTheUpdateOfAReplicaWhoseClockIsAhead() {

@@ -462,7 +462,11 @@ final class ReplicaStore implements LocalTable {
               .options(shape.create().settings())
               .withCleanup(merge.cleanup())
               .withDistinctIn(distinct);
-      if (!shape.definition().ttl().isEmpty() && schema.leavesTtl()) {
+      if (!shape.definition().ttl().isEmpty()
+          && schema.leavesTtl(
+              one ->
+                  PendingExpiry.isChangedBy(
+                      one.parsedCommands().orElse(List.of()), shape.definition()))) {
         options = options.withTtl(MergeOptions.Ttl.LEFT);
       }
       MergeKind kind =
