@@ -238,6 +238,26 @@ class ExpiryStoriesTest extends TwoReplicas {
     keepsBothRows();
   }
 
+  /** Regression: the second TTL made the first update clear v before the second update. */
+  @Test
+  void aNewTtlIsRefusedIfItLetsAnotherOvertakeAnUpdate() {
+    fill();
+    a.sql("ALTER TABLE t ADD COLUMN e DateTime('UTC'), UPDATE e = d WHERE 1");
+    seconds(200);
+    world.everywhere("SYSTEM STOP REPLICATION QUEUES t");
+    a.sql(EXTEND + "1" + PENDING);
+    seconds(20);
+    world.everywhere("SYSTEM STOP MERGES t");
+    a.sql("ALTER TABLE t UPDATE e = e + INTERVAL 1 YEAR WHERE 1" + PENDING);
+    a.sql("ALTER TABLE t MODIFY COLUMN v TTL e SETTINGS alter_sync = 0");
+    String second = "ALTER TABLE t MODIFY TTL d SETTINGS alter_sync = 0";
+    refused(ErrorCode.BAD_ARGUMENTS, () -> a.sql(second));
+    world.everywhere("SYSTEM START MERGES t");
+    world.everywhere("SYSTEM START REPLICATION QUEUES t");
+    a.sql(second);
+    keepsBothRows();
+  }
+
   /** Regression: a read after the ALTER found the rows, and then the older result replaced them. */
   @ParameterizedTest
   @CsvSource({

@@ -774,7 +774,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
               Alteration.of(table.create(), shared, store.profile(), settings).create());
       protocol
           .alters()
-          .finish(mutation -> ttlAwaiting(mutation, atOnce, after).isPresent(), awaited.limit());
+          .finish(
+              mutation ->
+                  ttlAwaiting(mutation, atOnce, after).isPresent()
+                      || beginsToClear(mutation, after),
+              awaited.limit());
     }
     if (atOnce.stream().anyMatch(Alter.RenameColumn.class::isInstance)) {
       protocol
@@ -832,6 +836,14 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
         .findFirst();
   }
 
+  /** Whether a new TTL makes a mutation carry out the TTLs of columns as well. */
+  private boolean beginsToClear(MutationEntry mutation, TableDefinition after) {
+    List<Command> commands = mutation.parsedCommands().orElse(List.of());
+    return after.ttl().stream().anyMatch(rule -> rule.kind() == TableDefinition.TtlKind.COLUMN)
+        && PendingExpiry.isCarriedOutBy(commands, after)
+        && !PendingExpiry.isCarriedOutBy(commands, table.definition());
+  }
+
   @Override
   protected void checkRowsAndTtl(
       List<Command> definition,
@@ -853,7 +865,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
 
   /**
    * Refuses a new TTL that could be carried out before a mutation that changes what it reads. An
-   * earlier mutation may do that in its own pass, and so may a merge of a ClickHouse server.
+   * earlier mutation may do that in its own pass, and so may a merge of a ClickHouse server. That
+   * pass also carries out the TTLs that the table has already.
    *
    * @return whether that could happen to a further mutation
    */
@@ -864,8 +877,13 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
       return false;
     }
     boolean exposed = !replica.allCurrent();
+    boolean byNewTtl = false;
     for (Map.Entry<String, MutationEntry> next : new TreeMap<>(unfinished).entrySet()) {
-      Optional<Command> early = ttlAwaiting(next.getValue(), commands, after);
+      List<Command> own = next.getValue().parsedCommands().orElse(List.of());
+      Optional<Command> early =
+          byNewTtl && PendingExpiry.isChangedBy(own, after)
+              ? commands.stream().filter(PendingExpiry::isSetBy).findFirst()
+              : ttlAwaiting(next.getValue(), commands, after);
       if (exposed && early.isPresent()) {
         throw EngineException.of(
             ErrorCode.BAD_ARGUMENTS,
@@ -873,8 +891,8 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
             early.get().text(),
             next.getKey());
       }
-      exposed |=
-          PendingExpiry.isCarriedOutBy(next.getValue().parsedCommands().orElse(List.of()), after);
+      exposed |= PendingExpiry.isCarriedOutBy(own, after);
+      byNewTtl |= beginsToClear(next.getValue(), after);
     }
     return exposed;
   }
