@@ -98,7 +98,7 @@ public record FormerSchema(int version, TableSchema schema) {
     }
     try {
       if (!needed.isEmpty()) {
-        FormerSchemasFile.write(tenure.replica().local().directory(), needed);
+        tenure.log().kept().storeSchemas(needed, tenure.log()::unfinished);
       }
     } catch (IOException e) {
       throw tenure.replica().typed(e);

@@ -248,6 +248,11 @@ public final class LogPuller {
     return mutations.entries().tailMap(mutationPointer, false);
   }
 
+  /** What the disk has of those. */
+  UnfinishedMutations kept() {
+    return kept;
+  }
+
   /** Says that this replica is through with all mutations up to one. 1 RTT. */
   public void finished(String mutation) {
     tenure.commit(List.of(Op.set(replica.own().mutationPointer(), mutation)));

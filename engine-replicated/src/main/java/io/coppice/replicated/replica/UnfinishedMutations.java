@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
@@ -70,6 +71,17 @@ public final class UnfinishedMutations {
       stored = Optional.of(Set.copyOf(now.keySet()));
     } catch (IOException | EngineException e) {
       replica.log(System.Logger.Level.WARNING, "can't write %s: %s", FILE, e);
+    }
+  }
+
+  /** Writes the definitions that some of them need, unless the last has finished meanwhile. */
+  synchronized void storeSchemas(
+      Map<FormerSchema, Collection<MutationEntry>> needed,
+      Supplier<NavigableMap<String, MutationEntry>> unfinished)
+      throws IOException {
+    if (!unfinished.get().isEmpty()) {
+      stored = stored.filter(names -> !names.isEmpty()); // there is a file to delete now
+      FormerSchemasFile.write(replica.local().directory(), needed);
     }
   }
 

@@ -9,9 +9,11 @@ import io.coppice.engine.TableInsert;
 import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import io.coppice.simulation.SimClient;
+import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
@@ -61,6 +63,30 @@ class LateMutationsTest extends TwoReplicas {
         "UPDATE w = v WHERE 1; RENAME COLUMN v TO u, RENAME COLUMN w TO v; UPDATE u = v + 1 WHERE 1",
         "CLEAR COLUMN v; DROP COLUMN v; RENAME COLUMN w TO v",
         "MODIFY TTL d DELETE WHERE x = 1; REMOVE TTL");
+  }
+
+  /** Regression: the file was written after the last mutation had ended, so it stayed. */
+  @Test
+  void aMutationMayEndWhileItsDefinitionIsDownloaded() {
+    SimReplica c = addWatched("c");
+    create();
+    insert(a, 1);
+    world.settle();
+    c.sql("SYSTEM STOP MERGES t");
+    a.sql("ALTER TABLE t UPDATE v = 5 WHERE 1");
+    seconds(5);
+    List<String> unfinished = new ArrayList<>();
+    afterNextRead(
+        "/temp/coppice_v1_former_schemas/0-0000000000",
+        () -> {
+          c.sql("SYSTEM START MERGES t");
+          seconds(5);
+          unfinished.addAll(c.sql("SELECT count() FROM system.mutations WHERE NOT is_done"));
+        });
+    a.sql("ALTER TABLE t ADD COLUMN w UInt64 SETTINGS alter_sync = 0");
+    seconds(20);
+    assertThat(unfinished).containsExactly("0");
+    endsWith(1);
   }
 
   /** Regression: both kinds of restore cleared the column first. */

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
+import io.coppice.coordination.ForwardingCoordinator;
 import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.engine.InsertResult;
 import io.coppice.replicated.table.ReplicatedTable;
@@ -13,7 +16,11 @@ import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,6 +30,8 @@ abstract class TwoReplicas {
   static final String COLUMNS = "(p UInt8, x Int32, v Int32)";
   static final Predicate<List<Op>> COMMIT = SimEnsemble.touching("/log/log-");
   private static final long SEED = Seeds.seed();
+
+  private final Map<String, Runnable> afterReads = new HashMap<>();
 
   SimWorld world;
   SimReplica a;
@@ -44,6 +53,30 @@ abstract class TwoReplicas {
     return "CREATE TABLE %s %s ENGINE = ReplicatedMergeTree('/%s', '{replica}') PARTITION BY p ORDER BY x"
             .formatted(name, COLUMNS, name)
         + (settings.length == 0 ? "" : " SETTINGS " + String.join(", ", settings));
+  }
+
+  /** A further machine, for {@link #afterNextRead}. */
+  SimReplica addWatched(String name) {
+    return world.add(
+        name,
+        config -> config,
+        own ->
+            new ForwardingCoordinator(own) {
+              @Override
+              public List<Optional<Znode>> read(List<Read> reads) {
+                List<Optional<Znode>> answers = super.read(reads);
+                reads.stream()
+                    .map(read -> afterReads.remove(read.path()))
+                    .filter(Objects::nonNull)
+                    .forEach(Runnable::run);
+                return answers;
+              }
+            });
+  }
+
+  /** Runs an action when that machine has read a znode of t, before it gets the answer. */
+  void afterNextRead(String path, Runnable action) {
+    afterReads.put("/t" + path, action);
   }
 
   /** The table t on all machines. */
