@@ -100,6 +100,7 @@ final class ChangedColumns implements PartMaker {
                       table,
                       given.stream().map(name -> MutationPlan.definition(name, table)).toList(),
                       plan::applies,
+                      plan.dueBySeconds(),
                       surroundings,
                       allocator))
               : Optional.empty();

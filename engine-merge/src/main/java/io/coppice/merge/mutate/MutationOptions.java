@@ -16,9 +16,20 @@ import java.util.Map;
  *     only with all others of their part
  * @param recalculateOnly {@code materialize_ttl_recalculate_only}: whether {@code MATERIALIZE TTL}
  *     only finds out when rows expire, and leaves deleting them to merges
+ * @param dueBySeconds no setting: what expires after this time is left, even if that has come
  */
 public record MutationOptions(
-    boolean blockNumber, boolean blockOffset, boolean onlyDropParts, boolean recalculateOnly) {
+    boolean blockNumber,
+    boolean blockOffset,
+    boolean onlyDropParts,
+    boolean recalculateOnly,
+    long dueBySeconds) {
+
+  /** Options by which a TTL goes by the present time. */
+  public MutationOptions(
+      boolean blockNumber, boolean blockOffset, boolean onlyDropParts, boolean recalculateOnly) {
+    this(blockNumber, blockOffset, onlyDropParts, recalculateOnly, Long.MAX_VALUE);
+  }
 
   /** Options by which {@code MATERIALIZE TTL} deletes what has expired. */
   public MutationOptions(boolean blockNumber, boolean blockOffset, boolean onlyDropParts) {
@@ -32,5 +43,15 @@ public record MutationOptions(
         PartKeys.ENABLE_BLOCK_OFFSET_COLUMN.in(settings),
         MergeKeys.TTL_ONLY_DROP_PARTS.in(settings),
         MergeKeys.MATERIALIZE_TTL_RECALCULATE_ONLY.in(settings));
+  }
+
+  /** These, with only that expiring which was due by a time, in seconds since 1970. */
+  public MutationOptions dueBy(long seconds) {
+    return new MutationOptions(blockNumber, blockOffset, onlyDropParts, recalculateOnly, seconds);
+  }
+
+  /** These, with nothing expiring. The times of the rows are still found out. */
+  public MutationOptions leavingTtl() {
+    return dueBy(0);
   }
 }

@@ -46,6 +46,7 @@ import java.util.function.Predicate;
  * @param materialized names of skip indexes that are to be there afterwards
  * @param ttl whether the TTL is carried out, with all times found out anew
  * @param expires whether rows may go by it
+ * @param dueBySeconds what expires after this time is left
  * @param touched the condition by which a part has rows of interest; empty if every part has
  */
 record MutationPlan(
@@ -55,6 +56,7 @@ record MutationPlan(
     Set<String> materialized,
     boolean ttl,
     boolean expires,
+    long dueBySeconds,
     Optional<Expression> touched) {
 
   /** Holds the result of a random condition. No UTF-8 text has this unpaired surrogate. */
@@ -81,6 +83,7 @@ record MutationPlan(
       MutationOptions options,
       Surroundings surroundings) {
     Planner planner = new Planner(part::holds, table, surroundings);
+    planner.dueBySeconds = options.dueBySeconds();
     part.patches().forEach(planner::add);
     commands.forEach(planner::add);
     if (options.blockNumber()) {
@@ -160,6 +163,7 @@ record MutationPlan(
     private boolean deletes;
     private boolean everyPart;
     private boolean ttl;
+    private long dueBySeconds = Long.MAX_VALUE;
 
     /** Whether the rows are read with other aliases than those of this table. */
     private boolean staleAliases;
@@ -478,7 +482,8 @@ record MutationPlan(
           everyPart
               ? Optional.empty()
               : conditions.stream().reduce((a, b) -> FunctionCall.operator("or", a, b));
-      return new MutationPlan(steps, written, deletes, materialized, ttl, expires, touched);
+      return new MutationPlan(
+          steps, written, deletes, materialized, ttl, expires, dueBySeconds, touched);
     }
   }
 

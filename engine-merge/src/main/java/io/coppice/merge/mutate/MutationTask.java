@@ -71,7 +71,7 @@ public final class MutationTask implements AutoCloseable {
   private final Optional<PartChange> change;
   private final Optional<MutationPlan> plan;
   private final MutatedProjections projections;
-  private final boolean dropsExpired;
+  private final MutationOptions options;
   private Source source;
   private Optional<BatchStream> search = Optional.empty();
   private Optional<PartMaker> maker = Optional.empty();
@@ -201,7 +201,7 @@ public final class MutationTask implements AutoCloseable {
                 ? change.seen(source.part(), table)
                 : source.part(),
             commands),
-        !options.recalculateOnly(),
+        options,
         table,
         disk,
         now,
@@ -277,10 +277,11 @@ public final class MutationTask implements AutoCloseable {
 
   /** Whether all rows of a part that only tells its times anew have expired. */
   private boolean expired(String path) throws IOException {
-    if (!change.orElseThrow().ttl() || !dropsExpired) {
+    if (!change.orElseThrow().ttl() || options.recalculateOnly()) {
       return false;
     }
-    long now = Math.floorDiv(surroundings.time().wallMillis(), 1000);
+    long now =
+        Math.min(options.dueBySeconds(), Math.floorDiv(surroundings.time().wallMillis(), 1000));
     LoadedPart written =
         LoadedPart.open(disk.within(path), source.part().name(), LoadedPart.Hints.NONE, allocator);
     return written
@@ -326,7 +327,7 @@ public final class MutationTask implements AutoCloseable {
       Optional<PartChange> change,
       Optional<MutationPlan> plan,
       MutatedProjections projections,
-      boolean dropsExpired,
+      MutationOptions options,
       TableDefinition table,
       Disk disk,
       Surroundings surroundings,
@@ -335,7 +336,7 @@ public final class MutationTask implements AutoCloseable {
     this.change = change;
     this.plan = plan;
     this.projections = projections;
-    this.dropsExpired = dropsExpired;
+    this.options = options;
     this.table = table;
     this.disk = disk;
     this.directory = "tmp_mut_" + name;

@@ -86,6 +86,7 @@ final class WholePart implements PartMaker {
                     definition,
                     definition.columns(),
                     plan::applies,
+                    plan.dueBySeconds(),
                     surroundings,
                     allocator))
             : Optional.empty();

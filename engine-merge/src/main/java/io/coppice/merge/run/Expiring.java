@@ -53,6 +53,7 @@ public final class Expiring implements AutoCloseable {
    * @param before what is known of the rows
    * @param unknown whether that is not all
    * @param applied the rules to carry out; the others keep their times
+   * @param dueBySeconds what expires after this time is left
    */
   Expiring(
       TableDefinition table,
@@ -60,12 +61,13 @@ public final class Expiring implements AutoCloseable {
       PartExpiry before,
       boolean unknown,
       Predicate<TtlRule> applied,
+      long dueBySeconds,
       Surroundings surroundings,
       BufferAllocator allocator) {
     Map<String, DataType> schema = new LinkedHashMap<>();
     columns.forEach(c -> schema.put(c.name(), c.type()));
     ExpressionCompiler compiler = ExpressionCompiler.of(schema).in(surroundings);
-    long now = Math.floorDiv(surroundings.time().wallMillis(), 1000);
+    long now = Math.min(dueBySeconds, Math.floorDiv(surroundings.time().wallMillis(), 1000));
     boolean done = false;
     try {
       for (TtlKind kind : ORDER) {
@@ -170,8 +172,27 @@ public final class Expiring implements AutoCloseable {
       Predicate<TtlRule> applied,
       Surroundings surroundings,
       BufferAllocator allocator) {
+    return ofPart(part, table, columns, applied, Long.MAX_VALUE, surroundings, allocator);
+  }
+
+  /** The same, but what expires after a time, in seconds since 1970, is left. */
+  public static Expiring ofPart(
+      LoadedPart part,
+      TableDefinition table,
+      List<ColumnDefinition> columns,
+      Predicate<TtlRule> applied,
+      long dueBySeconds,
+      Surroundings surroundings,
+      BufferAllocator allocator) {
     return new Expiring(
-        table, columns, PartExpiry.of(List.of(part)), true, applied, surroundings, allocator);
+        table,
+        columns,
+        PartExpiry.of(List.of(part)),
+        true,
+        applied,
+        dueBySeconds,
+        surroundings,
+        allocator);
   }
 
   private static int index(List<ColumnDefinition> columns, String name) {

@@ -350,6 +350,7 @@ public final class MergeTask implements AutoCloseable {
                   scope.expiry(),
                   scope.unknown(),
                   rule -> true,
+                  Long.MAX_VALUE,
                   surroundings,
                   allocator));
     }

@@ -24,9 +24,12 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Merges beside ALTERs, and what both do to the times at which rows expire. */
@@ -467,6 +470,45 @@ class MergeBesideAlterTest {
           }
         });
     world.engine.runBackgroundWork();
+  }
+
+  static Stream<Arguments> passesBeforeAnUpdate() {
+    String first = "ALTER TABLE t UPDATE d = d + 1 WHERE k = 1" + PENDING;
+    String patch = "UPDATE t SET z = 1 WHERE 1";
+    String drop = "ALTER TABLE t DROP COLUMN y SETTINGS alter_sync = 0";
+    String apply = "ALTER TABLE t MATERIALIZE TTL SETTINGS alter_sync = 0";
+    String clear = "ALTER TABLE t CLEAR COLUMN y SETTINGS alter_sync = 0";
+    String start = "SYSTEM START MERGES t";
+    String detach = "ALTER TABLE t DETACH PARTITION ALL; ALTER TABLE t ATTACH PARTITION ALL";
+    return Stream.of("MODIFY TTL d", "MODIFY COLUMN x TTL d")
+        .flatMap(
+            rule ->
+                Stream.of(
+                    Arguments.of(rule, List.of(first, patch), start),
+                    Arguments.of(rule, List.of(first, patch), drop + "; " + start),
+                    Arguments.of(rule, List.of(apply, patch), start),
+                    Arguments.of(rule, List.of(apply, clear), detach + "; " + start)));
+  }
+
+  /** Regression: a patch or a CLEAR ended a pass, which carried out the TTL before the update. */
+  @ParameterizedTest
+  @MethodSource("passesBeforeAnUpdate")
+  void anEarlierPassLeavesWhatAPendingUpdateRenews(String rule, List<String> earlier, String then)
+      throws IOException {
+    try (TieredWorld world = new TieredWorld(Seeds.seed())) {
+      world.sql(
+          "CREATE TABLE t (k Int32, d Date, x Int64, y Int8, z Int8) ORDER BY k"
+              + " SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1",
+          "ALTER TABLE t " + rule,
+          "INSERT INTO t VALUES (1, '2030-01-03', 5, 0, 0), (2, '2030-01-03', 6, 0, 0)",
+          "SYSTEM STOP MERGES t");
+      world.sql(earlier.toArray(String[]::new));
+      world.sql("ALTER TABLE t UPDATE d = '2090-01-01' WHERE k = 2" + PENDING);
+      world.time.advance(Duration.ofDays(5));
+      world.sql(then.split("; ", -1));
+      runBoundedWork(world);
+      assertThat(world.sql("SELECT groupArray(x) FROM t WHERE x > 0")).isEqualTo("[6]");
+    }
   }
 
   /** Regression: such a row went with the others, or kept them from expiring. */

@@ -256,7 +256,8 @@ final class MergeExecutor {
     if (entry.action() instanceof Action.MergeParts merge) {
       return replica
           .local()
-          .merge(merge, compact(entry.entry()), mergeSchema(result), seconds, between);
+          .merge(
+              merge, compact(entry.entry()), choice(result, schema(result, 0)), seconds, between);
     }
     PartName source = entry.sources().get(0);
     NavigableMap<Long, MutationEntry> pending = tenure.log().mutations().pending(source);
@@ -267,15 +268,17 @@ final class MergeExecutor {
         .mutateInTurn(
             source,
             result,
-            List.of(new LocalTable.Pass(commands, schema(source, due.size()), seconds)),
+            List.of(
+                new LocalTable.Pass(commands, choice(result, schema(source, due.size())), seconds)),
             between);
   }
 
-  private LocalTable.SchemaChoice mergeSchema(PartName result) {
+  /** Adds what keeps a TTL behind the mutations that a result has yet to go through. */
+  private LocalTable.SchemaChoice choice(PartName result, LocalTable.SchemaChoice schema) {
     return new LocalTable.SchemaChoice() {
       @Override
       public Optional<FormerSchema> between(int ofParts, int ofTable) {
-        return schema(result, 0).between(ofParts, ofTable);
+        return schema.between(ofParts, ofTable);
       }
 
       /**
@@ -288,6 +291,19 @@ final class MergeExecutor {
             .filter(one -> MutationList.awaits(one.getValue(), result))
             .filter(one -> changesExpiry.test(one.getValue()))
             .anyMatch(one -> alteredAfter(one.getKey()));
+      }
+
+      /**
+       * The time of the first such mutation. One that comes after the entry has a later time, so
+       * replicas that know of it write the same bytes as those that do not.
+       */
+      @Override
+      public long dueBySeconds(Predicate<MutationEntry> changesExpiry) {
+        return tenure.log().mutations().pending(result).values().stream()
+            .filter(changesExpiry)
+            .mapToLong(MutationEntry::createTimeSeconds)
+            .min()
+            .orElse(Long.MAX_VALUE);
       }
     };
   }

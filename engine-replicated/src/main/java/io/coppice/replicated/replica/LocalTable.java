@@ -160,6 +160,15 @@ public interface LocalTable {
     default boolean leavesTtl(Predicate<MutationEntry> changesExpiry) {
       return false;
     }
+
+    /**
+     * The time after which a mutation leaves what expires, in seconds since 1970.
+     *
+     * @param changesExpiry as for {@link #leavesTtl}
+     */
+    default long dueBySeconds(Predicate<MutationEntry> changesExpiry) {
+      return Long.MAX_VALUE;
+    }
   }
 
   /** A merge under a chosen definition. */

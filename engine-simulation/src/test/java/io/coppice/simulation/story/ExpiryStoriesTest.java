@@ -305,6 +305,41 @@ class ExpiryStoriesTest extends TwoReplicas {
     keepsBothRows();
   }
 
+  /** Regression: the first mutation had a pass of its own, which went by the time of its plan. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "MODIFY TTL d",
+        "MODIFY COLUMN v TTL d",
+        "MODIFY TTL d GROUP BY x SET v = sum(v) + 5",
+        "MODIFY SETTING ttl_only_drop_parts = 1; MODIFY TTL d",
+        "MODIFY TTL d; UPDATE d = d + 1 WHERE 1; CLEAR COLUMN z"
+      })
+  void anEarlierMutationLeavesWhatAPendingUpdateRenews(String commands) {
+    fill();
+    a.sql("ALTER TABLE t ADD COLUMN z Int8");
+    world.everywhere("SYSTEM STOP MERGES t");
+    for (String command : commands.split("; ", -1)) {
+      a.sql("ALTER TABLE t " + command + PENDING + ", alter_sync = 0");
+    }
+    a.sql(EXTEND + "1" + PENDING);
+    seconds(200);
+    world.everywhere("SYSTEM START MERGES t");
+    keepsBothRows();
+  }
+
+  @Test
+  void aRowThatAPendingUpdateMissesExpiresLater() {
+    fill();
+    world.everywhere("SYSTEM STOP MERGES t");
+    a.sql("ALTER TABLE t MODIFY TTL d SETTINGS alter_sync = 0");
+    a.sql(EXTEND + "x = 3" + PENDING);
+    seconds(200);
+    world.everywhere("SYSTEM START MERGES t");
+    seconds(900);
+    endsWith();
+  }
+
   /** Regression: a merge for the TTL was planned while the update had no room in the queue. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

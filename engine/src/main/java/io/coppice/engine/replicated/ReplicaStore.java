@@ -96,6 +96,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -462,11 +463,7 @@ final class ReplicaStore implements LocalTable {
               .options(shape.create().settings())
               .withCleanup(merge.cleanup())
               .withDistinctIn(distinct);
-      if (!shape.definition().ttl().isEmpty()
-          && schema.leavesTtl(
-              one ->
-                  PendingExpiry.isChangedBy(
-                      one.parsedCommands().orElse(List.of()), shape.definition()))) {
+      if (!shape.definition().ttl().isEmpty() && schema.leavesTtl(changingExpiry(shape))) {
         options = options.withTtl(MergeOptions.Ttl.LEFT);
       }
       MergeKind kind =
@@ -498,6 +495,11 @@ final class ReplicaStore implements LocalTable {
         return stamped(task.take(), shape);
       }
     }
+  }
+
+  private static Predicate<MutationEntry> changingExpiry(ReplicaSchema shape) {
+    return one ->
+        PendingExpiry.isChangedBy(one.parsedCommands().orElse(List.of()), shape.definition());
   }
 
   private ReplicaSchema chosen(SchemaChoice choice, List<LoadedPart> sources) throws IOException {
@@ -581,6 +583,10 @@ final class ReplicaStore implements LocalTable {
     pass.commands().stream()
         .filter(command -> table.concerns(command, source, shape.definition()))
         .forEach(all::add);
+    MutationOptions options = MutationOptions.of(shape.create().settings());
+    if (!shape.definition().ttl().isEmpty()) {
+      options = options.dueBy(pass.schema().dueBySeconds(changingExpiry(shape)));
+    }
     requireRoom(MergeKind.REGULAR, held, result);
     try (TableDisks.Reservation space = table.disks().reserveBeside(held.parts().get(0));
         MutationTask task =
@@ -589,7 +595,7 @@ final class ReplicaStore implements LocalTable {
                 result.text(),
                 all,
                 forWriting(shape.definition()),
-                MutationOptions.of(shape.create().settings()),
+                options,
                 space.directory(),
                 surroundings(result, pass.atSeconds()).among(storage.state().objects()),
                 table.backgroundAllocator())) {

@@ -5,6 +5,7 @@ import io.coppice.base.disk.SecondNames;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.alter.PendingExpiry;
 import io.coppice.engine.alter.RowRules;
 import io.coppice.engine.runtime.Cleanup;
 import io.coppice.engine.store.Patches;
@@ -22,7 +23,9 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.replicated.replica.SchemaHistory;
 import java.io.IOException;
 import java.time.ZoneOffset;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
@@ -119,20 +122,26 @@ public final class PartCopier {
         new Surroundings(table.resources().config().time(), new SplittableRandom(), ZoneOffset.UTC)
             .among(objects.get());
     MutationOptions options = MutationOptions.of(table.create().settings());
+    List<MutationChain.Step> steps = steps(name, changes, now);
+    Deque<MutationChain.Step> later = new ArrayDeque<>(steps);
     try (MutationChain task =
         new MutationChain(
             new MutationTask.Source(loaded, name.text()),
-            steps(name, changes, now),
-            (source, step, result) ->
-                MutationTask.of(
-                    source,
-                    result,
-                    step.commands(),
-                    now,
-                    options,
-                    place,
-                    surroundings,
-                    table.allocator()),
+            steps,
+            (source, step, result) -> {
+              later.removeFirst();
+              boolean early =
+                  later.stream().anyMatch(one -> PendingExpiry.isChangedBy(one.commands(), now));
+              return MutationTask.of(
+                  source,
+                  result,
+                  step.commands(),
+                  now,
+                  early ? options.leavingTtl() : options,
+                  place,
+                  surroundings,
+                  table.allocator());
+            },
             now,
             place,
             table.allocator())) {

@@ -442,7 +442,7 @@ public final class TableMerges {
    * Whether a mutation has yet to change when the rows of a part expire, or what they are rolled up
    * to.
    */
-  private boolean awaitsOtherExpiry(TableDefinition definition, PartName part) {
+  boolean awaitsOtherExpiry(TableDefinition definition, PartName part) {
     return !definition.ttl().isEmpty()
         && table.present().mutations().pending(part).stream()
             .anyMatch(

@@ -377,6 +377,8 @@ public final class TableMutations {
         held.parts().stream().filter(p -> p.name().equals(due.part())).findFirst().orElseThrow();
     LoadedPart loaded = part.loaded().orElseThrow();
     RowIds rowIds = RowIds.of(table);
+    MutationOptions options =
+        MutationOptions.of(rowIds.applyTo(present.entry().create().settings()));
     TableDisks.Reservation space = table.disks().reserveBeside(part);
     try {
       return new MutationRun(
@@ -388,18 +390,26 @@ public final class TableMutations {
           new MutationChain(
               new MutationTask.Source(loaded, due.part().text()),
               steps(due, present),
-              (source, step, name) ->
-                  MutationTask.of(
-                      new MutationTask.Source(
-                          Patches.patched(source.part(), step.patches(), definition),
-                          source.directory()),
-                      name,
-                      step.commands(),
-                      definition,
-                      MutationOptions.of(rowIds.applyTo(present.entry().create().settings())),
-                      space.directory(),
-                      new Surroundings(time, chance, ZoneOffset.UTC).among(table.objects()),
-                      table.backgroundAllocator()),
+              (source, step, name) -> {
+                // The time comes first: the look at the mutations then finds all earlier updates.
+                Surroundings now =
+                    new Surroundings(time, chance, ZoneOffset.UTC)
+                        .among(table.objects())
+                        .atThisMoment();
+                boolean early =
+                    merges.awaitsOtherExpiry(definition, PartName.parseAny(step.result()));
+                return MutationTask.of(
+                    new MutationTask.Source(
+                        Patches.patched(source.part(), step.patches(), definition),
+                        source.directory()),
+                    name,
+                    step.commands(),
+                    definition,
+                    early ? options.leavingTtl() : options,
+                    space.directory(),
+                    now,
+                    table.backgroundAllocator());
+              },
               definition,
               space.directory(),
               table.backgroundAllocator()),
