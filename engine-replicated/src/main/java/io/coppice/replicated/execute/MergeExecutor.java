@@ -256,8 +256,7 @@ final class MergeExecutor {
     if (entry.action() instanceof Action.MergeParts merge) {
       return replica
           .local()
-          .merge(
-              merge, compact(entry.entry()), choice(result, schema(result, 0)), seconds, between);
+          .merge(merge, compact(entry.entry()), choice(entry, schema(result, 0)), seconds, between);
     }
     PartName source = entry.sources().get(0);
     NavigableMap<Long, MutationEntry> pending = tenure.log().mutations().pending(source);
@@ -269,12 +268,14 @@ final class MergeExecutor {
             source,
             result,
             List.of(
-                new LocalTable.Pass(commands, choice(result, schema(source, due.size())), seconds)),
+                new LocalTable.Pass(commands, choice(entry, schema(source, due.size())), seconds)),
             between);
   }
 
   /** Adds what keeps a TTL behind the mutations that a result has yet to go through. */
-  private LocalTable.SchemaChoice choice(PartName result, LocalTable.SchemaChoice schema) {
+  private LocalTable.SchemaChoice choice(QueueEntry entry, LocalTable.SchemaChoice schema) {
+    PartName result = entry.produces().get(0);
+    long plannedSeconds = entry.entry().createTimeSeconds();
     return new LocalTable.SchemaChoice() {
       @Override
       public Optional<FormerSchema> between(int ofParts, int ofTable) {
@@ -283,14 +284,17 @@ final class MergeExecutor {
 
       /**
        * A TTL that was set after a mutation must not judge the rows before it. A former definition
-       * may have such a TTL too.
+       * may have such a TTL too. Nor must a merge whose slow planner has missed the mutation.
        */
       @Override
       public boolean leavesTtl(Predicate<MutationEntry> changesExpiry) {
         return tenure.log().mutations().entries().entrySet().stream()
             .filter(one -> MutationList.awaits(one.getValue(), result))
             .filter(one -> changesExpiry.test(one.getValue()))
-            .anyMatch(one -> alteredAfter(one.getKey()));
+            .anyMatch(
+                one ->
+                    one.getValue().createTimeSeconds() < plannedSeconds
+                        || alteredAfter(one.getKey()));
       }
 
       /**

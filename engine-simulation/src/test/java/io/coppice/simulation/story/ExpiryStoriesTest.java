@@ -340,6 +340,27 @@ class ExpiryStoriesTest extends TwoReplicas {
     endsWith();
   }
 
+  /** Regression: the merge was planned without the update, and went by a time after it. */
+  @Test
+  void aMergeThatIsPlannedSlowlyLeavesWhatAnUpdateRenews() {
+    SimReplica c = addWatched("c");
+    fill();
+    a.sql("ALTER TABLE t MODIFY TTL d");
+    seconds(90);
+    List.of(a, b).forEach(one -> one.sql("SYSTEM STOP MERGES t"));
+    c.ensemble().afterNext(COMMIT, () -> c.sql("SYSTEM START PULLING REPLICATION LOG t"));
+    afterNextRead(
+        "/quorum/status",
+        () -> {
+          c.sql("SYSTEM STOP PULLING REPLICATION LOG t"); // as in a pause of the whole process
+          b.sql(EXTEND + "1" + PENDING);
+          seconds(15);
+        });
+    c.sql("OPTIMIZE TABLE t PARTITION 0 FINAL SETTINGS alter_sync = 0");
+    world.everywhere("SYSTEM START MERGES t");
+    keepsBothRows();
+  }
+
   /** Regression: a merge for the TTL was planned while the update had no room in the queue. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
