@@ -109,6 +109,18 @@ class SharedStoriesTest {
   }
 
   @Test
+  void aNewTtlLeavesWhatAPendingUpdateRenews() {
+    a.sql("ALTER TABLE t ADD COLUMN d DateTime, UPDATE d = now() + 100 WHERE 1");
+    world.everywhere("SYSTEM STOP MERGES t");
+    a.sql("ALTER TABLE t MODIFY TTL d SETTINGS alter_sync = 0");
+    a.sql("ALTER TABLE t UPDATE d = d + INTERVAL 1 YEAR WHERE id = 2 SETTINGS mutations_sync = 0");
+    world.run(Duration.ofSeconds(200));
+    world.everywhere("SYSTEM START MERGES t");
+    world.run(Duration.ofSeconds(900));
+    requireEverywhere(IDS, "2");
+  }
+
+  @Test
   void aSmallPartIsOneObjectAndADuplicateLeavesNone() {
     AtomicInteger uploads = uploads();
     a.sql("INSERT INTO t VALUES (3, 3, 'a', 'b')");
