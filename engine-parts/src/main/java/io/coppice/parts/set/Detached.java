@@ -50,8 +50,8 @@ final class Detached {
   private void create() throws IOException {
     if (!disk.exists(DIRECTORY)) {
       disk.createDirectories(DIRECTORY);
-      disk.syncDirectory("");
     }
+    disk.syncDirectory(""); // also if a user or a failed attempt has made it
   }
 
   private static String path(String name) {

@@ -6,6 +6,9 @@ import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.DiskPath;
 import io.coppice.base.disk.SubDisk;
 import io.coppice.base.disk.WritableFile;
+import io.coppice.base.disk.sim.FaultyDisk;
+import io.coppice.base.disk.sim.SimDisk;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.storage.DiskConfig;
 import io.coppice.engine.storage.StoragePolicy;
 import io.coppice.engine.storage.Volume;
@@ -53,6 +56,66 @@ class UnsyncedPartsTest {
       world.sql("ALTER TABLE b ATTACH PARTITION tuple()");
       assertSurvives(world);
     }
+  }
+
+  /** Regression: the journal outlasted detached/ itself, and the engine did not start. */
+  @ParameterizedTest
+  @ValueSource(strings = {"default", "slow", "far"})
+  void aPowerCutAfterTheCommitOfAnAttachKeepsThePart(String disk) throws IOException {
+    for (long seed = 1; seed <= 8; seed++) {
+      System.out.println("seed " + seed);
+      try (TieredWorld world = on(disk, seed)) {
+        fill(world, "Int64");
+        copyToDetached(world, files(world, disk));
+        cutPowerAtRename(world, files(world, disk));
+        world.refuses(
+            ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION, "ALTER TABLE b ATTACH PARTITION tuple()");
+        assertSurvives(world);
+      }
+    }
+  }
+
+  /** Regression: nobody synced the name of detached/ on the part's disk, so the rows were lost. */
+  @ParameterizedTest
+  @ValueSource(strings = {"slow", "far"})
+  void aPartThatGoesToAUsersDetachedDirectoryIsDurable(String disk) throws IOException {
+    for (long seed = 1; seed <= 8; seed++) {
+      System.out.println("seed " + seed);
+      try (TieredWorld world = new TieredWorld(seed)) {
+        world.sql(
+            CREATE.formatted("b", "Int64").replace("'one'", "'tiers'"),
+            "INSERT INTO b VALUES (1, 5)",
+            "ALTER TABLE b MOVE PARTITION tuple() TO DISK '" + disk + "'");
+        files(world, disk).createDirectories(store(world, "b") + "/detached");
+        run(world, "BEGIN"); // it keeps the part, whose deletion would sync
+        world.sql("ALTER TABLE b DETACH PARTITION tuple()");
+        world.restart();
+        world.sql("ALTER TABLE b ATTACH PARTITION tuple()");
+        assertSurvives(world);
+      }
+    }
+  }
+
+  private static FaultyDisk files(TieredWorld world, String disk) {
+    return switch (disk) {
+      case "far" -> world.faultyNames;
+      case "slow" -> world.faultySlow;
+      default -> world.faultyData;
+    };
+  }
+
+  /** The journal is durable before it renames the part. */
+  private static void cutPowerAtRename(TieredWorld world, FaultyDisk disk) {
+    disk.runAt(
+        disk.operationCount(),
+        () -> {
+          List<String> operations = disk.operations();
+          if (operations.get(operations.size() - 1).matches("rename .*/detached/.*")) {
+            List.of(world.data, world.slow, world.names).forEach(SimDisk::crash);
+          } else {
+            cutPowerAtRename(world, disk);
+          }
+        });
   }
 
   @ParameterizedTest
@@ -116,7 +179,11 @@ class UnsyncedPartsTest {
   }
 
   private static TieredWorld on(String disk) {
-    return new TieredWorld(1, StoragePolicy.of("one", Volume.of("main", disk)));
+    return on(disk, 1);
+  }
+
+  private static TieredWorld on(String disk, long seed) {
+    return new TieredWorld(seed, StoragePolicy.of("one", Volume.of("main", disk)));
   }
 
   private static void fill(TieredWorld world, String type) throws IOException {

@@ -721,6 +721,8 @@ public final class PartitionCommands {
     table.exclusively(
         () -> {
           List<String> chosen = attachable(table, partition);
+          // A user may have made detached/ itself, and a start needs it to finish the journal.
+          table.directory().syncDirectory("");
           change(
               List.of(table),
               change -> {
