@@ -193,13 +193,28 @@ public final class PartImport implements AutoCloseable {
     Disk own = table.directory().within(to);
     TableSettings durability = begun.definition().settings();
     for (String file : part.files().keySet()) {
-      if (!linked(from.resolve(file), own, file, durability.fsyncAfterInsert())) {
-        copy(from.resolve(file), own, file, durability.fsyncAfterInsert());
+      linkOrCopy(from, own, file, durability.fsyncAfterInsert());
+    }
+    for (Disk.Entry entry : part.disk().list("", LoadedPart::isProjectionDirectory)) {
+      if (entry.directory()) {
+        own.createDirectories(entry.name());
+        for (Disk.Entry file : part.disk().list(entry.name())) {
+          linkOrCopy(from, own, entry.name() + "/" + file.name(), durability.fsyncAfterInsert());
+        }
+        if (durability.fsyncPartDirectory()) {
+          own.syncDirectory(entry.name());
+        }
       }
     }
     if (durability.fsyncPartDirectory()) {
       own.syncDirectory("");
       table.directory().syncDirectory("");
+    }
+  }
+
+  private static void linkOrCopy(Path from, Disk to, String file, boolean sync) throws IOException {
+    if (!linked(from.resolve(file), to, file, sync)) {
+      copy(from.resolve(file), to, file, sync);
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.LocalDisk;
+import io.coppice.base.disk.SecondNames;
 import io.coppice.base.disk.sim.FaultyDisk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.base.error.EngineException;
@@ -91,6 +92,28 @@ class PartImportTest {
   void partsAreCopiedToAnotherDisk() throws IOException {
     try (Engine engine = Engine.open(EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0))) {
       appendAndReplace(engine, engine.createTable(CREATE));
+    }
+  }
+
+  /** Regression: only checksums.txt still listed them, so CHECK TABLE and BACKUP failed. */
+  @Test
+  void projectionsComeWithTheirPart() throws IOException {
+    String create = CREATE.replace("Int64)", "Int64, PROJECTION p (SELECT id ORDER BY day))");
+    SimDisk simulated = new SimDisk(1);
+    for (Disk disk : List.of(new LocalDisk(directory.resolve("data")), simulated)) {
+      Disk built;
+      try (Engine engine = Engine.open(EngineConfig.on(disk).withBackgroundThreads(0));
+          PartImport parts = engine.createTable(create).importParts(InsertSettings.DEFAULT)) {
+        Path part = build(engine, parts, 1);
+        built = new LocalDisk(part.resolve("p.proj"));
+        parts.add(part);
+        parts.commit();
+      }
+      Disk after = disk.equals(simulated) ? simulated.reboot() : disk;
+      try (Engine engine = Engine.open(EngineConfig.on(after).withBackgroundThreads(0))) {
+        Disk own = engine.table("t").directory().within("all_1_1_0/p.proj");
+        assertThat(SecondNames.contains(own, built)).isTrue();
+      }
     }
   }
 
