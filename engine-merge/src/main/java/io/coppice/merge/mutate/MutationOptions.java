@@ -52,6 +52,6 @@ public record MutationOptions(
 
   /** These, with nothing expiring. The times of the rows are still found out. */
   public MutationOptions leavingTtl() {
-    return dueBy(0);
+    return dueBy(Long.MIN_VALUE);
   }
 }

@@ -511,6 +511,24 @@ class MergeBesideAlterTest {
     }
   }
 
+  /** Regression: a pass that was to leave the TTL still expired the times before 1970. */
+  @ParameterizedTest
+  @ValueSource(strings = {"1960-01-01", "2020-01-01"})
+  void anEarlierPassLeavesAnyTimeThatAnUpdateRenews(String day) throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (d Date32, x Int64, y Int8) ORDER BY x TTL d + INTERVAL 100 YEAR",
+            "INSERT INTO t VALUES ('" + day + "', 5, 0), ('" + day + "', 6, 0)",
+            "SYSTEM STOP MERGES t",
+            "ALTER TABLE t MATERIALIZE TTL SETTINGS alter_sync = 0",
+            "ALTER TABLE t CLEAR COLUMN y SETTINGS alter_sync = 0",
+            "ALTER TABLE t UPDATE d = '2090-01-01' WHERE x = 6" + PENDING,
+            "ALTER TABLE t MODIFY TTL d SETTINGS alter_sync = 0")) {
+      world.sql("ALTER TABLE t DETACH PARTITION ALL", "ALTER TABLE t ATTACH PARTITION ALL");
+      assertThat(world.sql(VALUES)).isEqualTo("[6]");
+    }
+  }
+
   /** Regression: such a row went with the others, or kept them from expiring. */
   @ParameterizedTest
   @CsvSource(
