@@ -31,6 +31,9 @@ public final class PartExpiry {
     private long first;
     private long last;
     private Optional<Boolean> finished = Optional.empty();
+    private long firstRemaining = Long.MAX_VALUE;
+    private long lastRemaining;
+    private boolean stale;
 
     /** A row expires at that time; 0 is never. */
     void see(long seconds) {
@@ -45,6 +48,30 @@ public final class PartExpiry {
       if (seconds != 0) {
         see(seconds);
         finish(false);
+      }
+    }
+
+    /**
+     * A row remains that is still to be rolled up; 0 is never.
+     *
+     * @param unforeseen whether the stored times would not have it rolled up when it is due
+     */
+    void remain(long seconds, boolean unforeseen) {
+      if (seconds != 0) {
+        firstRemaining = Math.min(firstRemaining, seconds);
+        lastRemaining = Math.max(lastRemaining, seconds);
+        if (unforeseen) {
+          await(seconds);
+          stale = true;
+        }
+      }
+    }
+
+    /** Replaces times that have proved stale by those of the rows that remain. */
+    void renewIfStale() {
+      if (stale) {
+        first = firstRemaining;
+        last = lastRemaining;
       }
     }
 

@@ -40,6 +40,10 @@ final class RolledUpExpiry implements ExpiryRule {
   private final List<ColumnDefinition> columns;
   private final TtlExpression expression;
   private final Due due;
+
+  /** Later than the time of {@link #due} in a pass that leaves rows to a pending mutation. */
+  private final long clockSeconds;
+
   private final PartExpiry.Times times;
   private final BufferAllocator allocator;
   private final List<TypedExpression> keys = new ArrayList<>();
@@ -86,6 +90,7 @@ final class RolledUpExpiry implements ExpiryRule {
     this.columns = columns;
     this.expression = expression;
     this.due = due;
+    this.clockSeconds = Math.floorDiv(surroundings.time().wallMillis(), 1000);
     this.times = times;
     this.allocator = allocator;
     Map<String, DataType> schema = new LinkedHashMap<>();
@@ -174,8 +179,8 @@ final class RolledUpExpiry implements ExpiryRule {
       for (int row = 0; row < count; row++) {
         boolean its = concerned.isEmpty() || concerned.get().get(row);
         boolean expired = its && due.expired(seconds[row]);
-        if (its && !expired && due.misses(seconds[row])) {
-          times.await(seconds[row]);
+        if (its && !expired) {
+          times.remain(seconds[row], due.misses(seconds[row]) || seconds[row] <= clockSeconds);
         }
         if (open && (!expired || !sameKey(keysHere, row))) {
           order[left++] = ~given++;
@@ -339,6 +344,9 @@ final class RolledUpExpiry implements ExpiryRule {
 
   @Override
   public Optional<MergedBlock> end() {
+    if (!due.last()) {
+      times.renewIfStale(); // a last time that no row has would keep the rule unfinished
+    }
     if (groupCount == 0) {
       return Optional.empty();
     }

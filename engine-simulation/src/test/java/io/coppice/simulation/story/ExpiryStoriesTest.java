@@ -340,6 +340,40 @@ class ExpiryStoriesTest extends TwoReplicas {
     endsWith();
   }
 
+  /** Regression: the pass that left the rows stored no times for the new rule, so no merge came. */
+  @ParameterizedTest
+  @ValueSource(strings = {"UPDATE v = 0 WHERE x = 3", "UPDATE v = v WHERE 1", "DELETE WHERE x = 3"})
+  void rowsThatANewRollUpHasLeftAreRolledUpLater(String command) {
+    fill();
+    world.everywhere("SYSTEM STOP MERGES t");
+    a.sql("ALTER TABLE t MODIFY TTL d GROUP BY x SET v = sum(v) + 5 SETTINGS alter_sync = 0");
+    a.sql("ALTER TABLE t " + command + PENDING);
+    seconds(200);
+    world.everywhere("SYSTEM START MERGES t");
+    seconds(900);
+    endsWith(1, 2);
+    assertThat(b.sql("SELECT v FROM t ORDER BY x")).containsExactly("6", "7");
+  }
+
+  /** Regression: the part kept its former last time, so each merge rolled the rows up again. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 200})
+  void rowsThatAnUpdateHasMadeDueAreRolledUpOnce(int delay) {
+    create("merge_with_ttl_timeout = 100");
+    a.sql("ALTER TABLE t ADD COLUMN d DateTime('UTC'), ADD COLUMN z Int8");
+    a.sql("ALTER TABLE t MODIFY TTL d GROUP BY x SET v = sum(v) + 5");
+    a.sql("INSERT INTO t VALUES (0, 1, 1, now() + 1000100, 0)");
+    world.settle();
+    world.everywhere("SYSTEM STOP MERGES t");
+    a.sql("ALTER TABLE t UPDATE d = d - 1000000 WHERE 1" + PENDING);
+    a.sql("ALTER TABLE t DROP COLUMN z SETTINGS alter_sync = 0");
+    a.sql(EXTEND + "x = 3" + PENDING);
+    seconds(delay);
+    world.everywhere("SYSTEM START MERGES t");
+    seconds(900);
+    assertThat(b.sql("SELECT v FROM t")).containsExactly("6");
+  }
+
   /** Regression: the merge was planned without the update, and went by a time after it. */
   @Test
   void aMergeThatIsPlannedSlowlyLeavesWhatAnUpdateRenews() {
