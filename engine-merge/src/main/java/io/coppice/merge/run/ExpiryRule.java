@@ -31,9 +31,9 @@ interface ExpiryRule extends AutoCloseable {
       return expired(lastSeconds);
     }
 
-    /** Whether there are times, and that of a row is outside them. */
+    /** Whether the time of a row is outside these, as it is if there are none. */
     boolean misses(long seconds) {
-      return firstSeconds != 0 && (seconds < firstSeconds || seconds > lastSeconds);
+      return firstSeconds == 0 || seconds < firstSeconds || seconds > lastSeconds;
     }
   }
 

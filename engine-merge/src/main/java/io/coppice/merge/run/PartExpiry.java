@@ -221,7 +221,7 @@ public final class PartExpiry {
     return true;
   }
 
-  /** A GROUP BY that is added to a table leaves times of 0 in its parts, as in 26.7. */
+  /** ClickHouse and earlier releases store times of 0 for a GROUP BY that is added to a table. */
   private static boolean tellsRollUp(LoadedPart part, TtlRule rule) {
     return of(List.of(part))
         .known(rule)

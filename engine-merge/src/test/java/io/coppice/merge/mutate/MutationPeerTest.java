@@ -35,6 +35,7 @@ import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -442,6 +443,15 @@ class MutationPeerTest {
           continue;
         }
         after.add(name);
+        if (PartFiles.lacksRollUpTimes(theirs.resolve(name.text()), ours.resolve(name.text()))) {
+          for (String file :
+              List.of(ChecksumsFile.NAME, "ttl.txt")) { // the next command gets equal parts
+            Files.copy(
+                theirs.resolve(name.text()).resolve(file),
+                ours.resolve(name.text()).resolve(file),
+                StandardCopyOption.REPLACE_EXISTING);
+          }
+        }
         if (lacksChecksumsOfIndexes(theirs.resolve(name.text()), ours.resolve(name.text()))
             || (command.startsWith("UPDATE")
                 && label.matches("(?s).* MATERIALIZED .*add_minmax_index_for_.*")

@@ -51,6 +51,7 @@ class TtlPeerTest {
   @TempDir Path directory;
 
   private final List<String> problems = new ArrayList<>();
+  private final List<String> withoutRollUpTimes = new ArrayList<>();
 
   @Test
   void whatExpiresGoesAsItDoesInTheEngine() throws IOException {
@@ -113,6 +114,9 @@ class TtlPeerTest {
       }
     }
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(withoutRollUpTimes)
+        .as("if this is empty, remove lacksRollUpTimes")
+        .containsExactly("d GROUP BY k SET v = sum(v)");
   }
 
   private static String create(Random random) {
@@ -189,6 +193,9 @@ class TtlPeerTest {
     List<String> differences = new ArrayList<>();
     if (!after.equals(List.of(result.name()))) {
       differences.add("parts " + after + ", ours " + result.name());
+    } else if (PartFiles.lacksRollUpTimes(
+        theirs.resolve(result.name()), ours.resolve(result.name()))) {
+      withoutRollUpTimes.add(label);
     } else {
       differences.addAll(
           PartFiles.differences(theirs.resolve(result.name()), ours.resolve(result.name())));

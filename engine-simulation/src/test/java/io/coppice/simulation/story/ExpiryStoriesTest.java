@@ -355,6 +355,19 @@ class ExpiryStoriesTest extends TwoReplicas {
     assertThat(b.sql("SELECT v FROM t ORDER BY x")).containsExactly("6", "7");
   }
 
+  /** Regression: the part stored no times for the new rule, so no merge came. */
+  @ParameterizedTest
+  @ValueSource(strings = {"d GROUP BY x", "d + 100 GROUP BY x"})
+  void rowsThatAreNotYetDueAreRolledUpByANewRule(String rule) {
+    fill();
+    a.sql("ALTER TABLE t MODIFY TTL " + rule + " SET v = sum(v) + 5");
+    world.settle();
+    assertThat(b.sql("SELECT v FROM t ORDER BY x")).containsExactly("1", "2");
+    seconds(900);
+    endsWith(1, 2);
+    assertThat(b.sql("SELECT v FROM t ORDER BY x")).containsExactly("6", "7");
+  }
+
   /** Regression: the part kept its former last time, so each merge rolled the rows up again. */
   @ParameterizedTest
   @ValueSource(ints = {0, 200})
