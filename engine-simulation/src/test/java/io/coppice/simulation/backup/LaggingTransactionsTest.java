@@ -103,6 +103,29 @@ class LaggingTransactionsTest {
     }
   }
 
+  /** Regression: the deleted rows' part was still there, so half of the transaction committed. */
+  @ParameterizedTest
+  @CsvSource({"0, false", "1, false", "0, true", "1, true"})
+  void aCommitFailsIfARestoreHasForgottenItsRepeat(int backedUp, boolean elsewhere) {
+    String repeat = "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (7)";
+    String fresh = "INSERT INTO t SETTINGS insert_deduplication_token = 'b' VALUES (8)";
+    SimReplica machine = elsewhere ? lagging : ahead;
+    lagging.sql("SYSTEM START FETCHES");
+    ahead.sql("INSERT INTO t SELECT * FROM numbers(%d)".formatted(backedUp));
+    ahead.sql("BACKUP TABLE t TO Disk('b', 't')");
+    ahead.sql(repeat);
+    try (SimClient client = machine.connect()) {
+      List.of("BEGIN", repeat, fresh).forEach(client::sql);
+      ahead.sql("DELETE FROM t WHERE 1");
+      ahead.sql("RESTORE TABLE t FROM Disk('b', 't')");
+      assertThatThrownBy(() -> client.sql("COMMIT"))
+          .hasMessageContaining("has forgotten an insert");
+    }
+    commit(machine, repeat, fresh);
+    machine.sql("SYSTEM SYNC REPLICA t");
+    assertThat(machine.sql("SELECT k FROM t WHERE k > 0 ORDER BY k")).containsExactly("7", "8");
+  }
+
   /** Regression: the replica knew of the RESTORE before BEGIN, but had yet to run the DELETE. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

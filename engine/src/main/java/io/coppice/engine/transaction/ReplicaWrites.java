@@ -227,6 +227,9 @@ final class ReplicaWrites {
             .noneMatch(Map::isEmpty)) {
       return false;
     }
+    if (ReplicaWaits.during(storage.protocol(), this::mayBeRestored)) {
+      return true; // it forgets the ids of deleted rows, whose parts may stay
+    }
     ReplicaWaits.sync(storage.protocol(), ReplicaWaits.FETCH_LIMIT);
     List<PartName> active =
         table.partSet().active().stream().filter(part -> !part.ofDrop()).map(Part::name).toList();
