@@ -24,9 +24,11 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.PartKeys;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.name.PartName;
+import io.coppice.parts.projection.Projection;
 import io.coppice.parts.scan.LoadedPart;
 import io.coppice.parts.set.PartSetSettings;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings;
 import io.coppice.parts.write.PartBuilder;
 import io.coppice.parts.write.WrittenPart;
@@ -127,7 +129,8 @@ public final class PartImport implements AutoCloseable {
 
   /**
    * Takes a part that was built by the {@link #recipe}, by hard links or else by a copy. Its
-   * metadata, the sizes of its files and its columns are checked; its rows are trusted.
+   * metadata, the sizes of its files, its columns and its projections are checked; its rows are
+   * trusted.
    *
    * @param directory named as the builder named it. The caller may delete it afterwards, but must
    *     not change its files
@@ -146,6 +149,7 @@ public final class PartImport implements AutoCloseable {
             PartSetSettings.of(begun.definition()).hints(),
             table.allocator());
     requireColumns(part);
+    requireProjections(part);
     String content = PartHeader.of(source).blockId(name.partition());
     boolean taken = false;
     try {
@@ -177,6 +181,35 @@ public final class PartImport implements AutoCloseable {
     }
   }
 
+  /** The directories of the projections that a part lists. */
+  private static List<String> projections(LoadedPart part) {
+    return part.checksums().stream()
+        .flatMap(sums -> sums.files().keySet().stream())
+        .filter(LoadedPart::isProjectionDirectory)
+        .toList();
+  }
+
+  private void requireProjections(LoadedPart part) {
+    for (String directory : projections(part)) {
+      if (Projection.supported(begun.definition()).stream()
+          .noneMatch(own -> own.directory().equals(directory) && fits(part, own))) {
+        throw EngineException.of(
+            ErrorCode.ILLEGAL_PROJECTION,
+            "%s of part %s is damaged, or is no projection of table %s; build the part by the import's recipe",
+            directory,
+            part.name(),
+            table.name().text());
+      }
+    }
+  }
+
+  /** A part does not say by which definition its projection was built, so the rows must tell. */
+  private boolean fits(LoadedPart part, Projection projection) {
+    TableDefinition definition = begun.definition();
+    return projection.in(part, definition, table.allocator()).filter(projection::whole).isPresent()
+        && TableCheck.faults(table, definition, part, projection).isEmpty();
+  }
+
   private String path(PartName part) {
     return temporary + "_" + part.text();
   }
@@ -195,15 +228,13 @@ public final class PartImport implements AutoCloseable {
     for (String file : part.files().keySet()) {
       linkOrCopy(from, own, file, durability.fsyncAfterInsert());
     }
-    for (Disk.Entry entry : part.disk().list("", LoadedPart::isProjectionDirectory)) {
-      if (entry.directory()) {
-        own.createDirectories(entry.name());
-        for (Disk.Entry file : part.disk().list(entry.name())) {
-          linkOrCopy(from, own, entry.name() + "/" + file.name(), durability.fsyncAfterInsert());
-        }
-        if (durability.fsyncPartDirectory()) {
-          own.syncDirectory(entry.name());
-        }
+    for (String directory : projections(part)) {
+      own.createDirectories(directory);
+      for (Disk.Entry file : part.disk().list(directory)) {
+        linkOrCopy(from, own, directory + "/" + file.name(), durability.fsyncAfterInsert());
+      }
+      if (durability.fsyncPartDirectory()) {
+        own.syncDirectory(directory);
       }
     }
     if (durability.fsyncPartDirectory()) {

@@ -121,7 +121,7 @@ public final class TableCheck {
   }
 
   /** A projection that queries may read is checked as a part is, and must have no rows too many. */
-  private static List<String> faults(
+  static List<String> faults(
       TableState table, TableDefinition definition, LoadedPart part, Projection projection) {
     Optional<LoadedPart> own = projection.in(part, definition, table.allocator());
     if (own.isEmpty()

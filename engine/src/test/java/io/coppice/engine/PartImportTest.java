@@ -117,6 +117,50 @@ class PartImportTest {
     }
   }
 
+  private static String withProjection(String table, String select) {
+    return "CREATE TABLE %s (day Date, id Int64, PROJECTION p (%s)) ENGINE = MergeTree ORDER BY id"
+        .formatted(table, select);
+  }
+
+  /** Regression: queries searched the projection by another key, and missed rows. */
+  @Test
+  void aProjectionOfAnotherDefinitionIsNotImported() throws IOException {
+    try (Engine engine = open();
+        PartImport former =
+            engine
+                .createTable(withProjection("t", "SELECT day, id ORDER BY day"))
+                .importParts(InsertSettings.DEFAULT)) {
+      Path part = build(engine, former, 1);
+      for (String create :
+          List.of(
+              withProjection("u", "SELECT day, id ORDER BY id"), CREATE.replace(" t ", " v "))) {
+        try (PartImport parts = engine.createTable(create).importParts(InsertSettings.DEFAULT)) {
+          assertThatThrownBy(() -> parts.add(part)).hasMessageContaining("p.proj of part");
+        }
+      }
+      Files.move(part.resolve("p.proj"), directory.resolve("elsewhere"));
+      assertThatThrownBy(() -> former.add(part)).hasMessageContaining("p.proj of part");
+    }
+  }
+
+  @Test
+  void everyKindOfProjectionFitsItsOwnTable() throws IOException {
+    for (String select :
+        List.of(
+            "SELECT * ORDER BY toYear(day), -id",
+            "SELECT _part_offset ORDER BY day",
+            "SELECT toYear(day), avg(id), uniq(id), count() GROUP BY toYear(day)",
+            "SELECT max(id)")) {
+      try (Engine engine = Engine.open(EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0));
+          PartImport parts =
+              engine.createTable(withProjection("t", select)).importParts(InsertSettings.DEFAULT)) {
+        parts.add(build(engine, parts, 1));
+        parts.commit();
+        assertThat(engine.table("t").directory().exists("all_1_1_0/p.proj")).as(select).isTrue();
+      }
+    }
+  }
+
   @Test
   void aReplacementIsWholeOrNothingWhileRenamesFail() throws IOException {
     Set<List<Long>> outcomes = new HashSet<>();
