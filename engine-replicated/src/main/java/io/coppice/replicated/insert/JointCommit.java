@@ -22,14 +22,16 @@ import java.util.stream.Stream;
 
 /**
  * The commit of a transaction: the parts, ids and positions of several tables in one multi. The
- * tables have one ZooKeeper, and this server has one name in all. Confined to one thread, used
- * once.
+ * tables have one ZooKeeper, and this server has one name in all. Confined to one thread; it
+ * commits once.
  */
 public final class JointCommit {
   private final List<InsertCommit> tables;
   private final Replica first;
   private Optional<PendingTransactions.Commit> announced = Optional.empty();
   private boolean committed;
+  private List<Op> premises = List.of();
+  private boolean premiseFailed;
 
   /** Only parts tell afterwards whether a request has arrived, and a commit may have none. */
   private Optional<SessionLostException> unresolved = Optional.empty();
@@ -50,15 +52,33 @@ public final class JointCommit {
    *     other error nothing is committed
    */
   public void run() throws IOException {
+    runIf(List.of());
+  }
+
+  /**
+   * As {@link #run}, with further checks in the multi.
+   *
+   * @return false if one of them has failed. Nothing is committed then, and it may be called again
+   */
+  public boolean runIf(List<Op> checks) throws IOException {
+    premises = List.copyOf(checks);
+    premiseFailed = false;
     try {
       for (int attempt = 0; !isCommitted(); attempt++) {
         if (attempt == Znodes.MOST_ATTEMPTS) {
           throw Znodes.overtaken("commit a transaction of " + first);
         }
         attemptOrResolve();
+        if (premiseFailed) {
+          if (unresolved.isPresent()) {
+            throw unresolved.get(); // the earlier request may have arrived
+          }
+          return false;
+        }
       }
       awaitShown();
       tables.forEach(InsertCommit::awaitQuorum);
+      return true;
     } catch (PositionChange.Overtaken e) {
       throw unresolved
           .map(this::unknown)
@@ -123,7 +143,7 @@ public final class JointCommit {
 
   private Void attempt(List<Tenure> tenures) throws IOException {
     tenures.forEach(Tenure::requireGoing); // so all have the same session
-    List<Op> checks = new ArrayList<>();
+    List<Op> checks = new ArrayList<>(premises);
     for (Tenure tenure : tenures) {
       checks.addAll(tenure.guards().checks());
       tenures.forEach(other -> tenure.guards().requireSameShard(other.guards()));
@@ -188,6 +208,7 @@ public final class JointCommit {
     MultiResult result = CommitAttempt.sendTogether(attempts, checks);
     committed = result instanceof MultiResult.Committed;
     if (result instanceof MultiResult.Refused refused && refused.index() < checks.size()) {
+      premiseFailed = refused.index() >= 0 && refused.index() < premises.size();
       tenures.forEach(tenure -> tenure.guards().refused());
     }
   }

@@ -141,6 +141,11 @@ public final class ProducerZnodes {
     return "format version: 1\nmark: " + position.text() + "\nparts: " + names + "\n";
   }
 
+  /** The znode whose version grows with each edit of positions. */
+  public String editsPath() {
+    return root;
+  }
+
   private String positionsPath() {
     return root + "/marks";
   }

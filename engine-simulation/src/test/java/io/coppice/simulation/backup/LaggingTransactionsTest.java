@@ -7,6 +7,7 @@ import io.coppice.base.disk.AtomicFile;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.disk.sim.SimDisk;
 import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.log.Action;
 import io.coppice.replicated.log.LogEntry;
@@ -124,6 +125,67 @@ class LaggingTransactionsTest {
     commit(machine, repeat, fresh);
     machine.sql("SYSTEM SYNC REPLICA t");
     assertThat(machine.sql("SELECT k FROM t WHERE k > 0 ORDER BY k")).containsExactly("7", "8");
+  }
+
+  private static String named(boolean produced, int k) {
+    String name =
+        produced
+            ? "coppice_producer = 'p%d', coppice_producer_sequence = 0"
+            : "insert_deduplication_token = '%d'";
+    return "INSERT INTO t SETTINGS %s VALUES (%d)".formatted(name.formatted(k), k);
+  }
+
+  /** Regression: the commit had checked its repeats already, and stored only the other insert. */
+  @ParameterizedTest
+  @CsvSource({
+    "false, /block_numbers/, TRUNCATE TABLE t",
+    "false, /log/log-, TRUNCATE TABLE t",
+    "false, /block_numbers/, DELETE FROM t WHERE 1;RESTORE",
+    "true, /block_numbers/, DELETE FROM t WHERE 1;RESTORE",
+    "true, /log/log-, TRUNCATE TABLE t;SYSTEM DROP PRODUCER 'p7' FROM TABLE t"
+  })
+  void aCommitFailsIfItsRepeatGoesJustBeforeARequest(
+      boolean produced, String request, String statements) {
+    lagging.sql("SYSTEM START FETCHES");
+    ahead.sql("BACKUP TABLE t TO Disk('b', 't')");
+    ahead.sql(named(produced, 7));
+    String removal = statements.replace("RESTORE", "RESTORE TABLE t FROM Disk('b', 't')");
+    try (SimClient client = lagging.connect()) {
+      List.of("BEGIN", named(produced, 7), named(false, 8)).forEach(client::sql);
+      lagging
+          .ensemble()
+          .beforeNext(
+              SimEnsemble.touching(request),
+              () -> List.of(removal.split(";", -1)).forEach(ahead::sql));
+      assertThatThrownBy(() -> client.sql("COMMIT"))
+          .hasMessageContaining("has forgotten an insert");
+    }
+    commit(lagging, named(produced, 7), named(false, 8));
+    lagging.sql("SYSTEM SYNC REPLICA t");
+    assertThat(lagging.sql("SELECT k FROM t ORDER BY k")).containsExactly("7", "8");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCommitGoesOnIfOtherIdsGoJustBeforeItsRequest(boolean produced) {
+    lagging.sql("SYSTEM START FETCHES");
+    ahead.sql(named(produced, 6));
+    ahead.sql(named(produced, 7));
+    try (SimClient client = lagging.connect()) {
+      List.of("BEGIN", named(produced, 7), named(produced, 8)).forEach(client::sql);
+      lagging
+          .ensemble()
+          .beforeNext(
+              SimEnsemble.touching("/log/log-"),
+              () -> {
+                ahead.sql("ALTER TABLE t DROP PART 'all_0_0_0'");
+                ahead.sql("SYSTEM SET PRODUCER 'p6' TO 0 IN TABLE t");
+              });
+      client.sql("COMMIT");
+    }
+    assertThat(lagging.ensemble().waitingHooks()).isZero();
+    cluster.world.settle();
+    assertThat(ahead.sql("SELECT k FROM t ORDER BY k")).containsExactly("7", "8");
   }
 
   /** Regression: the replica knew of the RESTORE before BEGIN, but had yet to run the DELETE. */

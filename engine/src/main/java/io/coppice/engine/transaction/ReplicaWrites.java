@@ -4,6 +4,9 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.hash.SipHash;
 import io.coppice.coordination.Coordinator;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.Read;
+import io.coppice.coordination.Znode;
 import io.coppice.engine.replicated.ReplicaWaits;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.table.HeldTable;
@@ -22,6 +25,7 @@ import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.producer.PositionChange;
 import io.coppice.replicated.queue.MutationList;
 import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.replica.Tenure;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.PartHeader;
@@ -212,11 +216,42 @@ final class ReplicaWrites {
     }
   }
 
-  /** Throws if the rest of the transaction would be committed without a repeated insert. */
-  void requireRepeatedRows() {
+  /**
+   * Throws if the rest of the transaction would be committed without a repeated insert.
+   *
+   * @return checks that fail once this may have changed
+   */
+  List<Op> requireRepeatedRows() {
+    List<Op> checks = checksOfRepeats(); // first, so that they see each change after the answers
     if (positions.isAnyRepeatUndone() || hasDroppedRepeat()) {
       throw TransactionErrors.lostRepeat(table.name());
     }
+    return checks;
+  }
+
+  /** Each drop, loss of ids, RESTORE or edit of a position changes one of these znodes. */
+  private List<Op> checksOfRepeats() {
+    List<String> paths = new ArrayList<>();
+    if (!duplicates.isEmpty()) {
+      paths.add(replica().paths().blocks());
+      paths.add(replica().paths().of(TablePaths.RESTORES));
+    }
+    if (!positions.repeats().isEmpty()) {
+      paths.add(storage.positions().znodes().editsPath());
+    }
+    if (paths.isEmpty()) {
+      return List.of();
+    }
+    List<Read> reads = paths.stream().map(Read::data).toList();
+    List<Optional<Znode>> nodes =
+        ReplicaWaits.ask(storage.protocol(), session -> session.read(reads));
+    List<Op> checks = new ArrayList<>();
+    for (int i = 0; i < paths.size(); i++) {
+      String path = paths.get(i);
+      checks.add(
+          nodes.get(i).map(node -> Op.check(path, node.version())).orElse(Op.checkAbsent(path)));
+    }
+    return checks;
   }
 
   /** An id also goes when the window moves. Running the transaction again would double its rows. */

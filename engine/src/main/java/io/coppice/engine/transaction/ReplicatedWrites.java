@@ -3,6 +3,7 @@ package io.coppice.engine.transaction;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.coordination.Op;
 import io.coppice.engine.replicated.ReplicaWaits;
 import io.coppice.engine.replicated.ReplicatedStorage;
 import io.coppice.engine.table.HeldTable;
@@ -14,6 +15,7 @@ import io.coppice.engine.view.TableVersion;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.JointCommit;
 import io.coppice.replicated.replica.Replica;
+import io.coppice.replicated.replica.Znodes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -122,7 +124,6 @@ final class ReplicatedWrites {
    */
   void commit(Routes routes, Runnable requireSameViews) throws IOException {
     List<ReplicaWrites> used = new ArrayList<>();
-    List<RunningInserts.Entry> counted = new ArrayList<>();
     try {
       for (ReplicaWrites writes : tables.values()) {
         writes.positions.repeats().forEach(repeat -> writes.ask(repeat.asked()));
@@ -137,24 +138,42 @@ final class ReplicatedWrites {
         writes.awaitRepeated();
         writes.prepare().ifPresent(commits::add);
       }
-      if (!commits.isEmpty()) {
-        tables.values().forEach(ReplicaWrites::requireRepeatedRows);
+      Optional<JointCommit> joint =
+          commits.isEmpty() ? Optional.empty() : Optional.of(new JointCommit(commits));
+      for (int attempt = 1; !tryCommit(joint, routes, requireSameViews); attempt++) {
+        if (attempt == Znodes.MOST_ATTEMPTS) {
+          throw Znodes.overtaken("commit a transaction that repeats inserts");
+        }
       }
+    } finally {
+      used.forEach(writes -> writes.table.end());
+    }
+  }
+
+  /** Returns false, with nothing committed, if the repeated inserts must be checked again. */
+  private boolean tryCommit(Optional<JointCommit> joint, Routes routes, Runnable requireSameViews)
+      throws IOException {
+    List<Op> checks = new ArrayList<>();
+    if (joint.isPresent()) {
+      tables.values().forEach(writes -> checks.addAll(writes.requireRepeatedRows()));
+    }
+    List<RunningInserts.Entry> counted = new ArrayList<>();
+    try {
       for (ReplicaWrites writes : tables.values()) {
         requireSameViews.run();
         counted.add(context.running().enter(writes.storage, routes));
         writes.requireSameDefinition();
         writes.table.refuseRowsIfClosedByRestore("commit to");
       }
-      if (!commits.isEmpty()) {
-        requireSameViews.run();
-        try (Cancellation.Binding finishing = Cancellation.finishing()) {
-          new JointCommit(commits).run();
-        }
+      if (joint.isEmpty()) {
+        return true;
+      }
+      requireSameViews.run();
+      try (Cancellation.Binding finishing = Cancellation.finishing()) {
+        return joint.get().runIf(checks);
       }
     } finally {
       counted.forEach(RunningInserts.Entry::close);
-      used.forEach(writes -> writes.table.end());
     }
   }
 
