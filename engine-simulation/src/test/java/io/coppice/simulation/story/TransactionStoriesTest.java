@@ -434,6 +434,45 @@ class TransactionStoriesTest extends TwoReplicas {
     allShow(2, 0);
   }
 
+  /** Regression: the merged part passed for that of the dropped rows, so only u got its insert. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMergeAcrossADroppedRepeatFailsTheCommitToo(boolean inSnapshot) {
+    world.everywhere("ALTER TABLE t MODIFY SETTING max_replicated_merges_in_queue = 0");
+    insert(b, 1);
+    try (SimClient client = b.connect()) {
+      client.sql(inSnapshot ? "SELECT 1" : "BEGIN");
+      b.sql(named("t", 5, false));
+      client.sql(inSnapshot ? "BEGIN" : "SELECT 1");
+      List.of(named("t", 5, false), named("u", 7, false)).forEach(client::sql);
+      insert(b, 2);
+      b.sql("ALTER TABLE t DROP PART '%s'".formatted(b.parts("t").get(1)));
+      b.sql("OPTIMIZE TABLE t FINAL");
+      b.sql("TRUNCATE TABLE u");
+      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("forgotten an insert");
+    }
+    allShow(3, 0);
+  }
+
+  /** Regression: another insert had got the name of the dropped part. */
+  @Test
+  void aDroppedRepeatFailsTheCommitAfterARestoreOfTheReplica() {
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      b.sql(named("t", 5, false));
+      List.of(named("t", 5, false), named("t", 7, true)).forEach(client::sql);
+      b.sql("TRUNCATE TABLE t");
+      seconds(5);
+      world.loseZnodes();
+      seconds(60);
+      world.everywhere("SYSTEM RESTORE REPLICA t");
+      world.everywhere("SYSTEM RESTORE REPLICA u");
+      insert(b, 1);
+      assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("forgotten an insert");
+    }
+    allShow(1, 0);
+  }
+
   @Test
   void aRepeatedInsertMayLeaveTheWindowBeforeTheCommit() {
     world.everywhere("ALTER TABLE t MODIFY SETTING replicated_deduplication_window = 1");

@@ -268,7 +268,14 @@ final class ReplicaWrites {
     ReplicaWaits.sync(storage.protocol(), ReplicaWaits.FETCH_LIMIT);
     List<PartName> active =
         table.partSet().active().stream().filter(part -> !part.ofDrop()).map(Part::name).toList();
-    return repeated.stream().anyMatch(part -> active.stream().allMatch(part::disjoint));
+    if (repeated.stream().anyMatch(part -> active.stream().allMatch(part::disjoint))) {
+      return true;
+    }
+    // A merge may span a dropped part, and a restored replica gives its name to another one.
+    List<PartName> kept =
+        held.storedParts().stream().filter(part -> !part.isDropped()).map(Part::name).toList();
+    return repeated.stream().anyMatch(part -> kept.stream().allMatch(part::disjoint))
+        && ReplicaWaits.during(storage.protocol(), this::hasLaterDrop);
   }
 
   private boolean isBelowQuorum(ReplicatedInsert waited) {
