@@ -165,6 +165,25 @@ class LaggingTransactionsTest {
     assertThat(lagging.sql("SELECT k FROM t ORDER BY k")).containsExactly("7", "8");
   }
 
+  /** Regression: the unknown position passed for one that has the repeated row. */
+  @Test
+  void aCommitFailsIfARestoreHasLeftOutTheRowsOfItsProducer() {
+    ahead.sql("DROP TABLE t SYNC");
+    ahead.sql(
+        "CREATE TABLE t (k Int32) ENGINE = ReplicatedMergeTree('/p', '{replica}') PARTITION BY k ORDER BY k");
+    ahead.sql(named(false, 1));
+    ahead.sql(named(true, 7));
+    ahead.sql("BACKUP TABLE t TO Disk('b', 't')");
+    try (SimClient client = ahead.connect()) {
+      List.of("BEGIN", named(true, 7), named(false, 8)).forEach(client::sql);
+      ahead.sql("TRUNCATE TABLE t");
+      ahead.sql("RESTORE TABLE t PARTITION 1 FROM Disk('b', 't')");
+      assertThatThrownBy(() -> client.sql("COMMIT"))
+          .hasMessageContaining("has forgotten an insert");
+    }
+    assertThat(ahead.sql("SELECT k FROM t")).containsExactly("1");
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aCommitGoesOnIfOtherIdsGoJustBeforeItsRequest(boolean produced) {

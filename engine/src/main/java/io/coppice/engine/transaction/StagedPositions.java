@@ -55,13 +55,15 @@ final class StagedPositions implements PositionStore {
     return repeats.stream().anyMatch(this::isUndone);
   }
 
-  /** A producer that has begun again at a later number lacks rows too. */
+  /**
+   * A producer that has begun again at a later number lacks rows too. One whose position has become
+   * unknown may lack them.
+   */
   private boolean isUndone(Repeat repeat) {
     Position now = stored.read(repeat.key()).orElse(Position.NONE);
     return now.next() < repeat.next()
         || (repeat.next() > 0
-            && now.isKnown()
-            && now.first() > firsts.getOrDefault(repeat.key(), Long.MAX_VALUE));
+            && (!now.isKnown() || now.first() > firsts.getOrDefault(repeat.key(), Long.MAX_VALUE)));
   }
 
   private void noteRead(String key, Position found) {
