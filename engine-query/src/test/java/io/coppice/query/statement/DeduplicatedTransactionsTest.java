@@ -495,6 +495,20 @@ class DeduplicatedTransactionsTest {
     assertThat(rows("t") + rows("w")).isEqualTo("[1,3,4][1,2,3,4]");
   }
 
+  /** Regression: the ids of an emptied part were not watched, so only the new row came. */
+  @ParameterizedTest
+  @ValueSource(strings = {"TRUNCATE TABLE t", "ALTER TABLE t DROP PARTITION 0"})
+  void itFailsTheCommitIfItsIdsGoMeanwhile(String drop) throws IOException {
+    String repeat = "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (2)";
+    String fresh = "INSERT INTO t SETTINGS insert_deduplication_token = 'b' VALUES (4)";
+    run(repeat, "ALTER TABLE t DELETE WHERE k = 2 SETTINGS mutations_sync = 1");
+    run("BEGIN", repeat, fresh);
+    runBeside(drop);
+    fails(ErrorCode.DUPLICATE_DATA_PART, "COMMIT");
+    run("BEGIN", repeat, fresh, "COMMIT");
+    assertThat(rows("t")).isEqualTo("[2,4]");
+  }
+
   /** Regression: they went before the parts, or came back with an empty part. */
   @ParameterizedTest
   @ValueSource(

@@ -54,6 +54,9 @@ final class AddedIds {
   /** The table's parts that have the rows of repeated inserts. It grows under the ids' lock. */
   private final Set<PartName> repeated = new HashSet<>();
 
+  /** The same for parts that a mutation had emptied. They keep their ids for a while. */
+  private final Set<PartName> repeatedEmpty = new HashSet<>();
+
   /** Whether a drop has taken one of them. Its block may lie within a merged part by now. */
   private volatile boolean lostRepeat;
 
@@ -98,7 +101,7 @@ final class AddedIds {
 
   /** Runs on the thread of any writer. */
   private void noteForgotten(PartName part) {
-    if (repeated.contains(part)) {
+    if (repeated.contains(part) || repeatedEmpty.contains(part)) {
       lostRepeat = true;
     }
   }
@@ -222,8 +225,9 @@ final class AddedIds {
           if (!sifted.fresh().isEmpty()) {
             insert.noteRecorded();
           }
-          // A part that a mutation has emptied keeps its ids for a while.
-          stored.parts(ids).stream().filter(Predicate.not(table::isGone)).forEach(repeated::add);
+          stored
+              .parts(ids)
+              .forEach(part -> (table.isGone(part) ? repeatedEmpty : repeated).add(part));
           repeats.note(insert, !stored.parts(ids).isEmpty(), !sifted.fresh().isEmpty());
           return sifted;
         });
