@@ -26,9 +26,9 @@ interface ExpiryRule extends AutoCloseable {
       return unknown || expired(firstSeconds);
     }
 
-    /** Whether all of it has expired. */
+    /** Whether all of it has expired. There is no last time if all times are before 1970. */
     boolean last() {
-      return expired(lastSeconds);
+      return expired(lastSeconds != 0 ? lastSeconds : firstSeconds);
     }
 
     /** Whether the time of a row is outside these, as it is if there are none. */

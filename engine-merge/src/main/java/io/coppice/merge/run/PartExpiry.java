@@ -287,7 +287,7 @@ public final class PartExpiry {
     return Optional.of(
         new PartTtl(
             first < 0 ? 1 : first, // a time before 1970 has come too
-            Math.max(0, expiry.lastSeconds()),
+            Math.max(first < 0 ? 1 : 0, expiry.lastSeconds()),
             expiry.unfinished(),
             calculated(part, table),
             codec.map(c -> new PartTtl.Recompression(due, !part.defaultCodec().equals(codec)))));

@@ -529,6 +529,31 @@ class MergeBesideAlterTest {
     }
   }
 
+  private static void workDaily(TieredWorld world, int days) {
+    for (int day = 0; day < days; day++) {
+      world.engine.runBackgroundWork();
+      world.time.advance(Duration.ofDays(1));
+    }
+  }
+
+  /** Regression: the rule never finished, and a whole part was never due. */
+  @ParameterizedTest
+  @CsvSource({
+    "d GROUP BY k SET x = sum(x) + 100, 0, [103]",
+    "d GROUP BY k SET x = sum(x) + 100, 1, [103]",
+    "d, 1, []"
+  })
+  void timesBefore1970ExpireOnce(String rule, int onlyParts, String values) throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int8, d Date32, x Int64) ORDER BY k TTL %s SETTINGS ttl_only_drop_parts = %d"
+                .formatted(rule, onlyParts),
+            "INSERT INTO t VALUES (1, '1960-01-01', 1), (1, '1961-01-01', 2)")) {
+      workDaily(world, 3);
+      assertThat(world.sql(VALUES)).isEqualTo(values);
+    }
+  }
+
   /** Regression: such a row went with the others, or kept them from expiring. */
   @ParameterizedTest
   @CsvSource(
