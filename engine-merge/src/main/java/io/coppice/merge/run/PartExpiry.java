@@ -67,6 +67,11 @@ public final class PartExpiry {
       }
     }
 
+    /** A row has a time that is still to come, perhaps by the SET of its roll-up. */
+    void expect(long seconds) {
+      firstRemaining = Math.min(firstRemaining, seconds);
+    }
+
     /** Replaces times that have proved stale by those of the rows that remain. */
     void renewIfStale() {
       if (stale) {

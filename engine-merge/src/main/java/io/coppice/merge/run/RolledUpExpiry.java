@@ -329,24 +329,35 @@ final class RolledUpExpiry implements ExpiryRule {
   }
 
   private void see(MergedBlock result) {
-    if (result.rows() == 0 || !due.last()) {
-      return; // as long as some rows have not expired, 26.7 keeps what was known before
+    if (result.rows() == 0) {
+      return;
     }
     VectorSchemaRoot rows = ExpiryRule.view(result);
     long[] seconds = expression.seconds(rows, allocator);
     Optional<BitSet> concerned = expression.concerned(rows);
     for (int row = 0; row < seconds.length; row++) {
-      if (concerned.isEmpty() || concerned.get().get(row)) {
+      if (concerned.isPresent() && !concerned.get().get(row)) {
+        continue;
+      }
+      // As long as some rows have not expired, 26.7 keeps what was known before.
+      if (due.last()) {
         times.see(seconds[row]);
+      } else if (seconds[row] > due.nowSeconds() && seconds[row] != 0) {
+        times.expect(seconds[row]);
       }
     }
   }
 
   @Override
   public Optional<MergedBlock> end() {
+    Optional<MergedBlock> last = heldBack();
     if (!due.last()) {
       times.renewIfStale(); // a last time that no row has would keep the rule unfinished
     }
+    return last;
+  }
+
+  private Optional<MergedBlock> heldBack() {
     if (groupCount == 0) {
       return Optional.empty();
     }

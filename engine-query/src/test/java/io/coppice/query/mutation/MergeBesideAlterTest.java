@@ -554,6 +554,21 @@ class MergeBesideAlterTest {
     }
   }
 
+  /** Regression: the part stored only the time of the other row, so no merge came before it. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void aRowThatItsRollUpRenewsIsRolledUpAgain(int key) throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int8, d Date, x Int64) ORDER BY k"
+                + " TTL d GROUP BY k SET x = sum(x) + 100, d = max(d) + 4",
+            "INSERT INTO t VALUES (" + key + ", '2030-01-05', 1), (1, '2035-01-01', 2)")) {
+      world.sql("ALTER TABLE t UPDATE d = '2037-01-01' WHERE k = 1" + WAIT);
+      workDaily(world, 5);
+      assertThat(world.sql(VALUES)).isEqualTo("[2,201]");
+    }
+  }
+
   /** Regression: such a row went with the others, or kept them from expiring. */
   @ParameterizedTest
   @CsvSource(
