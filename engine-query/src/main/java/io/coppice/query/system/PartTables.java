@@ -260,8 +260,8 @@ final class PartTables {
     ttl.table()
         .ifPresent(
             times -> {
-              row.time("delete_ttl_info_min", times.minSeconds() * 1000);
-              row.time("delete_ttl_info_max", times.maxSeconds() * 1000);
+              row.time("delete_ttl_info_min", shown(times.minSeconds()) * 1000);
+              row.time("delete_ttl_info_max", shown(times.maxSeconds()) * 1000);
             });
     rules(ttl, TtlFile.RuleKind.MOVES, "move_ttl_info", row);
     rules(ttl, TtlFile.RuleKind.RECOMPRESSION, "recompression_ttl_info", row);
@@ -272,8 +272,13 @@ final class PartTables {
   private static void rules(TtlFile ttl, TtlFile.RuleKind kind, String column, SystemRow row) {
     List<TtlFile.Rule> rules = ttl.rules().getOrDefault(kind, List.of());
     row.set(column + ".expression", rules.stream().map(TtlFile.Rule::subject).toList());
-    row.numbers(column + ".min", rules.stream().map(r -> r.times().minSeconds()).toList());
-    row.numbers(column + ".max", rules.stream().map(r -> r.times().maxSeconds()).toList());
+    row.numbers(column + ".min", rules.stream().map(r -> shown(r.times().minSeconds())).toList());
+    row.numbers(column + ".max", rules.stream().map(r -> shown(r.times().maxSeconds())).toList());
+  }
+
+  /** The nearest DateTime: a TTL may have times before 1970 or after 2106. */
+  private static long shown(long seconds) {
+    return Math.max(0, Math.min(seconds, 0xFFFFFFFFL));
   }
 
   /** What parts and parts_columns both tell of a part. */
@@ -539,8 +544,8 @@ final class PartTables {
             "filenames", part.compact() ? Collections.nCopies(streams.size(), "") : size.streams());
       }
       if (ttls.containsKey(name)) {
-        row.time("column_ttl_min", ttls.get(name).minSeconds() * 1000);
-        row.time("column_ttl_max", ttls.get(name).maxSeconds() * 1000);
+        row.time("column_ttl_min", shown(ttls.get(name).minSeconds()) * 1000);
+        row.time("column_ttl_max", shown(ttls.get(name).maxSeconds()) * 1000);
       }
       boolean sparse =
           part.serialization()

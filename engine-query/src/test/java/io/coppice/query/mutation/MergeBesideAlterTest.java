@@ -569,6 +569,24 @@ class MergeBesideAlterTest {
     }
   }
 
+  /** Regression: one such part made the queries fail. */
+  @Test
+  void systemTablesShowTheNearestDateTime() throws IOException {
+    try (TieredWorld world =
+        fiveDaysAfter(
+            "CREATE TABLE t (k Int8, d Date32, x Int64 TTL d) ORDER BY k TTL d, d GROUP BY k",
+            "INSERT INTO t VALUES (1, '1960-01-01', 1), (2, '2200-01-01', 2)")) {
+      for (String query :
+          List.of(
+              "delete_ttl_info_min, delete_ttl_info_max FROM system.parts",
+              "`group_by_ttl_info.min`[1], `group_by_ttl_info.max`[1] FROM system.parts",
+              "column_ttl_min, column_ttl_max FROM system.parts_columns WHERE column = 'x'")) {
+        assertThat(world.sql("SELECT " + query))
+            .isEqualTo("1970-01-01 00:00:00 2106-02-07 06:28:15");
+      }
+    }
+  }
+
   /** Regression: such a row went with the others, or kept them from expiring. */
   @ParameterizedTest
   @CsvSource(
