@@ -47,7 +47,8 @@ class TtlChoosingPeerTest {
   void mergesForTtlAreOurs() {
     Random random = new Random(SEED);
     Map<MergeKind, Integer> kinds = new EnumMap<>(MergeKind.class);
-    for (int round = 0; round < 14; round++) {
+    // Some seeds need further tables before each kind of merge has come.
+    for (int round = 0; round < 14 || (kinds.size() < 3 && round < 60); round++) {
       boolean recompress = random.nextInt(3) == 0;
       String table = "ttl" + round;
       peer.run(
