@@ -114,6 +114,7 @@ public final class Recovery {
               .toList();
       former.forEach(entry -> awaitedBefore.addAll(entry.produces()));
       markDropped(former);
+      replica.shard().noteCloning(replica.time().monotonicNanos());
     }
     List<Peer> others = lost ? tenure.others() : List.of();
     Optional<Peer> model = lost ? imitate(others) : Optional.empty();

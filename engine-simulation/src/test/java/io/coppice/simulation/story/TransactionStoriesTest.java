@@ -454,6 +454,46 @@ class TransactionStoriesTest extends TwoReplicas {
     allShow(3, 0);
   }
 
+  /**
+   * Regression: a clone never dropped the part of the snapshot. So only u got its insert, and a
+   * read showed the row beside its repeat.
+   */
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void aReplicaMayFetchTheMergeAcrossADroppedPart(boolean clones, boolean reads) {
+    world.everywhere(
+        "ALTER TABLE t MODIFY SETTING max_replicated_merges_in_queue = 0, min_replicated_logs_to_keep = 1, max_replicated_logs_to_keep = 2");
+    insert(a, 1);
+    a.sql(named("t", 5, false));
+    world.settle();
+    b.sql("SYSTEM STOP FETCHES");
+    insert(a, 2);
+    seconds(5);
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      if (!reads) {
+        List.of(named("t", 5, false), named("u", 7, false)).forEach(client::sql);
+      }
+      b.sql("SYSTEM STOP PULLING REPLICATION LOG");
+      b.ensemble().setReachable(!clones);
+      a.sql("ALTER TABLE t DROP PART '%s'".formatted(a.parts("t").get(1)));
+      a.sql("OPTIMIZE TABLE t FINAL");
+      IntStream.range(1, 9).forEach(v -> a.sql("INSERT INTO t VALUES (1, 0, " + v + ")"));
+      b.sql("SYSTEM START FETCHES");
+      seconds(200);
+      b.ensemble().setReachable(true);
+      b.sql("SYSTEM START PULLING REPLICATION LOG");
+      seconds(60);
+      if (reads) {
+        client.sql(named("t", 5, false));
+        refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> client.sql(SUMS));
+      } else {
+        assertThatThrownBy(() -> client.sql("COMMIT")).hasMessageContaining("forgotten an insert");
+      }
+    }
+    allShow(3, 0);
+  }
+
   /** Regression: another insert had got the name of the dropped part. */
   @Test
   void aDroppedRepeatFailsTheCommitAfterARestoreOfTheReplica() {

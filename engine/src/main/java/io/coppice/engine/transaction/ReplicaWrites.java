@@ -273,9 +273,14 @@ final class ReplicaWrites {
     }
     // A merge may span a dropped part, and a restored replica gives its name to another one.
     List<PartName> kept =
-        held.storedParts().stream().filter(part -> !part.isDropped()).map(Part::name).toList();
+        held.storedParts().stream().filter(part -> !mayBeDropped(part)).map(Part::name).toList();
     return repeated.stream().anyMatch(part -> kept.stream().allMatch(part::disjoint))
         && ReplicaWaits.during(storage.protocol(), this::hasLaterDrop);
+  }
+
+  /** A clone skips the drop of a part of the snapshot, and may fetch a merge that spans it. */
+  private boolean mayBeDropped(Part part) {
+    return part.isDropped() || replica().shard().hasClonedSince(begunNanos);
   }
 
   private boolean isBelowQuorum(ReplicatedInsert waited) {
@@ -316,7 +321,7 @@ final class ReplicaWrites {
       try {
         List<PartName> coming = ReplicaWaits.during(storage.protocol(), ReplicaWrites::comingDrops);
         reinserts.check(
-            part -> part.isDropped() || !coming.stream().allMatch(part.name()::disjoint),
+            part -> mayBeDropped(part) || !coming.stream().allMatch(part.name()::disjoint),
             () -> ReplicaWaits.during(storage.protocol(), this::mayBeSetBack));
       } catch (EngineException e) {
         return true;
