@@ -36,6 +36,7 @@ public final class Part {
   /** See {@link #isDropped}. */
   volatile boolean dropped;
 
+  private volatile boolean spanned;
   private volatile boolean ofDrop;
   private volatile boolean frozen;
 
@@ -83,6 +84,18 @@ public final class Part {
   @Internal
   public boolean isDropped() {
     return origin.dropped;
+  }
+
+  /** Notes that a wider part will replace this one, and may have been made without its rows. */
+  @Internal
+  public void noteSpanned() {
+    origin.spanned = true;
+  }
+
+  /** Whether another replica may have dropped it unnoticed; see {@link #noteSpanned}. */
+  @Internal
+  public boolean isSpanned() {
+    return origin.spanned;
   }
 
   /** This part, equal to it, with {@link #loaded} giving its rows as its table reads them. */

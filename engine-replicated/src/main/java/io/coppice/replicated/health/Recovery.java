@@ -178,6 +178,7 @@ public final class Recovery {
         ask(entry.part());
       }
     }
+    noteSpannedParts();
     broken.clear();
     registry.recovered();
     registry.refreshRewritten(tenure);
@@ -222,6 +223,22 @@ public final class Recovery {
       if (ranges.stream().anyMatch(range -> VirtualParts.holds(range, part))) {
         AtomicFile.write(
             replica.local().directory(), part + "/" + PartRegistry.DROPPED_MARK, new byte[0]);
+      }
+    }
+  }
+
+  /**
+   * A clone skips drops, so a part that the queue replaces without reading it may be a dropped one.
+   * Each recovery looks, because the replica may restart before the wider part has come.
+   */
+  private void noteSpannedParts() {
+    for (QueueEntry entry : tenure.queue().open(QueueEntry::ofOnePart)) {
+      PartName wide = entry.produces().get(0);
+      if (VirtualParts.blocks(wide) > 1) {
+        PartRegistry.within(parts.activeIn(wide.partition()), wide).stream()
+            .filter(part -> VirtualParts.blocks(part) < VirtualParts.blocks(wide))
+            .filter(part -> entry.sources().stream().allMatch(part::disjoint))
+            .forEach(part -> parts.part(part).ifPresent(Part::noteSpanned));
       }
     }
   }

@@ -494,6 +494,48 @@ class TransactionStoriesTest extends TwoReplicas {
     allShow(3, 0);
   }
 
+  /** Regression: a transaction that began after the clone showed the row beside its repeat. */
+  @ParameterizedTest
+  @CsvSource({"true, false", "true, true", "false, false"})
+  void aCloneMayStillAwaitTheMergeAcrossADroppedPart(boolean merged, boolean restarts) {
+    world.everywhere(
+        "ALTER TABLE t MODIFY SETTING max_replicated_merges_in_queue = 0, min_replicated_logs_to_keep = 1, max_replicated_logs_to_keep = 2");
+    insert(a, 1);
+    a.sql(named("t", 5, false));
+    insert(a, 2);
+    world.settle();
+    List.of("SYSTEM STOP FETCHES", "SYSTEM STOP MERGES").forEach(b::sql);
+    b.ensemble().setReachable(false);
+    seconds(60);
+    a.sql("ALTER TABLE t DROP PART '%s'".formatted(a.parts("t").get(1)));
+    a.sql(merged ? "SELECT 1" : "SYSTEM STOP MERGES");
+    a.sql("OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 0");
+    IntStream.range(1, 9).forEach(v -> a.sql("INSERT INTO t VALUES (1, 0, " + v + ")"));
+    seconds(200);
+    b.ensemble().setReachable(true);
+    seconds(60);
+    if (restarts) {
+      List.of(a, b).forEach(SimReplica::stop);
+      b.start();
+      b.sql("SYSTEM STOP FETCHES");
+      a.start();
+      seconds(60);
+    }
+    shows(b, 8, 0);
+    try (SimClient client = b.connect()) {
+      client.sql("BEGIN");
+      List.of("SYSTEM START FETCHES", "SYSTEM START MERGES").forEach(world::everywhere);
+      world.settle();
+      client.sql(named("t", 5, false));
+      refused(ErrorCode.ALL_REPLICAS_ARE_STALE, () -> client.sql(SUMS));
+      client.sql("ROLLBACK");
+      List.of("BEGIN", named("t", 5, false)).forEach(client::sql);
+      assertThat(client.sql(SUMS)).containsExactly("8\t0");
+      client.sql("COMMIT");
+    }
+    allShow(8, 0);
+  }
+
   /** Regression: another insert had got the name of the dropped part. */
   @Test
   void aDroppedRepeatFailsTheCommitAfterARestoreOfTheReplica() {

@@ -280,7 +280,7 @@ final class ReplicaWrites {
 
   /** A clone skips the drop of a part of the snapshot, and may fetch a merge that spans it. */
   private boolean mayBeDropped(Part part) {
-    return part.isDropped() || replica().shard().hasClonedSince(begunNanos);
+    return part.isDropped() || part.isSpanned() || replica().shard().hasClonedSince(begunNanos);
   }
 
   private boolean isBelowQuorum(ReplicatedInsert waited) {
