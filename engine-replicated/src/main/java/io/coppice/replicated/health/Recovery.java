@@ -232,15 +232,10 @@ public final class Recovery {
    * Each recovery looks, because the replica may restart before the wider part has come.
    */
   private void noteSpannedParts() {
-    for (QueueEntry entry : tenure.queue().open(QueueEntry::ofOnePart)) {
-      PartName wide = entry.produces().get(0);
-      if (VirtualParts.blocks(wide) > 1) {
-        PartRegistry.within(parts.activeIn(wide.partition()), wide).stream()
-            .filter(part -> VirtualParts.blocks(part) < VirtualParts.blocks(wide))
-            .filter(part -> entry.sources().stream().allMatch(part::disjoint))
-            .forEach(part -> parts.part(part).ifPresent(Part::noteSpanned));
-      }
-    }
+    SpannedParts.among(
+            parts.active().stream().map(Part::name).toList(),
+            tenure.queue().open(QueueEntry::ofOnePart))
+        .forEach(part -> parts.part(part).ifPresent(Part::noteSpanned));
   }
 
   private void ask(PartName part) throws IOException {
