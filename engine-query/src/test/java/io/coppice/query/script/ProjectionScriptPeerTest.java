@@ -39,6 +39,12 @@ class ProjectionScriptPeerTest {
   /** Scripts that share a pair of directories: engines slow down with thousands of tables. */
   private static final int TOGETHER = 100;
 
+  /** The limit that some scripts have for Wide parts. */
+  private static final int WIDE_BYTES = 2000;
+
+  /** The empty string and three of two letters, each with its offset. */
+  private static final int DICTIONARY_BYTES = 38;
+
   private static final String PLAIN = " SETTINGS optimize_use_projections = 0";
   private static final String FORCED = " SETTINGS force_optimize_projection = 1";
   private static final String NOT_USED = "error 584";
@@ -131,9 +137,7 @@ class ProjectionScriptPeerTest {
       // What these leave is seen after the statement that follows.
       if (!step.sql().matches("(?s)CREATE.*|INSERT.*|.*(MATERIALIZE PROJECTION|DETACH).*")) {
         compareAnswers(script);
-        if (exact) {
-          compareBytes(script);
-        }
+        exact = exact && compareBytes(script);
       }
     }
   }
@@ -203,16 +207,49 @@ class ProjectionScriptPeerTest {
     }
   }
 
-  private void compareBytes(ProjectionScript script) throws IOException {
+  /** Returns false if a part has another type for a known cause, so that later ones may differ. */
+  private boolean compareBytes(ProjectionScript script) throws IOException {
     // A set is written in the order of its hash table, so of those only the size counts.
     String sql =
         "SELECT name, partition_id, part_type, rows, marks, data_uncompressed_bytes, if(name = 'p12', '', hash_of_all_files)"
             + " FROM system.projection_parts WHERE active AND parent_rows > 0 AND table = '"
             + script.table()
             + "'";
-    String found = ours(sql);
-    assertThat(found).as("projection parts").isEqualTo(theirs(sql));
+    String others = ours(sql).equals(theirs(sql)) ? "" : withoutBorderlineParts(script);
+    String found = ours(sql + others);
+    assertThat(found).as("projection parts").isEqualTo(theirs(sql + others));
     equalBytes += (int) found.lines().count();
+    return others.isEmpty();
+  }
+
+  /**
+   * 26.7 does not count a dictionary that a projection shares with the block of its rows, and we
+   * do. Returns the condition that leaves out the parts which are Wide only with that dictionary.
+   */
+  private String withoutBorderlineParts(ProjectionScript script) {
+    String sizes =
+        """
+        SELECT name, partition_id, any(rows), parent_name, arrayStringConcat(groupArray(
+          if(type LIKE 'LowCardinality%%', '1', 'byteSize(' || replace(column, '_parent', '') || ')')), ' + ')
+        FROM system.projection_parts_columns WHERE active AND part_type = 'Compact' AND table = '%s'
+        GROUP BY name, partition_id, parent_name
+        HAVING max(type LIKE 'LowCardinality%%') AND NOT max(type LIKE 'AggregateFunction%%')
+        """;
+    StringBuilder condition = new StringBuilder();
+    for (String line : theirs(sizes.formatted(script.table())).lines().toList()) {
+      String[] part = line.split("\t", -1);
+      String borderline =
+          "SELECT sum(%s) BETWEEN %d AND %d FROM %s WHERE _part = '%s'"
+              .formatted(
+                  part[4], WIDE_BYTES - DICTIONARY_BYTES, WIDE_BYTES - 1, script.table(), part[3]);
+      if (theirs(borderline + PLAIN).equals("1")) {
+        condition.append(
+            " AND (name, partition_id, rows) != ('%s', '%s', %s)"
+                .formatted(part[0], part[1], part[2]));
+        System.out.println("not compared, at the limit of Wide parts: " + line);
+      }
+    }
+    return condition.toString();
   }
 
   private String theirs(String sql) {
