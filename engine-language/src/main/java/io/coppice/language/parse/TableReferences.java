@@ -51,6 +51,11 @@ import java.util.regex.Pattern;
 public final class TableReferences {
   private static final Pattern LOOKUP = Pattern.compile("(?i)(dict|join)(Get|Has|IsIn)\\w*");
   private static final Pattern UNESCAPED = Pattern.compile("[\\w.-]+");
+
+  /** Its digits hold most names of one letter. */
+  private static final Pattern UUID_VALUE =
+      Pattern.compile("UUID '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}'");
+
   private static final String NO_DATABASE = "";
 
   private final String before;
@@ -100,9 +105,10 @@ public final class TableReferences {
 
   /** Whether a text may name one of some tables. It is not parsed. */
   public static boolean mayName(String text, Collection<TableName> tables) {
+    String words = UUID_VALUE.matcher(text).replaceAll("UUID ''");
     return tables.stream()
         .map(TableName::table)
-        .anyMatch(table -> !UNESCAPED.matcher(table).matches() || hasWord(text, table));
+        .anyMatch(table -> !UNESCAPED.matcher(table).matches() || hasWord(words, table));
   }
 
   /** A short name is inside most texts. The last letter of an escape may stand before a word. */
