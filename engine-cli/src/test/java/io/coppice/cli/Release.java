@@ -19,9 +19,10 @@ import java.util.List;
 enum Release {
   R60FA973E("60fa973e"),
   BA281D02("ba281d02"),
-  C3A5BEF4("c3a5bef4");
+  C3A5BEF4("c3a5bef4"),
+  R7FAA8AB4A("7faa8ab4a");
 
-  static final Release LAST = C3A5BEF4;
+  static final Release LAST = R7FAA8AB4A;
   private static final Path ROOT =
       Path.of(System.getProperty("coppice.root", "..")).toAbsolutePath();
 

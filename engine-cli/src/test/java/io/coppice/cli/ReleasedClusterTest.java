@@ -1,6 +1,7 @@
 package io.coppice.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.cli.admin.RemoteServer;
 import io.coppice.cli.server.LocalCluster;
@@ -53,6 +54,27 @@ class ReleasedClusterTest {
           "INSERT INTO r.front SETTINGS coppice_producer = 'gate', coppice_producer_sequence = 1 VALUES (2), (3)");
       assertThat(sql(first, "SELECT arraySort(groupArray(v)) FROM r.behind")).isEqualTo("[1,2,3]");
     }
+    if (release.compareTo(Release.R7FAA8AB4A) >= 0) {
+      requireThatTransactionsAndClaimsAreKnown(first);
+    }
+  }
+
+  /** A transaction has filled r.paid and its view. A load with a token waits in a spool. */
+  private static void requireThatTransactionsAndClaimsAreKnown(RemoteServer first)
+      throws IOException {
+    String insert = "INSERT INTO r.paid SETTINGS implicit_transaction = 1 VALUES ";
+    sql(first, insert + "(1), (2)"); // a repetition
+    sql(first, insert + "(4)");
+    assertThat(sql(first, "SELECT (SELECT sum(v) FROM r.paid), (SELECT sum(v) FROM r.booked)"))
+        .isEqualTo("7\t7");
+
+    sql(first, "SYSTEM FLUSH DISTRIBUTED r.loads");
+    String load =
+        "INSERT INTO r.loads SETTINGS distributed_foreground_insert = 1, insert_deduplication_token = 'load', max_block_size = %s, min_insert_block_size_rows = %<s SELECT number FROM numbers(10)";
+    sql(first, load.formatted(5));
+    assertThatThrownBy(() -> sql(first, load.formatted(4))).hasMessageContaining("other sizes");
+    sql(first, "SYSTEM SYNC REPLICA ON CLUSTER local r.loaded");
+    assertThat(sql(first, "SELECT count() FROM r.loads")).isEqualTo("10");
   }
 
   /** Its table has a producer, an unfinished mutation and row policies. */

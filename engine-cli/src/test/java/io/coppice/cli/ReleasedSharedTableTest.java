@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * The objects, znodes and local files of a release's shared table still open. {@link #main} ran
  * {@code shared.sql} on the classes of that release to write {@code shared.tar.gz}, which is never
  * made again by later code. From c3a5bef4 on, it has a second replica with packed parts, and the
- * keeper has incremental snapshots.
+ * keeper has incremental snapshots. From 7faa8ab4a on, one insert is a transaction.
  */
 @Timeout(300)
 class ReleasedSharedTableTest {

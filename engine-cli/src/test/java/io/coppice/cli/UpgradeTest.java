@@ -31,7 +31,6 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,7 +51,7 @@ class UpgradeTest {
   private static final int INSERTS_AFTER_A_STEP = 4;
   private static final Duration PAUSE = Duration.ofMillis(250);
 
-  /** Inserts of three keys whose retries the last release knows. */
+  /** Inserts of three keys whose retries every release from c3a5bef4 on knows. */
   private static final List<String> LOG_FORMS =
       List.of(
           "log VALUES (%d, 0, ''), (%d, 0, ''), (%d, 0, '')",
@@ -266,11 +265,17 @@ class UpgradeTest {
     clients.add(new Client(PLAIN_CLIENTS + 1, "r.front", shard, true));
   }
 
-  @Test
-  void aRetryOfEachFormCountsOnceWhicheverReleasesTakeIt() throws Exception {
-    Release.LAST.build();
+  /** The release c3a5bef4 is the last that gives inserts other ids. */
+  static Stream<Release> releasesOfRetries() {
+    return Stream.of(Release.C3A5BEF4, Release.LAST);
+  }
+
+  @ParameterizedTest
+  @MethodSource("releasesOfRetries")
+  void aRetryOfEachFormCountsOnceWhicheverReleasesTakeIt(Release release) throws Exception {
+    release.build();
     Stream.of("a", "b", "c").forEach(name -> servers.add(new ServerProcess(directory, name)));
-    startAll(Release.LAST);
+    startAll(release);
     createLogs();
     sendLogs(0);
     List<ServerProcess> order = new ArrayList<>(servers);

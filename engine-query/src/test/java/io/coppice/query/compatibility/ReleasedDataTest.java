@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * questions.sql} to write {@code answers.tsv}. These files are never made again by later code.
  */
 @ParameterizedClass
-@ValueSource(strings = {"bb22a77", "60fa973e", "ba281d02", "c3a5bef4"})
+@ValueSource(strings = {"bb22a77", "60fa973e", "ba281d02", "c3a5bef4", "7faa8ab4a"})
 class ReleasedDataTest {
   @Parameter String name;
   @TempDir Path directory;
