@@ -4,7 +4,7 @@
 
   <groupId>io.coppice</groupId>
   <artifactId>coppice</artifactId>
-  <version>1.0.0</version>
+  <version>1.1.0</version>
   <packaging>pom</packaging>
   <name>Coppice</name>
   <description>The MergeTree for the JVM: ClickHouse's replicated MergeTree storage engine as a Java library.</description>
@@ -1012,7 +1012,7 @@
       </modules>
     </profile>
     <profile>
-      <!-- Releases before 1.0.0 were installed as 0.1.0-SNAPSHOT. A POM of that version leads their programs to this one. -->
+      <!-- A POM of each former version leads its programs to this one. Releases before 1.0.0 were installed as 0.1.0-SNAPSHOT. -->
       <id>former-version</id>
       <activation>
         <property>
@@ -1023,26 +1023,21 @@
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-resources-plugin</artifactId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.1.0</version>
             <executions>
               <execution>
                 <id>former-version</id>
                 <phase>${former-version.phase}</phase>
                 <goals>
-                  <goal>copy-resources</goal>
+                  <goal>run</goal>
                 </goals>
                 <configuration>
-                  <encoding>UTF-8</encoding>
-                  <outputDirectory>${project.build.directory}</outputDirectory>
-                  <resources>
-                    <resource>
-                      <directory>${maven.multiModuleProjectDirectory}/.mvn</directory>
-                      <includes>
-                        <include>former-version.pom</include>
-                      </includes>
-                      <filtering>true</filtering>
-                    </resource>
-                  </resources>
+                  <target>
+                    <ant antfile="${maven.multiModuleProjectDirectory}/.mvn/former-versions.xml">
+                      <property name="former.template" value="former-version.pom"/>
+                    </ant>
+                  </target>
                 </configuration>
               </execution>
             </executions>
@@ -1052,14 +1047,25 @@
             <artifactId>maven-install-plugin</artifactId>
             <executions>
               <execution>
-                <id>former-version</id>
+                <id>former-0.1.0-SNAPSHOT</id>
                 <phase>${former-version.phase}</phase>
                 <goals>
                   <goal>install-file</goal>
                 </goals>
                 <configuration>
-                  <file>${project.build.directory}/former-version.pom</file>
-                  <pomFile>${project.build.directory}/former-version.pom</pomFile>
+                  <file>${project.build.directory}/former-0.1.0-SNAPSHOT.pom</file>
+                  <pomFile>${project.build.directory}/former-0.1.0-SNAPSHOT.pom</pomFile>
+                </configuration>
+              </execution>
+              <execution>
+                <id>former-1.0.0</id>
+                <phase>${former-version.phase}</phase>
+                <goals>
+                  <goal>install-file</goal>
+                </goals>
+                <configuration>
+                  <file>${project.build.directory}/former-1.0.0.pom</file>
+                  <pomFile>${project.build.directory}/former-1.0.0.pom</pomFile>
                 </configuration>
               </execution>
             </executions>

@@ -5,7 +5,7 @@
   <!-- It has no parent, whose managed versions of other libraries would be imported with it. -->
   <groupId>io.coppice</groupId>
   <artifactId>coppice-bom</artifactId>
-  <version>1.0.0</version>
+  <version>1.1.0</version>
   <packaging>pom</packaging>
   <name>Coppice bom</name>
   <description>The versions of Coppice's modules, for import into dependencyManagement.</description>
@@ -171,7 +171,7 @@
 
   <profiles>
     <profile>
-      <!-- Releases before 1.0.0 were installed as 0.1.0-SNAPSHOT. A POM of that version leads their programs to this one. -->
+      <!-- A POM of each former version leads its programs to this one. Releases before 1.0.0 were installed as 0.1.0-SNAPSHOT. -->
       <id>former-version</id>
       <activation>
         <property>
@@ -182,27 +182,21 @@
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-resources-plugin</artifactId>
-            <version>3.3.1</version>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <version>3.1.0</version>
             <executions>
               <execution>
                 <id>former-version</id>
                 <phase>install</phase>
                 <goals>
-                  <goal>copy-resources</goal>
+                  <goal>run</goal>
                 </goals>
                 <configuration>
-                  <encoding>UTF-8</encoding>
-                  <outputDirectory>${project.build.directory}</outputDirectory>
-                  <resources>
-                    <resource>
-                      <directory>${maven.multiModuleProjectDirectory}/.mvn</directory>
-                      <includes>
-                        <include>former-bom.pom</include>
-                      </includes>
-                      <filtering>true</filtering>
-                    </resource>
-                  </resources>
+                  <target>
+                    <ant antfile="${maven.multiModuleProjectDirectory}/.mvn/former-versions.xml">
+                      <property name="former.template" value="former-bom.pom"/>
+                    </ant>
+                  </target>
                 </configuration>
               </execution>
             </executions>
@@ -212,14 +206,25 @@
             <artifactId>maven-install-plugin</artifactId>
             <executions>
               <execution>
-                <id>former-version</id>
+                <id>former-0.1.0-SNAPSHOT</id>
                 <phase>install</phase>
                 <goals>
                   <goal>install-file</goal>
                 </goals>
                 <configuration>
-                  <file>${project.build.directory}/former-bom.pom</file>
-                  <pomFile>${project.build.directory}/former-bom.pom</pomFile>
+                  <file>${project.build.directory}/former-0.1.0-SNAPSHOT.pom</file>
+                  <pomFile>${project.build.directory}/former-0.1.0-SNAPSHOT.pom</pomFile>
+                </configuration>
+              </execution>
+              <execution>
+                <id>former-1.0.0</id>
+                <phase>install</phase>
+                <goals>
+                  <goal>install-file</goal>
+                </goals>
+                <configuration>
+                  <file>${project.build.directory}/former-1.0.0.pom</file>
+                  <pomFile>${project.build.directory}/former-1.0.0.pom</pomFile>
                 </configuration>
               </execution>
             </executions>

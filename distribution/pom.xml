@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>1.0.0</version>
+    <version>1.1.0</version>
   </parent>
 
   <artifactId>distribution</artifactId>
@@ -51,6 +51,14 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-assembly-plugin</artifactId>
         <version>3.7.1</version>
+        <configuration>
+          <appendAssemblyId>false</appendAssemblyId>
+          <attach>false</attach>
+          <tarLongFileMode>posix</tarLongFileMode>
+          <descriptors>
+            <descriptor>archive.xml</descriptor>
+          </descriptors>
+        </configuration>
         <executions>
           <execution>
             <phase>package</phase>
@@ -59,12 +67,17 @@
             </goals>
             <configuration>
               <finalName>coppice-${project.version}</finalName>
-              <appendAssemblyId>false</appendAssemblyId>
-              <attach>false</attach>
-              <tarLongFileMode>posix</tarLongFileMode>
-              <descriptors>
-                <descriptor>archive.xml</descriptor>
-              </descriptors>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- For the scripts that name the archive of that release, and the directory in it. -->
+            <id>former-1.0.0</id>
+            <phase>package</phase>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <configuration>
+              <finalName>coppice-1.0.0</finalName>
             </configuration>
           </execution>
         </executions>

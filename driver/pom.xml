@@ -4,7 +4,7 @@
   <parent>
     <groupId>io.coppice</groupId>
     <artifactId>coppice</artifactId>
-    <version>1.0.0</version>
+    <version>1.1.0</version>
   </parent>
 
   <artifactId>coppice-jdbc</artifactId>
@@ -13,6 +13,8 @@
 
   <properties>
     <module.name>io.coppice.driver</module.name>
+    <!-- The paths that earlier releases gave the jar, for the scripts that name them. -->
+    <former.jars>target/coppice-jdbc-1.0.0.jar</former.jars>
   </properties>
 
   <!-- All are optional, so that a program gets none of them beside the jar. -->
@@ -250,7 +252,7 @@
               <executable>${java.home}/bin/java</executable>
               <classpathScope>compile</classpathScope>
               <!-- The heap, its collections and the processors decide which classes are loaded, so all machines get the same. -->
-              <commandlineArgs>${jvm.flags.newer} -XX:+UseSerialGC -Xms1g -Xmx1g -Xmn400m -XX:MetaspaceSize=256m -XX:ActiveProcessorCount=2 -XX:TieredStopAtLevel=1 -cp %classpath src/build/FinishJar.java target/${project.build.finalName}.jar target</commandlineArgs>
+              <commandlineArgs>${jvm.flags.newer} -XX:+UseSerialGC -Xms1g -Xmx1g -Xmn400m -XX:MetaspaceSize=256m -XX:ActiveProcessorCount=2 -XX:TieredStopAtLevel=1 -cp %classpath src/build/FinishJar.java target/${project.build.finalName}.jar target ${former.jars}</commandlineArgs>
             </configuration>
           </execution>
         </executions>

@@ -39,8 +39,8 @@ import org.objectweb.asm.tree.MethodInsnNode;
 import org.objectweb.asm.tree.MethodNode;
 
 /**
- * Shortens the time to the first answer of the shaded jar. Its arguments are the jar and a
- * directory for scratch files.
+ * Shortens the time to the first answer of the shaded jar. Its arguments are the jar, a directory
+ * for scratch files, and the paths that get a copy of the result.
  *
  * <ul>
  *   <li>Arrow's {@code Schema} sets up Jackson when JSON is first asked of it, not when it is
@@ -84,6 +84,9 @@ public final class FinishJar {
     }
     Files.move(patched, jar, StandardCopyOption.REPLACE_EXISTING);
     Files.delete(scratch);
+    for (int i = 2; i < arguments.length; i++) {
+      Files.copy(jar, Path.of(arguments[i]), StandardCopyOption.REPLACE_EXISTING);
+    }
   }
 
   private static byte[] read(ZipFile in, String name) throws IOException {

@@ -268,7 +268,7 @@ final class ParquetWriter implements BatchWriter {
     footer.setColumn_orders(
         Collections.nCopies(
             schema.getColumns().size(), ColumnOrder.TYPE_ORDER(new TypeDefinedOrder())));
-    footer.setCreated_by("Coppice version 1.0.0");
+    footer.setCreated_by("Coppice version 1.1.0");
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     Util.writeFileMetaData(footer, bytes);
     put(bytes.toByteArray());
