@@ -3,7 +3,6 @@ package io.coppice.architecture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -42,9 +41,7 @@ class DeletionsTest {
   void everyClassThatDeletesIsListed() {
     String page = ProjectModule.text(ProjectModule.ROOT.resolve(PAGE));
     Set<String> deleting = new TreeSet<>();
-    for (JavaClass type :
-        new ClassFileImporter()
-            .importPaths(ProjectModule.built().stream().map(ProjectModule::classes).toList())) {
+    for (JavaClass type : BuiltClasses.get()) {
       if (!type.getPackageName().matches(".*\\.(bench|fixtures|examples|simulation|sim)\\b.*")
           && type.getAccessesFromSelf().stream()
               .anyMatch(

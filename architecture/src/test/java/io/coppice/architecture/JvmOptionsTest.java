@@ -5,7 +5,6 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.nio.ByteBuffer;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -31,9 +30,7 @@ class JvmOptionsTest {
         .haveSimpleNameNotStartingWith("Copying")
         .should()
         .callCodeUnitWhere(describe("Arrow needs --add-opens", JvmOptionsTest::needsOption))
-        .check(
-            new ClassFileImporter()
-                .importPaths(ProjectModule.built().stream().map(ProjectModule::classes).toList()));
+        .check(BuiltClasses.get());
   }
 
   private static boolean needsOption(JavaCall<?> call) {

@@ -3,7 +3,6 @@ package io.coppice.architecture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -21,9 +20,7 @@ class LastingThreadsTest {
   @Test
   void noThreadOrPeriodicTaskEndsAtAnError() {
     Set<String> unguarded = new TreeSet<>();
-    for (JavaClass type :
-        new ClassFileImporter()
-            .importPaths(ProjectModule.built().stream().map(ProjectModule::classes).toList())) {
+    for (JavaClass type : BuiltClasses.get()) {
       if (type.getPackageName().matches(".*\\.(bench|cli|fixtures|examples|simulation)\\b.*")) {
         continue;
       }

@@ -3,7 +3,6 @@ package io.coppice.architecture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -55,9 +54,7 @@ class NativeCallsTest {
   @Test
   void nativeCodecsGetArraysOnlyThroughCopies() {
     Set<String> calls = new TreeSet<>();
-    for (JavaClass type :
-        new ClassFileImporter()
-            .importPaths(ProjectModule.built().stream().map(ProjectModule::classes).toList())) {
+    for (JavaClass type : BuiltClasses.get()) {
       if (type.getPackageName().matches(".*\\.(bench|fixtures|examples)\\b.*")) {
         continue;
       }

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,8 +27,7 @@ class PackagesTest {
   @Test
   void internalPackagesFormNoCycle() {
     List<ProjectModule> modules = ProjectModule.built();
-    JavaClasses classes =
-        new ClassFileImporter().importPaths(modules.stream().map(ProjectModule::classes).toList());
+    JavaClasses classes = BuiltClasses.get();
     assertThat(classes.stream().map(JavaClass::getPackageName).distinct())
         .as("compiled packages; each module must be a dependency of the module architecture")
         .containsAll(modules.stream().flatMap(module -> module.packages().stream()).toList());
