@@ -185,7 +185,7 @@ final class TypeRoutes implements AutoCloseable {
 
   /** All samples together are the partition key, and the expression of two skip indexes. */
   List<List<?>> partitioned(List<TypeSample> samples) throws IOException {
-    String key = numbered("c%d", 0, samples.size());
+    String key = numbered("c%s", 0, samples.size());
     String table =
         create(
             samples,
@@ -207,7 +207,7 @@ final class TypeRoutes implements AutoCloseable {
   List<List<?>> collected(List<TypeSample> samples) throws IOException {
     return query(
         "SELECT %s FROM (SELECT arrayJoin(groupArray(tuple(*))) AS r FROM %s) ORDER BY r.1"
-            .formatted(numbered("r.%d", 2, samples.size()), source(samples)));
+            .formatted(numbered("r.%s", 2, samples.size()), source(samples)));
   }
 
   private static String numbered(String name, int first, int count) {
@@ -219,14 +219,14 @@ final class TypeRoutes implements AutoCloseable {
     List<List<?>> columns = new ArrayList<>();
     String table = source(samples);
     for (int i = 0; i < samples.size(); i++) {
-      columns.addAll(query("SELECT c%d FROM %s ORDER BY 1".formatted(i, table)));
+      columns.addAll(query("SELECT c%s FROM %s ORDER BY 1".formatted(i, table)));
     }
     return columns;
   }
 
   /** The rows many times over, each time with its number {@code n}. */
   private String repeated(List<TypeSample> samples) throws IOException {
-    return "(SELECT *, arrayJoin(range(%d)) AS n FROM %s)".formatted(COPIES, source(samples));
+    return "(SELECT *, arrayJoin(range(%s)) AS n FROM %s)".formatted(COPIES, source(samples));
   }
 
   /** The result of a query that must write a temporary file. */
@@ -245,16 +245,16 @@ final class TypeRoutes implements AutoCloseable {
 
   List<List<?>> sortedOnDisk(List<TypeSample> samples) throws IOException {
     return spilled(
-        "SELECT * EXCEPT (id, n) FROM (SELECT * FROM %s ORDER BY n DESC, id) WHERE rowNumberInAllBlocks() >= %d"
+        "SELECT * EXCEPT (id, n) FROM (SELECT * FROM %s ORDER BY n DESC, id) WHERE rowNumberInAllBlocks() >= %s"
             .formatted(repeated(samples), (COPIES - 1) * ROWS));
   }
 
   /** Each value comes from the copy of its row before, in a partition on disk. */
   List<List<?>> lagged(List<TypeSample> samples) throws IOException {
     return spilled(
-        "SELECT * EXCEPT (id, n) FROM (SELECT id, n, %s FROM %s WINDOW w AS (ORDER BY n, id)) WHERE n = %d ORDER BY id"
+        "SELECT * EXCEPT (id, n) FROM (SELECT id, n, %s FROM %s WINDOW w AS (ORDER BY n, id)) WHERE n = %s ORDER BY id"
             .formatted(
-                numbered("lagInFrame(c%1$d, " + ROWS + ") OVER w AS l%1$d", 0, samples.size()),
+                numbered("lagInFrame(c%1$s, " + ROWS + ") OVER w AS l%1$s", 0, samples.size()),
                 repeated(samples),
                 COPIES - 1));
   }
@@ -265,7 +265,7 @@ final class TypeRoutes implements AutoCloseable {
     for (int i = 0; i < samples.size(); i++) {
       columns.addAll(
           query(
-              "SELECT (any(tuple(c%1$d)) OVER (PARTITION BY c%1$d ORDER BY id)).1 FROM %2$s ORDER BY id"
+              "SELECT (any(tuple(c%1$s)) OVER (PARTITION BY c%1$s ORDER BY id)).1 FROM %2$s ORDER BY id"
                   .formatted(i, source(samples))));
     }
     return columns;
@@ -277,16 +277,16 @@ final class TypeRoutes implements AutoCloseable {
         ("SELECT %s FROM %s AS l JOIN %s AS r ON l.id = r.id AND tuple(%s) IS NOT DISTINCT FROM"
                 + " tuple(%s) WHERE r.n + l.id - r.id = 1 ORDER BY l.id")
             .formatted(
-                numbered("r.c%d", 0, samples.size()),
+                numbered("r.c%s", 0, samples.size()),
                 source(samples),
                 repeated(samples),
-                numbered("l.c%d", 0, samples.size()),
-                numbered("r.c%d", 0, samples.size())));
+                numbered("l.c%s", 0, samples.size()),
+                numbered("r.c%s", 0, samples.size())));
   }
 
   /** Each value is repeated into the row that is filled in behind it. */
   List<List<?>> filled(List<TypeSample> samples) throws IOException {
-    String all = numbered("c%d", 0, samples.size());
+    String all = numbered("c%s", 0, samples.size());
     return query(
         ("SELECT %s FROM (SELECT toInt64(id) * 2 AS at, %s FROM %s ORDER BY at WITH FILL STALENESS"
                 + " 2 INTERPOLATE (%s)) WHERE at %% 2 = 1")
@@ -299,7 +299,7 @@ final class TypeRoutes implements AutoCloseable {
     for (int i = 0; i < samples.size(); i++) {
       List<List<?>> groups =
           query(
-              "SELECT c%d, toInt32(count()) FROM %s GROUP BY 1 ORDER BY min(id)"
+              "SELECT c%s, toInt32(count()) FROM %s GROUP BY 1 ORDER BY min(id)"
                   .formatted(i, table));
       assertThat(groups.get(0)).as("%s", samples.get(i)).hasSameSizeAs(samples.get(i).values());
       List<Object> values = new ArrayList<>();

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
@@ -73,7 +74,8 @@ public final class AccessChecks {
         double own = median(micros.get(kind));
         double base =
             median(micros.get(kind.equals("policy") || kind.equals(BY_HAND) ? BY_HAND : NO_USER));
-        System.out.printf("%-40s %7.1f us  %+5.1f %%%n", kind, own, 100 * (own / base - 1));
+        System.out.printf(
+            Locale.ROOT, "%-40s %7.1f us  %+5.1f %%%n", kind, own, 100 * (own / base - 1));
       }
     }
     BenchData.deleteRecursively(directory);

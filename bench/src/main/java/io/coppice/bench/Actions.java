@@ -45,7 +45,7 @@ final class Actions {
   private Actions() {}
 
   static Workload analytics(long rows) throws IOException {
-    String seconds = "intDiv(number * 5184000, %d)".formatted(rows);
+    String seconds = "intDiv(number * 5184000, %s)".formatted(rows);
     GeneratedTable actions = table("actions", rows, seconds, "toDate(ts), event, user_id");
     return new Workload(
         "product",
@@ -60,9 +60,9 @@ final class Actions {
    * several parts.
    */
   static Workload rollups(long rows) throws IOException {
-    String seconds = "intDiv(number * 5184000, %d) + %s %% 432000".formatted(rows, any(8));
+    String seconds = "intDiv(number * 5184000, %s) + %s %% 432000".formatted(rows, any(8));
     Column delivery =
-        new Column("delivery", "UInt8", "intDiv(number * %d, %d)".formatted(INSERT_COUNT, rows));
+        new Column("delivery", "UInt8", "intDiv(number * %s, %s)".formatted(INSERT_COUNT, rows));
     List<String> derived = new ArrayList<>(ROLLUPS);
     for (int i = 0; i < INSERT_COUNT; i++) {
       derived.add("INSERT INTO incoming SELECT * FROM late_actions WHERE delivery = " + i);
@@ -81,7 +81,7 @@ final class Actions {
     long userCount = rows / 16 + 1;
     String visit = "intDiv(number, 256) * 64 + %s %% 64".formatted(any(1));
     String user =
-        "intHash64(toUInt64(%d * pow(cityHash64(%s) / 18446744073709551616., 2)))"
+        "intHash64(toUInt64(%s * pow(cityHash64(%s) / 18446744073709551616., 2)))"
             .formatted(userCount, visit);
     List<Column> columns =
         List.of(
@@ -97,7 +97,7 @@ final class Actions {
                 "page", "String", "concat('/item/', toString(%s))".formatted(skewed(4, 20_000))),
             new Column("millis", "UInt16", skewed(5, 3000)),
             new Column("cents", "UInt32", GeneratedTable.rare(6, 20, skewed(7, 50_000))));
-    String draws = "SELECT number, %s AS who FROM numbers(%d)".formatted(user, rows);
+    String draws = "SELECT number, %s AS who FROM numbers(%s)".formatted(user, rows);
     List<Column> all = Stream.concat(columns.stream(), Stream.of(more)).toList();
     return new GeneratedTable(name, rows, all, List.of(), "MergeTree", orderBy, draws, true);
   }

@@ -202,7 +202,7 @@ public final class Backups {
             figures.clear();
           }
           String backup =
-              "BACKUP TABLE t ON CLUSTER c TO File('%s/tiny%d')".formatted(directory, round);
+              "BACKUP TABLE t ON CLUSTER c TO File('%s/tiny%s')".formatted(directory, round);
           figures.note(
               "ours",
               "BACKUP ON CLUSTER of one row on 4 hosts, ms",
@@ -225,7 +225,7 @@ public final class Backups {
       session
           .execute(
               IntStream.range(0, COLUMNS)
-                  .mapToObj(i -> ", c%d UInt64 DEFAULT k * 1000 + %<d + 1".formatted(i))
+                  .mapToObj(i -> ", c%s UInt64 DEFAULT k * 1000 + %<s + 1".formatted(i))
                   .collect(
                       Collectors.joining(
                           "",
@@ -235,7 +235,7 @@ public final class Backups {
       for (int part = 0; part < files / FILES_PER_PART; part += PARTS_PER_INSERT) {
         session
             .execute(
-                "INSERT INTO t (k) SELECT number FROM numbers(%d, %d)"
+                "INSERT INTO t (k) SELECT number FROM numbers(%s, %s)"
                     .formatted(part, PARTS_PER_INSERT))
             .close();
       }

@@ -132,7 +132,7 @@ public final class Changes {
       copy(ours, theirs);
     }
     out.printf(
-        "%d parts of %d rows, %d processors, least of %d%n",
+        "%s parts of %s rows, %s processors, least of %s%n",
         PARTS, options.rows(), Runtime.getRuntime().availableProcessors(), options.rounds());
     out.println(Times.HEAD);
     try (Engine engine = open(ours);

@@ -11,6 +11,7 @@ import io.coppice.query.Session;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Locale;
 
 /**
  * The time until a new replica of a Replicated database has its empty tables and can write to each.
@@ -42,7 +43,9 @@ public final class DatabaseReplicas {
                 + " (k UInt64, day Date, s String) ENGINE = ReplicatedMergeTree PARTITION BY day ORDER BY k");
       }
       System.out.printf(
-          "CREATE TABLE on one replica: %.1f ms%n", (System.nanoTime() - start) / 1e6 / tables);
+          Locale.ROOT,
+          "CREATE TABLE on one replica: %.1f ms%n",
+          (System.nanoTime() - start) / 1e6 / tables);
 
       Duration before = cpu();
       start = System.nanoTime();
@@ -56,8 +59,11 @@ public final class DatabaseReplicas {
         throw new IOException(writable + " of " + tables + " tables are writable");
       }
       System.out.printf(
+          Locale.ROOT,
           "a new replica of %d tables is ready after %.1f s, with %.1f s of CPU for the whole process%n",
-          tables, seconds, cpu().minus(before).toMillis() / 1e3);
+          tables,
+          seconds,
+          cpu().minus(before).toMillis() / 1e3);
     }
     BenchData.deleteRecursively(directory);
   }

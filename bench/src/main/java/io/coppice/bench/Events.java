@@ -34,7 +34,7 @@ public final class Events {
   static Workload workload(boolean typed, long rows) throws IOException {
     String draws =
         ("SELECT number, 1732200000000000 + number * 21000 AS micros, %s AS person, %s AS topic,"
-                + " %s %% 1000 AS fate FROM numbers(%d)")
+                + " %s %% 1000 AS fate FROM numbers(%s)")
             .formatted(
                 skewed(1, 400_000),
                 oneOf("number, 2", "like", "follow", "post", "repost", "block", "profile", "list"),

@@ -24,6 +24,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
@@ -104,7 +105,7 @@ public final class Functions {
   void run() throws IOException {
     List<String> table = FunctionCase.table(rows);
     Path root =
-        BenchData.directory().resolve("functions-%d-%08x".formatted(rows, table.hashCode()));
+        BenchData.directory().resolve("functions-%s-%08x".formatted(rows, table.hashCode()));
     Path kept = root.resolve("chdb-" + threads + ".properties");
     if (reuseChdb && Files.exists(kept)) {
       try (Reader in = Files.newBufferedReader(kept)) {
@@ -248,11 +249,11 @@ public final class Functions {
   }
 
   private void print() {
-    out.printf("%,d rows, %d threads each%n", rows, threads);
+    out.printf(Locale.ROOT, "%,d rows, %d threads each%n", rows, threads);
     out.println(Times.HEAD.replace("\n", " first run, ms |\n|---"));
     timings.sort(Comparator.comparingDouble(one -> one.times().uncachedRatio()));
     for (Timing one : timings) {
-      out.printf("%s %.1f |%n", one.times().row(one.of().label()), one.firstMillis());
+      out.printf(Locale.ROOT, "%s %.1f |%n", one.times().row(one.of().label()), one.firstMillis());
     }
     out.println(
         "\n| geometric means | cases | no cache | under 0.5 | cache | under 0.5 | largest cache, MB | first runs |");
@@ -273,6 +274,7 @@ public final class Functions {
     List<Times> times = some.stream().map(Timing::times).toList();
     Times mean = Times.mean(times);
     out.printf(
+        Locale.ROOT,
         "| %s | %d | %.2f | %d | %.2f | %d | %.1f | %.2f |%n",
         name,
         some.size(),

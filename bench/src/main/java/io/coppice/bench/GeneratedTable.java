@@ -60,7 +60,7 @@ record GeneratedTable(
   }
 
   String insertSql(int threads) throws IOException {
-    return "INSERT INTO %s FROM INFILE '%s' SETTINGS max_threads = %d FORMAT %s"
+    return "INSERT INTO %s FROM INFILE '%s' SETTINGS max_threads = %s FORMAT %s"
         .formatted(
             name,
             file(ofDocuments() ? "TSVRaw" : "Native"),
@@ -99,7 +99,7 @@ record GeneratedTable(
 
   /** The value in one of so many rows, else 0. */
   static String rare(int salt, int oneIn, String value) {
-    return "if(%s %% %d = 0, %s, 0)".formatted(any(salt), oneIn, value);
+    return "if(%s %% %s = 0, %s, 0)".formatted(any(salt), oneIn, value);
   }
 
   static String skewed(int salt, long limit) {
@@ -108,7 +108,7 @@ record GeneratedTable(
 
   /** From 1 to below the limit, with a frequency of about 1 / value. */
   static String skewed(String seed, long limit) {
-    return "toUInt64(pow(%d, cityHash64(%s, 0) / 18446744073709551616.))".formatted(limit, seed);
+    return "toUInt64(pow(%s, cityHash64(%s, 0) / 18446744073709551616.))".formatted(limit, seed);
   }
 
   /** One of some words, the first most often. Equal seeds give equal words. */

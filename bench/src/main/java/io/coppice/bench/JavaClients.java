@@ -13,6 +13,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.LocalDate;
+import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.duckdb.DuckDBAppender;
@@ -108,7 +109,7 @@ public class JavaClients {
   public void close() throws IOException, SQLException {
     if (isCoppice()) {
       long bytes = connection.unwrap(Engine.class).columnCache().sizeBytes();
-      System.out.printf("%nthe cache of columns took %.1f MB%n", bytes / 1e6);
+      System.out.printf(Locale.ROOT, "%nthe cache of columns took %.1f MB%n", bytes / 1e6);
     }
     connection.close();
     BenchData.deleteRecursively(directory);

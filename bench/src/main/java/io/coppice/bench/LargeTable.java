@@ -40,20 +40,20 @@ public final class LargeTable {
   private static final String INSERT_VIEWS =
       """
       INSERT INTO views SELECT intDiv(a %% 1000 * (b %% 997), 1000),
-        1704067200 + intDiv(number * 15638400, %3$d), intHash64(person),
+        1704067200 + intDiv(number * 15638400, %3$s), intHash64(person),
         concat('https://site', toString(page %% 400), '.example/', ['news', 'shop', 'garden'][page %% 3 + 1], '/', toString(page)),
         concat('C', toString(person %% 180)), intDiv(a, 1000) %% 400, intDiv(b, 1000) %% 20000, a %% 13 = 0,
         toDecimal64(if(b %% 11 = 0, a %% 90001, 0), 2) / 100
       FROM (SELECT number, intHash64(number) AS a, intHash64(a) AS b,
-        bitShiftRight(a, 24) %% intDiv(%3$d, 10) AS person, bitShiftRight(b, 24) %% intDiv(%3$d, 20) AS page
-        FROM numbers(%1$d, %2$d))
+        bitShiftRight(a, 24) %% intDiv(%3$s, 10) AS person, bitShiftRight(b, 24) %% intDiv(%3$s, 20) AS page
+        FROM numbers(%1$s, %2$s))
       """;
 
   private static final String VISITORS =
       """
       CREATE TABLE visitors ENGINE = MergeTree ORDER BY id AS
       SELECT intHash64(number) AS id, toUInt8(number %% 70 + 14) AS age, concat('plan ', toString(number %% 9)) AS plan
-      FROM numbers(%d)
+      FROM numbers(%s)
       """;
 
   private static final String CACHE_MEGABYTES =

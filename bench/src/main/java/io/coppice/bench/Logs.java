@@ -66,8 +66,8 @@ final class Logs {
 
   static Workload workload(long rows) throws IOException {
     String draws =
-        ("SELECT number, fromUnixTimestamp64Milli(toInt64(1729728000000 + intDiv(number * 604800000, %d)), 'UTC') AS moment,"
-                + " %s AS app, %s %% 1000 AS fate, %s AS took, %s AS person, %s AS thing FROM numbers(%d)")
+        ("SELECT number, fromUnixTimestamp64Milli(toInt64(1729728000000 + intDiv(number * 604800000, %s)), 'UTC') AS moment,"
+                + " %s AS app, %s %% 1000 AS fate, %s AS took, %s AS person, %s AS thing FROM numbers(%s)")
             .formatted(
                 rows,
                 skewed(20, 41),

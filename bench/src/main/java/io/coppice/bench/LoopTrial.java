@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -76,7 +77,9 @@ public final class LoopTrial {
       return;
     }
     System.out.printf(
-        "%,d rows%n| | first run, ms | warm, ms |%n|---|---|---|%n", BATCH_ROWS * BATCHES);
+        Locale.ROOT,
+        "%,d rows%n| | first run, ms | warm, ms |%n|---|---|---|%n",
+        BATCH_ROWS * BATCHES);
     Set<String> answers = new HashSet<>();
     for (int way = 0; way < WAYS.size(); way++) {
       double[][] times = new double[2][PROCESSES];
@@ -89,8 +92,11 @@ public final class LoopTrial {
       Arrays.sort(times[0]);
       Arrays.sort(times[1]);
       System.out.printf(
+          Locale.ROOT,
           "| %s | %.0f | %.0f |%n",
-          WAYS.get(way), times[0][PROCESSES / 2], times[1][PROCESSES / 2]);
+          WAYS.get(way),
+          times[0][PROCESSES / 2],
+          times[1][PROCESSES / 2]);
     }
     if (answers.size() != 1) {
       throw new IllegalStateException("the answers differ: " + answers);
@@ -226,7 +232,7 @@ public final class LoopTrial {
         """
         public class Loop implements java.util.function.LongBinaryOperator {
           public long applyAsLong(long x, long y) {
-            long[] out = new long[%d];
+            long[] out = new long[%s];
             for (int i = 0; i < out.length; i++) {
               long a = io.coppice.base.bytes.Memory.getInt(x + 4L * i);
               long b = io.coppice.base.bytes.Memory.getInt(y + 4L * i);

@@ -36,13 +36,13 @@ final class Metrics {
                 "ts",
                 "DateTime('Europe/Berlin')",
                 "DoubleDelta, LZ4",
-                "1729468800 + intDiv(number, %d) * %d"
+                "1729468800 + intDiv(number, %s) * %s"
                     .formatted(SERIES, 1_209_600L * SERIES / Math.max(rows, SERIES))),
             new Column(
                 "value",
                 "Float64",
                 "Gorilla, LZ4",
-                "round(4 * (50 + 40 * sin(intDiv(number, %1$d) / 60 + number %% %1$d)) + %2$s %% 32) / 4"
+                "round(4 * (50 + 40 * sin(intDiv(number, %1$s) / 60 + number %% %1$s)) + %2$s %% 32) / 4"
                     .formatted(SERIES, any(1))));
     return new Workload(
         "metrics",

@@ -207,7 +207,7 @@ public final class MixedClients {
     for (int i = 0; i < count; i++) {
       bodies.add(
           source.ask(
-              "SELECT * REPLACE (ts + INTERVAL 1 DAY AS ts) FROM (SELECT *%s ORDER BY ts, trace_id, service LIMIT %d OFFSET %d) FORMAT Native"
+              "SELECT * REPLACE (ts + INTERVAL 1 DAY AS ts) FROM (SELECT *%s ORDER BY ts, trace_id, service LIMIT %s OFFSET %s) FORMAT Native"
                   .formatted(lastDay, rows, i * rows)));
     }
     traces =
@@ -218,7 +218,7 @@ public final class MixedClients {
   }
 
   private String shortQuery(SplittableRandom random) {
-    String service = "service = 'service-%d'".formatted(1 + random.nextInt(SERVICES));
+    String service = "service = 'service-%s'".formatted(1 + random.nextInt(SERVICES));
     String from =
         FIRST_MINUTE.plusMinutes(random.nextInt(WEEK_MINUTES)).toString().replace('T', ' ') + ":00";
     return switch (random.nextInt(4)) {
@@ -313,7 +313,7 @@ public final class MixedClients {
     for (boolean isShort : List.of(true, false)) {
       for (int percent : List.of(50, 99)) {
         figures.put(
-            "%s queries: p%d, ms".formatted(isShort ? "short" : "long", percent),
+            "%s queries: p%s, ms".formatted(isShort ? "short" : "long", percent),
             quantile(
                 samples.stream().filter(one -> one.isShort() == isShort).map(Sample::millis),
                 percent / 100.0));

@@ -144,7 +144,7 @@ public final class NarrowTables {
     List<Narrow> tables =
         TABLES.stream().filter(table -> only.isEmpty() || only.contains(table.name())).toList();
     out.printf(
-        "%d rows, %d threads, %s; Coppice's ms, chDB's ms and the ratio%n",
+        "%s rows, %s threads, %s; Coppice's ms, chDB's ms and the ratio%n",
         rows, threads, durability);
     out.printf("| table | %s |%n|---|---|---|---|%n", String.join(" | ", STEPS));
     double[] logs = new double[STEPS.size()];

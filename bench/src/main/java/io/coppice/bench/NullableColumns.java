@@ -35,7 +35,7 @@ public final class NullableColumns {
       INSERT INTO %s SELECT number, intHash32(number) %% 100, intHash32(number + 1) %% 100000, intHash32(number + 2),
         toDecimal64(intHash32(number + 3) %% 100000, 2) / 100, intHash32(number + 4) %% 4096 / 4,
         toDate32('2020-01-01') + intHash32(number + 5) %% 2000, concat('word', toString(intHash32(number + 6) %% 20)),
-        concat('some text ', toString(intHash32(number + 7) %% 100000)) FROM numbers(%d)""";
+        concat('some text ', toString(intHash32(number + 7) %% 100000)) FROM numbers(%s)""";
   private static final List<String> QUERIES =
       """
       SELECT sum(n) FROM t

@@ -140,7 +140,7 @@ public final class Replicas {
         zookeeper: {hosts: '%s'}
         macros: {replica: %s}
         interserver_http_host: 127.0.0.1
-        interserver_http_port: %d
+        interserver_http_port: %s
         durability: %s
         """
             .formatted(

@@ -39,7 +39,7 @@ public final class Serving {
   private static final int PIECES = 16;
   private static final List<String> FORMATS = List.of("TSV", "Native");
   private static final String WIDE =
-      "CREATE TABLE wide (k UInt64, a UInt64, b UInt64, c UInt64, d UInt64) ENGINE = ReplicatedMergeTree('/wide/%d', '{replica}') ORDER BY k";
+      "CREATE TABLE wide (k UInt64, a UInt64, b UInt64, c UInt64, d UInt64) ENGINE = ReplicatedMergeTree('/wide/%s', '{replica}') ORDER BY k";
 
   private final int rows;
   private final long partRows;
@@ -145,7 +145,7 @@ public final class Serving {
     Replicas.send(inserts, clients);
     figures.note(
         pair,
-        "INSERT %s, %d at a time: thousand rows/s".formatted(format, clients),
+        "INSERT %s, %s at a time: thousand rows/s".formatted(format, clients),
         rows * 1e6 / (System.nanoTime() - start));
     Check.invariant(number(pair.first(), "SELECT count() FROM t") == rows, "rows are missing");
   }

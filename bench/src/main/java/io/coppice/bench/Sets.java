@@ -60,7 +60,7 @@ public final class Sets {
       Condition condition, int values, int rounds, Engine engine, ChdbPeer peer)
       throws IOException {
     String query =
-        "SELECT toInt64(count()) FROM sets WHERE %s IN (SELECT %s FROM numbers(%d))"
+        "SELECT toInt64(count()) FROM sets WHERE %s IN (SELECT %s FROM numbers(%s))"
             .formatted(condition.left(), condition.member(), values);
     Times times =
         new QueryTimer(engine, QueryTimer.WarmUp.forMillis(0)).measure(query, rounds, peer);

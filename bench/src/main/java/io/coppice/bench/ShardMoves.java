@@ -43,7 +43,7 @@ public final class ShardMoves {
         for (int shard = 0; shard < 2; shard++) {
           sql(
               shards.get(shard),
-              "CREATE TABLE t (p UInt8, k UInt64, a UInt64, b UInt64) ENGINE = ReplicatedMergeTree('%s/%d', 'r') PARTITION BY p ORDER BY k"
+              "CREATE TABLE t (p UInt8, k UInt64, a UInt64, b UInt64) ENGINE = ReplicatedMergeTree('%s/%s', 'r') PARTITION BY p ORDER BY k"
                   .formatted(path, shard));
         }
         for (int move = 0; move < WARM_UP + MOVES; move++) {
@@ -63,16 +63,16 @@ public final class ShardMoves {
       throws IOException {
     sql(
         from,
-        "INSERT INTO t SELECT %d, number, intHash64(number), rand64() FROM numbers(%d)"
+        "INSERT INTO t SELECT %s, number, intHash64(number), rand64() FROM numbers(%s)"
             .formatted(partition, rows));
     sql(from, "OPTIMIZE TABLE t PARTITION " + partition + " FINAL");
     long bytes =
         Long.parseLong(sql(from, "SELECT sum(bytes_on_disk) FROM system.parts WHERE active"));
     long start = System.nanoTime();
     if (path.equals(OURS)) {
-      sql(from, "ALTER TABLE t MOVE PARTITION %d TO SHARD '%s/1'".formatted(partition, path));
+      sql(from, "ALTER TABLE t MOVE PARTITION %s TO SHARD '%s/1'".formatted(partition, path));
     } else {
-      sql(to, "ALTER TABLE t FETCH PARTITION %d FROM '%s/0'".formatted(partition, path));
+      sql(to, "ALTER TABLE t FETCH PARTITION %s FROM '%s/0'".formatted(partition, path));
       sql(to, "ALTER TABLE t ATTACH PARTITION " + partition);
       sql(from, "ALTER TABLE t DROP PARTITION " + partition);
     }

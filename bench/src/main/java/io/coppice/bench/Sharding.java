@@ -229,7 +229,7 @@ public final class Sharding {
     StringBuilder text = new StringBuilder("INSERT INTO d VALUES");
     for (long key = number * ROWS; key < (number + 1) * ROWS; key++) {
       text.append(key % ROWS == 0 ? " " : ", ")
-          .append("(%d, 'event %d')".formatted(key, key % 977));
+          .append("(%s, 'event %s')".formatted(key, key % 977));
     }
     return text.toString();
   }

@@ -37,7 +37,7 @@ public final class SharedReplicas {
   private static final String COLUMNS =
       "k UInt64, a UInt64, b UInt32, c UInt16, d Date, e Float64, s String, t LowCardinality(String)";
   private static final String ROWS =
-      "INSERT INTO t SELECT number, cityHash64(number), intHash32(number), number %% 999, number %% 9000, number / 7, hex(cityHash64(number, 1)), toString(number %% 20) FROM numbers(%d, %d)";
+      "INSERT INTO t SELECT number, cityHash64(number), intHash32(number), number %% 999, number %% 9000, number / 7, hex(cityHash64(number, 1)), toString(number %% 20) FROM numbers(%s, %s)";
   private static final String QUICK_CLEANUP =
       "old_parts_lifetime = 1, cleanup_delay_period = 1, max_cleanup_delay_period = 1, cleanup_delay_period_random_add = 0";
   private static final int INSERTS = 30;

@@ -49,11 +49,11 @@ public final class Spilling {
           List.of(
               "CREATE TABLE t (k UInt64, v UInt8) ENGINE = MergeTree ORDER BY tuple()",
               "SYSTEM STOP MERGES t",
-              "INSERT INTO t SELECT intHash64(number), number %% 200 FROM numbers(%d)"
+              "INSERT INTO t SELECT intHash64(number), number %% 200 FROM numbers(%s)"
                   .formatted(keys),
               "CREATE TABLE u (k UInt64, w UInt32) ENGINE = MergeTree ORDER BY tuple()",
               "SYSTEM STOP MERGES u",
-              "INSERT INTO u SELECT intHash64(number * 2), number FROM numbers(%d)"
+              "INSERT INTO u SELECT intHash64(number * 2), number FROM numbers(%s)"
                   .formatted(keys))) {
         session.execute(statement).close();
         peer.run(statement);

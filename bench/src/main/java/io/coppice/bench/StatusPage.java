@@ -7,6 +7,7 @@ import io.coppice.server.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Locale;
 
 /**
  * How soon is the page at {@code /ui} usable on a server with many tables of 100 parts, and how
@@ -30,15 +31,15 @@ public final class StatusPage {
       Session session = new Session(server.engine());
       for (int i = 0; i < tables; i++) {
         session.update(
-            "CREATE TABLE t%d (p UInt8, x UInt64) ENGINE = MergeTree PARTITION BY p ORDER BY x"
+            "CREATE TABLE t%s (p UInt8, x UInt64) ENGINE = MergeTree PARTITION BY p ORDER BY x"
                 .formatted(i));
         session.update(
-            "INSERT INTO t%d SELECT number %% 100, number FROM numbers(1000)".formatted(i));
+            "INSERT INTO t%s SELECT number %% 100, number FROM numbers(1000)".formatted(i));
       }
       System.out.println(
           "| view | usable after, ms | the server's CPU, percent of a core |\n|---|---|---|");
       percentOfACore(seconds / 4); // the JIT finishes with the inserts
-      System.out.printf("| none | | %.2f |%n", percentOfACore(seconds));
+      System.out.printf(Locale.ROOT, "| none | | %.2f |%n", percentOfACore(seconds));
       browser.run(
           "await page.goto(%s)".formatted(BrowserPeer.quoted(server.addresses().get(0) + "ui")));
       measure("Cluster", "#login button", ".replica", seconds, browser);
@@ -56,7 +57,7 @@ public final class StatusPage {
             .formatted(click, awaited));
     double millis = (System.nanoTime() - start) / 1e6;
     Thread.sleep(seconds * 1000L); // the JIT compiles what the view asks for
-    System.out.printf("| %s | %.0f | %.2f |%n", view, millis, percentOfACore(seconds));
+    System.out.printf(Locale.ROOT, "| %s | %.0f | %.2f |%n", view, millis, percentOfACore(seconds));
   }
 
   private static double percentOfACore(int seconds) throws InterruptedException {

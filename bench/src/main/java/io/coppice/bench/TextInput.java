@@ -35,7 +35,7 @@ public final class TextInput {
       Files.deleteIfExists(file);
       seconds(
           launchers.get(0),
-          "INSERT INTO FUNCTION file('%s', %s) SELECT number, concat('name ', toString(number %% 9973)), toDate(19000 + number %% 999), number / 8, toDateTime(1700000000 + number) FROM numbers(%d)"
+          "INSERT INTO FUNCTION file('%s', %s) SELECT number, concat('name ', toString(number %% 9973)), toDate(19000 + number %% 999), number / 8, toDateTime(1700000000 + number) FROM numbers(%s)"
               .formatted(file, format, ROWS));
       for (boolean typed : new boolean[] {true, false}) {
         String query =

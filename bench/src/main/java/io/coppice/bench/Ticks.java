@@ -53,13 +53,13 @@ final class Ticks {
     return new Column(
         "ts",
         "DateTime64(6, 'UTC')",
-        "fromUnixTimestamp64Micro(toInt64(1709510400000000 + number * %1$d + %2$s %% %1$d))"
+        "fromUnixTimestamp64Micro(toInt64(1709510400000000 + number * %1$s + %2$s %% %1$s))"
             .formatted(stepMicros, any(7)));
   }
 
   /** Sixteenths, whose sums are exact in any order. */
   private static String price(long rows) {
-    return "round(16 * (100 + 30 * sin(number / %1$d * 20 + %2$s)) + %3$s %% 8) / 16"
+    return "round(16 * (100 + 30 * sin(number / %1$s * 20 + %2$s)) + %3$s %% 8) / 16"
         .formatted(rows, SYMBOL, any(2));
   }
 }

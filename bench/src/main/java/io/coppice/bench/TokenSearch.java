@@ -52,7 +52,7 @@ public final class TokenSearch {
 
   static Workload workload(long rows) throws IOException {
     String draws =
-        "SELECT number, %s AS app, %s %% 1000 AS fate, %s AS took, %s AS person, %s AS thing FROM numbers(%d)"
+        "SELECT number, %s AS app, %s %% 1000 AS fate, %s AS took, %s AS person, %s AS thing FROM numbers(%s)"
             .formatted(
                 skewed(20, 41),
                 any(21),

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -89,7 +90,7 @@ public final class Tpch {
           Answers.millis(TpchQueries.sql(number), timer.uncached());
         }
       }
-      out.printf("%d threads each, scale %s, %s, least of %d%n", threads, scale, money, rounds);
+      out.printf("%s threads each, scale %s, %s, least of %s%n", threads, scale, money, rounds);
       out.println(Times.HEAD);
       List<Times> all = new ArrayList<>();
       for (int number : numbers) {
@@ -100,6 +101,7 @@ public final class Tpch {
       }
       out.println(Times.mean(all).row("geometric mean"));
       out.printf(
+          Locale.ROOT,
           "median of the ratios: %.2f without the cache, %.2f with it%n",
           median(all.stream().mapToDouble(Times::uncachedRatio)),
           median(all.stream().mapToDouble(Times::cachedRatio)));

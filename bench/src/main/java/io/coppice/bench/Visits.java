@@ -94,9 +94,9 @@ final class Visits {
 
   static Workload workload(long rows) throws IOException {
     String draws =
-        ("SELECT number, toDateTime('2024-07-01 00:00:00', 'UTC') + intDiv(number * 2678400, %d) AS moment,"
+        ("SELECT number, toDateTime('2024-07-01 00:00:00', 'UTC') + intDiv(number * 2678400, %s) AS moment,"
                 + " %s AS page, if(%s %% 5 = 0, 0, %s) AS origin, %s AS topic,"
-                + " if(%s %% 4 = 0, %s, %s %% %d) AS person FROM numbers(%d)")
+                + " if(%s %% 4 = 0, %s, %s %% %s) AS person FROM numbers(%s)")
             .formatted(
                 rows,
                 skewed(20, rows * 4),

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.apache.arrow.memory.BufferAllocator;
@@ -85,7 +86,7 @@ public final class Workloads {
   }
 
   void run() throws IOException, SQLException, InterruptedException {
-    out.printf("%d threads each, least of %d rounds%n", threads, rounds);
+    out.printf("%s threads each, least of %s rounds%n", threads, rounds);
     out.println(Times.HEAD);
     for (String name : names) {
       run(Workload.named(name, rows));
@@ -104,7 +105,7 @@ public final class Workloads {
     if (!keep) {
       BenchData.deleteRecursively(root);
     }
-    out.printf("| **%s**, %,d rows |%n", workload.name(), workload.rows());
+    out.printf(Locale.ROOT, "| **%s**, %,d rows |%n", workload.name(), workload.rows());
     List<Query> queries =
         workload.queries().stream()
             .filter(query -> wanted("warm") || wanted(Integer.toString(query.number())))
@@ -249,8 +250,11 @@ public final class Workloads {
       Times alone = timer.measure(sql, rounds, null);
       Times ofFlat = timer.measure(flat, rounds, null);
       print(
-          "flat form; the layers take %.2f and %.2f times as long"
-              .formatted(alone.uncached() / ofFlat.uncached(), alone.cached() / ofFlat.cached()),
+          String.format(
+              Locale.ROOT,
+              "flat form; the layers take %.2f and %.2f times as long",
+              alone.uncached() / ofFlat.uncached(),
+              alone.cached() / ofFlat.cached()),
           ofFlat);
     }
     return times;

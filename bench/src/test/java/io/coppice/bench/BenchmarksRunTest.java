@@ -43,7 +43,7 @@ class BenchmarksRunTest {
             .shouldFailOnError(true)
             .build();
     java.util.Collection<RunResult> results = new Runner(options).run();
-    System.out.printf("%d benchmarks ran%n", results.size());
+    System.out.printf("%s benchmarks ran%n", results.size());
     assertThat(results).hasSize(6);
   }
 

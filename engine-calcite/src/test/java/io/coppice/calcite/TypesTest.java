@@ -117,7 +117,7 @@ class TypesTest {
   @Test
   void elementsOfArraysMapsAndTuplesAreRead() throws SQLException {
     String sql =
-        "SELECT c%d[1], c%d['k'][1], c%d[2], c%d[1] FROM edges WHERE id = 1"
+        "SELECT c%s[1], c%s['k'][1], c%s[2], c%s[1] FROM edges WHERE id = 1"
             .formatted(
                 TYPES.indexOf("Array(UInt8)"),
                 TYPES.indexOf("Map(String, Array(Int64))"),
@@ -131,7 +131,7 @@ class TypesTest {
   @Test
   void ourConnectionTakesUnicodeAndTheLargestNumbersAsLiterals() throws SQLException {
     String sql =
-        "SELECT id FROM edges WHERE c%d LIKE 'ä😀%%' AND c%d = 18446744073709551615"
+        "SELECT id FROM edges WHERE c%s LIKE 'ä😀%%' AND c%s = 18446744073709551615"
             .formatted(TYPES.indexOf("String"), TYPES.indexOf("UInt64"));
     try (Connection calcite = CoppiceCalciteDriver.connect(db.engine)) {
       assertThat(rows(calcite, sql)).containsExactly("2");

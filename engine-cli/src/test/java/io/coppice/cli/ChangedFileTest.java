@@ -24,7 +24,7 @@ class ChangedFileTest {
           """
           http_port: 2
           durability: fast
-          remote_servers: {c: {shard: {replica: {host: 127.0.0.1, port: %d}}}}
+          remote_servers: {c: {shard: {replica: {host: 127.0.0.1, port: %s}}}}
           """
               .formatted(server.tcpPort));
       ServerProcess.eventually(() -> server.sql("SELECT * FROM cluster(c, system.one)"));

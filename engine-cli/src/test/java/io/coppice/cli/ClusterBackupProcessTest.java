@@ -38,7 +38,7 @@ class ClusterBackupProcessTest {
    * value.
    */
   private static final String CHECK =
-      "SELECT countIf(k < %d), count() - uniqExact(k), countIf(s != hex(sipHash64(k))) FROM"
+      "SELECT countIf(k < %s), count() - uniqExact(k), countIf(s != hex(sipHash64(k))) FROM"
           + " d.spread";
 
   private static final int PARTS = 40;
@@ -87,7 +87,7 @@ class ClusterBackupProcessTest {
             interserver_http_port: 0
             distributed_ddl: {host_name: 127.0.0.1}
             backups: {allowed_path: '%s'}
-            macros: {shard: %d, replica: %s}
+            macros: {shard: %s, replica: %s}
             remote_servers:
               c: {shard: [{internal_replication: true, replica: %s}, {internal_replication: true, replica: %s}]}
             """
@@ -134,7 +134,7 @@ class ClusterBackupProcessTest {
       servers
           .get(i)
           .sql(
-              "INSERT INTO d.t SELECT number FROM numbers(%d, %d)"
+              "INSERT INTO d.t SELECT number FROM numbers(%s, %s)"
                   .formatted(i * SHARD_ROWS, SHARD_ROWS));
       servers.get(i).sql("CREATE USER ann" + i + " IDENTIFIED BY 'secret'");
       servers.get(i).sql("GRANT SELECT ON d.* TO ann" + i);
@@ -156,7 +156,7 @@ class ClusterBackupProcessTest {
     for (int shard = 1; shard <= 2; shard++) {
       File[] parts =
           directory
-              .resolve("backups/%s/shards/%d/replicas/1/data/d/t".formatted(backup, shard))
+              .resolve("backups/%s/shards/%s/replicas/1/data/d/t".formatted(backup, shard))
               .toFile()
               .listFiles();
       Stream.of(parts == null ? new File[0] : parts)
@@ -181,7 +181,7 @@ class ClusterBackupProcessTest {
   @Test
   void aBackupOutlivesItsKeepersAndAHost() throws Exception {
     String backup =
-        "BACKUP ALL ON CLUSTER c TO File('%s') SETTINGS id = '%s', max_backup_bandwidth = %d";
+        "BACKUP ALL ON CLUSTER c TO File('%s') SETTINGS id = '%s', max_backup_bandwidth = %s";
     List<String> expected = new ArrayList<>();
     List<Integer> ports = FreePorts.next(6);
     startKeepers(ports);
@@ -240,9 +240,9 @@ class ClusterBackupProcessTest {
             fill(servers);
             List<String> expected = each(servers, STATE);
             for (int i = 0; i < 2; i++) {
-              servers.get(i).sql("BACKUP ALL ON CLUSTER c TO File('%d')".formatted(i));
+              servers.get(i).sql("BACKUP ALL ON CLUSTER c TO File('%s')".formatted(i));
               servers.get(0).sql("DROP TABLE d.t ON CLUSTER c SYNC");
-              servers.get(1 - i).sql("RESTORE ALL ON CLUSTER c FROM File('%d')".formatted(i));
+              servers.get(1 - i).sql("RESTORE ALL ON CLUSTER c FROM File('%s')".formatted(i));
               assertThat(each(servers, STATE)).isEqualTo(expected);
               assertThat(directory.resolve("backups/" + i).toFile().list())
                   .containsExactlyInAnyOrder(".backup", "shards");
@@ -253,7 +253,7 @@ class ClusterBackupProcessTest {
 
   private static void insert(ServerProcess server, AtomicInteger batches) throws IOException {
     server.sql(
-        "INSERT INTO d.spread SELECT number, hex(sipHash64(number)) FROM numbers(%d, %d)"
+        "INSERT INTO d.spread SELECT number, hex(sipHash64(number)) FROM numbers(%s, %s)"
             .formatted(batches.get() * BATCH_ROWS, BATCH_ROWS));
     batches.incrementAndGet();
   }
@@ -309,7 +309,7 @@ class ClusterBackupProcessTest {
               Long.parseLong(servers.get(0).sql(size)) + Long.parseLong(servers.get(2).sql(size));
           long stored = bytesBelow(directory.resolve("backups/one"));
           System.out.printf(
-              "%d rows; stored %d bytes, one replica a shard has %d%n", rows, stored, once);
+              "%s rows; stored %s bytes, one replica a shard has %s%n", rows, stored, once);
           assertThat((double) stored / once).isBetween(0.95, 1.05);
         });
   }

@@ -183,7 +183,7 @@ class CommandsTest {
         trips++;
       }
     }
-    System.out.printf("part cat to part build and back: %d trips%n", trips);
+    System.out.printf("part cat to part build and back: %s trips%n", trips);
   }
 
   @Test
@@ -429,7 +429,7 @@ class CommandsTest {
       assertThat(result.err()).startsWith("coppice: ").contains("--help").doesNotContain("\tat ");
       assertThat(result.out()).isEmpty();
     }
-    System.out.printf("wrong usage: %d cases%n", cases.length);
+    System.out.printf("wrong usage: %s cases%n", cases.length);
   }
 
   @Test

@@ -232,7 +232,7 @@ class FindingPartsTest {
     }
     Files.write(cut, Arrays.copyOf(whole, needed));
     assertThat(Cli.run("part", "verify", cut).status()).isZero();
-    System.out.printf("archives: cut at %d places of %d bytes, all refused%n", cuts, needed);
+    System.out.printf("archives: cut at %s places of %s bytes, all refused%n", cuts, needed);
     Path gz = directory.resolve("cut.tar.gz");
     try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(gz))) {
       out.write(whole, 0, needed - 512);

@@ -141,7 +141,7 @@ class FullHeapTest {
     assertThat(full).isBetween(45L << 20, 64L << 20);
     // The statements grow until one needs the cache's heap. None may be refused before.
     for (int keys = 6_000_000; metric("ColumnsCacheBytes") >= full; keys += keys / 4) {
-      String large = "SELECT uniqExact(number) FROM numbers(%d) SETTINGS max_threads = 1";
+      String large = "SELECT uniqExact(number) FROM numbers(%s) SETTINGS max_threads = 1";
       assertThat(send(large.formatted(keys)).join().body()).as("%d keys", keys).isEmpty();
     }
     assertThat(metric("ColumnsCacheBytes")).isLessThan(full);

@@ -230,7 +230,7 @@ class GoldenCommandsTest {
       }
     }
     System.out.printf(
-        "part cat: %d goldens, %d parts, %d rows as the engines said%n", goldens, parts, rows);
+        "part cat: %s goldens, %s parts, %s rows as the engines said%n", goldens, parts, rows);
     assertThat(goldens).isGreaterThan(180);
   }
 
@@ -249,7 +249,7 @@ class GoldenCommandsTest {
         goldens++;
       }
     }
-    System.out.printf("part verify: %d goldens, %d parts fine%n", goldens, parts);
+    System.out.printf("part verify: %s goldens, %s parts fine%n", goldens, parts);
     assertThat(goldens).isGreaterThan(180);
   }
 
@@ -295,7 +295,7 @@ class GoldenCommandsTest {
         compared++;
       }
     }
-    System.out.printf("part info: %d parts as system.parts has them%n", compared);
+    System.out.printf("part info: %s parts as system.parts has them%n", compared);
     assertThat(compared).isGreaterThan(150);
   }
 }

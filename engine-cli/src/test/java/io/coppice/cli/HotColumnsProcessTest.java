@@ -49,7 +49,7 @@ class HotColumnsProcessTest {
         backups: {allowed_path: '%2$s'}
         macros: {replica: %3$s}
         remote_servers:
-          shards: {shard: [{replica: {host: 127.0.0.1, port: %4$d}}, {replica: {host: 127.0.0.1, port: %5$d}}]}
+          shards: {shard: [{replica: {host: 127.0.0.1, port: %4$s}}, {replica: {host: 127.0.0.1, port: %5$s}}]}
         """
             .formatted(
                 zookeeper.settings().hosts(),
@@ -76,7 +76,7 @@ class HotColumnsProcessTest {
 
   private static void insert(ServerProcess server, String table, int value) throws IOException {
     server.sql(
-        "INSERT INTO %s SELECT number, %d * number, toString(%d) FROM numbers(%d)"
+        "INSERT INTO %s SELECT number, %s * number, toString(%s) FROM numbers(%s)"
             .formatted(table, value, value, ROWS));
   }
 

@@ -40,7 +40,7 @@ class KilledDdlTest {
           interserver_http_port: 0
           distributed_ddl: {host_name: 127.0.0.1}
           remote_servers:
-            c: {shard: {replica: [{host: 127.0.0.1, port: %d}, {host: 127.0.0.1, port: %d}]}}
+            c: {shard: {replica: [{host: 127.0.0.1, port: %s}, {host: 127.0.0.1, port: %s}]}}
           profiles: {default: {distributed_ddl_task_timeout: 0}}
           macros: {replica: NAME}
           """

@@ -63,7 +63,7 @@ class KilledLoadPeerTest {
             ClickHousePeer.up(place.resolve("server"), 1, "--zk", zookeeper.settings().hosts())) {
       server = peer;
       server.run(
-          "CREATE TABLE t (x UInt32) ENGINE = ReplicatedMergeTree('/t', 'r1') PARTITION BY intDiv(x, %d) ORDER BY x"
+          "CREATE TABLE t (x UInt32) ENGINE = ReplicatedMergeTree('/t', 'r1') PARTITION BY intDiv(x, %s) ORDER BY x"
               .formatted(ROWS_OF_A_PART));
       ProcessBuilder load =
           Cli.process(
@@ -110,7 +110,7 @@ class KilledLoadPeerTest {
         until(() -> looking.session().get("/t/quorum/status").isEmpty());
         assertThat(
                 server.text(
-                    "SELECT intDiv(x, %d) AS p FROM t GROUP BY p HAVING count() != %1$d"
+                    "SELECT intDiv(x, %s) AS p FROM t GROUP BY p HAVING count() != %1$s"
                         .formatted(ROWS_OF_A_PART)))
             .isEmpty();
       }
@@ -122,7 +122,7 @@ class KilledLoadPeerTest {
       assertThat(looking.session().children("/t/replicas")).containsExactly("r1");
       assertThat(temporary).isDirectoryNotContaining(SCRATCH);
       System.out.printf(
-          "18.16.1: %d loaders were ended and had brought %d rows; then %s", KILLS, early, said());
+          "18.16.1: %s loaders were ended and had brought %s rows; then %s", KILLS, early, said());
     }
   }
 

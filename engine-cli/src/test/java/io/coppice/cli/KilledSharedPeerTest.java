@@ -58,7 +58,7 @@ class KilledSharedPeerTest {
 
   /** The batches that have each of their rows once, with the right value; 0 for any other. */
   private static final String BATCHES =
-      "SELECT if(count() = %d AND uniqExactIf(k, s = %s) = %1$d, batch, 0) FROM %%s GROUP BY batch"
+      "SELECT if(count() = %s AND uniqExactIf(k, s = %s) = %1$s, batch, 0) FROM %%s GROUP BY batch"
           .formatted(ROWS, VALUE);
 
   private final Random random = new Random(Seeds.seed());
@@ -91,7 +91,7 @@ class KilledSharedPeerTest {
   private void start(ServerProcess server) throws Exception {
     server.start(
         """
-        zookeeper: {hosts: '127.0.0.1:%d', session_timeout_ms: 5000}
+        zookeeper: {hosts: '127.0.0.1:%s', session_timeout_ms: 5000}
         macros: {replica: %s}
         interserver_http_port: 0
         storage_configuration:
@@ -115,7 +115,7 @@ class KilledSharedPeerTest {
   }
 
   private static String insert(int batch) {
-    return "INSERT INTO t SELECT %d AS batch, number AS k, %s, 0 FROM numbers(%d) SETTINGS insert_deduplication_token = 'batch %1$d'"
+    return "INSERT INTO t SELECT %s AS batch, number AS k, %s, 0 FROM numbers(%s) SETTINGS insert_deduplication_token = 'batch %1$s'"
         .formatted(batch, VALUE, ROWS);
   }
 
@@ -155,7 +155,7 @@ class KilledSharedPeerTest {
         };
     Callable<Integer> mutatingAndReading =
         () -> {
-          onAny("ALTER TABLE t UPDATE note = %d WHERE k = 1".formatted(round));
+          onAny("ALTER TABLE t UPDATE note = %s WHERE k = 1".formatted(round));
           List<Integer> before = List.copyOf(acknowledged);
           assertThat(new HashSet<>(withoutServer())).doesNotContain(0).containsAll(before);
           return round;
@@ -198,7 +198,7 @@ class KilledSharedPeerTest {
         client.get();
       }
     }
-    System.out.printf("%d kills, %d inserts%n", kills, acknowledged.size());
+    System.out.printf("%s kills, %s inserts%n", kills, acknowledged.size());
 
     for (ServerProcess server : three) {
       eventually(() -> server.sql("SYSTEM SYNC REPLICA t"));
@@ -245,7 +245,7 @@ class KilledSharedPeerTest {
     long stopped = System.nanoTime();
     start(server);
     System.out.printf(
-        "%s: stopped in %d ms, started in %d ms%n",
+        "%s: stopped in %s ms, started in %s ms%n",
         outage, (stopped - began) / 1_000_000, (System.nanoTime() - stopped) / 1_000_000);
     proxy.fail(S3FaultProxy.Fault.NONE);
     eventually(() -> server.sql(insert(2)));

@@ -46,7 +46,7 @@ class KilledSpoolTest {
           zookeeper: {hosts: '%s', session_timeout_ms: 3000}
           interserver_http_port: 0
           remote_servers:
-            c: {shard: [{replica: {host: 127.0.0.1, port: %d}}, {replica: {host: 127.0.0.1, port: %d}}]}
+            c: {shard: [{replica: {host: 127.0.0.1, port: %s}}, {replica: {host: 127.0.0.1, port: %s}}]}
           """
               .formatted(
                   zookeeper.settings().hosts(), servers.get(1).tcpPort, servers.get(2).tcpPort);
@@ -98,7 +98,7 @@ class KilledSpoolTest {
       AtomicBoolean ending, ServerProcess front, Set<Long> acknowledged) {
     for (long key = 0; !ending.get(); TIME.pause(Duration.ofMillis(5))) {
       try {
-        front.sql("INSERT INTO d VALUES (%d), (%d)".formatted(key, key + 1));
+        front.sql("INSERT INTO d VALUES (%s), (%s)".formatted(key, key + 1));
         acknowledged.addAll(List.of(key, key + 1));
         key += 2;
       } catch (IOException e) {

@@ -74,7 +74,7 @@ class KilledTransactionsTest {
   private void start(ServerProcess server) throws Exception {
     server.start(
         """
-        zookeeper: {hosts: '127.0.0.1:%d', session_timeout_ms: 8000}
+        zookeeper: {hosts: '127.0.0.1:%s', session_timeout_ms: 8000}
         macros: {replica: %s}
         interserver_http_port: 0
         """
@@ -107,8 +107,8 @@ class KilledTransactionsTest {
     String session = "session_id=s" + sessions.incrementAndGet();
     server.sql("BEGIN", session);
     session += "&session_check=1";
-    server.sql("INSERT INTO credits VALUES (0, %d, 1)".formatted(id), session);
-    server.sql("INSERT INTO debits VALUES (0, %d, 1), (1, %1$d, 1)".formatted(id), session);
+    server.sql("INSERT INTO credits VALUES (0, %s, 1)".formatted(id), session);
+    server.sql("INSERT INTO debits VALUES (0, %s, 1), (1, %1$s, 1)".formatted(id), session);
     return server.sql("COMMIT", session + "&close_session=1");
   }
 
@@ -201,7 +201,7 @@ class KilledTransactionsTest {
     }
     long count = transactions.get();
     System.out.printf(
-        "%d kills, %d transactions, %d reads, %d refused while a replica caught up%n",
+        "%s kills, %s transactions, %s reads, %s refused while a replica caught up%n",
         kills, count, answered.get(), refused.get());
     for (ServerProcess server : servers) {
       sync(server);

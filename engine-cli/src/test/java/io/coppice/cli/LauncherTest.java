@@ -251,7 +251,7 @@ class LauncherTest {
       assertThat(ran.status()).as("%s finds the file", locale).isZero();
       locales++;
     }
-    System.out.printf("launcher: letters in %d locales%n", locales);
+    System.out.printf("launcher: letters in %s locales%n", locales);
   }
 
   /** Called past the launcher, the program refuses what the locale has lost. */

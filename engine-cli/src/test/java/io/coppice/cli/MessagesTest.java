@@ -112,7 +112,7 @@ class MessagesTest {
         assertThat(Cli.runTo(full, "part", "info", part).status()).isEqualTo(1);
       }
     }
-    System.out.printf("output that cannot be written: %d commands%n", tried);
+    System.out.printf("output that cannot be written: %s commands%n", tried);
     Files.write(part.resolve("count.txt"), new byte[] {'7'});
     assertThat(Cli.runTo(new Failing("Broken pipe"), "part", "verify", part).status())
         .as("what was found counts, whoever reads")
@@ -162,7 +162,7 @@ class MessagesTest {
       assertThat(result.err().split(input.toString() + ": ", -1).length).isLessThanOrEqualTo(2);
       assertThat(directory.resolve("out")).doesNotExist();
     }
-    System.out.printf("errors of inputs: %d cases%n", cases.length);
+    System.out.printf("errors of inputs: %s cases%n", cases.length);
   }
 
   @Test
@@ -222,7 +222,7 @@ class MessagesTest {
         assertThat(result.err().lines()).hasSize(1);
       }
     }
-    System.out.printf("errors of schemas: %d cases%n", cases.length);
+    System.out.printf("errors of schemas: %s cases%n", cases.length);
     assertThat(Cli.run("part", "info", part, "--schema", directory).err())
         .contains(directory + " is a directory");
   }

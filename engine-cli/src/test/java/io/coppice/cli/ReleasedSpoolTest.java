@@ -47,9 +47,9 @@ class ReleasedSpoolTest {
   private String yaml() {
     return """
     remote_servers:
-      old: {shard: {replica: {host: 127.0.0.1, port: %1$d}}}
-      fresh: {shard: {replica: {host: 127.0.0.1, port: %2$d}}}
-      two: {shard: [{replica: {host: 127.0.0.1, port: %2$d}}, {replica: {host: 127.0.0.1, port: %1$d}}]}
+      old: {shard: {replica: {host: 127.0.0.1, port: %1$s}}}
+      fresh: {shard: {replica: {host: 127.0.0.1, port: %2$s}}}
+      two: {shard: [{replica: {host: 127.0.0.1, port: %2$s}}, {replica: {host: 127.0.0.1, port: %1$s}}]}
     """
         .formatted(old.tcpPort, fresh.tcpPort);
   }

@@ -477,7 +477,7 @@ class SharedReadPeerTest {
     Path config =
         Files.writeString(
             directory.resolve("chdb.xml"),
-            "<clickhouse><zookeeper><node><host>127.0.0.1</host><port>%d</port></node></zookeeper><interserver_http_host>127.0.0.1</interserver_http_host></clickhouse>"
+            "<clickhouse><zookeeper><node><host>127.0.0.1</host><port>%s</port></node></zookeeper><interserver_http_host>127.0.0.1</interserver_http_host></clickhouse>"
                 .formatted(cluster.keeperPort()));
     try (Ensemble looking = ZooKeeperEnsemble.of(ZooKeeperSettings.of(zookeeper()));
         ClickHousePeer old = ClickHousePeer.up(directory.resolve("old"), 1, "--zk", zookeeper());

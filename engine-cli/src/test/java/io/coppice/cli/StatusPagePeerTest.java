@@ -123,8 +123,8 @@ class StatusPagePeerTest {
 
   private void insert(int block, int rows) throws IOException {
     sql(
-        ("INSERT INTO all_hits SELECT toDate('2026-01-01') + toUInt16(sqrt(number %% 7900)), %d + number,"
-                + " concat('/page/', toString(cityHash64(number) %% 500)), toString(number %% 30) FROM numbers(%d)")
+        ("INSERT INTO all_hits SELECT toDate('2026-01-01') + toUInt16(sqrt(number %% 7900)), %s + number,"
+                + " concat('/page/', toString(cityHash64(number) %% 500)), toString(number %% 30) FROM numbers(%s)")
             .formatted(block * 100_000, rows));
   }
 
@@ -299,7 +299,7 @@ class StatusPagePeerTest {
     String to = System.getProperty("coppice.screenshots");
     for (String theme : List.of("narrow", "dark", "light")) {
       browser.run(
-          "await page.setViewportSize({width: %d, height: 800}); await page.emulateMedia({colorScheme: '%s'})"
+          "await page.setViewportSize({width: %s, height: 800}); await page.emulateMedia({colorScheme: '%s'})"
               .formatted(
                   theme.equals("narrow") ? 380 : 1280, theme.equals("dark") ? "dark" : "light"));
       assertThat(

@@ -155,7 +155,7 @@ class TiersPeerTest {
   }
 
   private static String insert(String table, int year, int rows) {
-    return "INSERT INTO %s SELECT '%d-01-01', number, hex(sipHash128(number)) FROM numbers(%d)"
+    return "INSERT INTO %s SELECT '%s-01-01', number, hex(sipHash128(number)) FROM numbers(%s)"
         .formatted(table, year, rows);
   }
 

@@ -54,16 +54,16 @@ class UpgradeTest {
   /** Inserts of three keys whose retries every release from c3a5bef4 on knows. */
   private static final List<String> LOG_FORMS =
       List.of(
-          "log VALUES (%d, 0, ''), (%d, 0, ''), (%d, 0, '')",
-          "log (note, k) VALUES ('', %d), ('', %d), ('', %d)",
-          "log FORMAT JSONEachRow {\"k\":%d,\"at\":1} {\"k\":%d,\"at\":1} {\"k\":%d,\"at\":1}",
-          "log (k) SETTINGS insert_deduplication_token = '%d' VALUES (%<d), (%d), (%d)",
-          "log (k) SETTINGS async_insert = 1, async_insert_deduplicate = 1 VALUES (%d), (%d), (%d)",
-          "entry (k) VALUES (%d), (%d), (%d)",
-          "logs (k) VALUES (%d), (%d), (%d)",
-          "logs (k) SETTINGS insert_deduplication_token = 'split %d' VALUES (%<d), (%d), (%d)",
-          "logs SETTINGS distributed_foreground_insert = 1 VALUES (%d, 0, ''), (%d, 0, ''), (%d, 0, '')",
-          "logs SETTINGS distributed_foreground_insert = 1 FORMAT JSONEachRow {\"k\":%d,\"at\":1} {\"k\":%d,\"at\":1} {\"k\":%d,\"at\":1}");
+          "log VALUES (%s, 0, ''), (%s, 0, ''), (%s, 0, '')",
+          "log (note, k) VALUES ('', %s), ('', %s), ('', %s)",
+          "log FORMAT JSONEachRow {\"k\":%s,\"at\":1} {\"k\":%s,\"at\":1} {\"k\":%s,\"at\":1}",
+          "log (k) SETTINGS insert_deduplication_token = '%s' VALUES (%<s), (%s), (%s)",
+          "log (k) SETTINGS async_insert = 1, async_insert_deduplicate = 1 VALUES (%s), (%s), (%s)",
+          "entry (k) VALUES (%s), (%s), (%s)",
+          "logs (k) VALUES (%s), (%s), (%s)",
+          "logs (k) SETTINGS insert_deduplication_token = 'split %s' VALUES (%<s), (%s), (%s)",
+          "logs SETTINGS distributed_foreground_insert = 1 VALUES (%s, 0, ''), (%s, 0, ''), (%s, 0, '')",
+          "logs SETTINGS distributed_foreground_insert = 1 FORMAT JSONEachRow {\"k\":%s,\"at\":1} {\"k\":%s,\"at\":1} {\"k\":%s,\"at\":1}");
 
   @TempDir Path directory;
   private final List<String> logs = new ArrayList<>();
@@ -120,15 +120,15 @@ class UpgradeTest {
                 .formatted(minio.url(server.name + "/"), MinioPeer.KEY, MinioPeer.SECRET);
     return storage
         + """
-        zookeeper: {hosts: '127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d', session_timeout_ms: 8000}
-        interserver_http_port: %d
+        zookeeper: {hosts: '127.0.0.1:%s,127.0.0.1:%s,127.0.0.1:%s', session_timeout_ms: 8000}
+        interserver_http_port: %s
         distributed_ddl: {host_name: 127.0.0.1}
-        macros: {shard: %d, replica: %s}
+        macros: {shard: %s, replica: %s}
         remote_servers:
           c:
             shard:
-              - {internal_replication: true, replica: [{host: 127.0.0.1, port: %d}, {host: 127.0.0.1, port: %d}]}
-              - {internal_replication: true, replica: {host: 127.0.0.1, port: %d}}
+              - {internal_replication: true, replica: [{host: 127.0.0.1, port: %s}, {host: 127.0.0.1, port: %s}]}
+              - {internal_replication: true, replica: {host: 127.0.0.1, port: %s}}
           wide: {shard: [%s]}
         """
             .formatted(
@@ -144,7 +144,7 @@ class UpgradeTest {
                 // So many hosts that entries get summaries. Those without a server are never
                 // contacted.
                 Stream.concat(servers.stream().map(each -> each.tcpPort), absentPorts.stream())
-                    .map("{replica: {host: 127.0.0.1, port: %d}}"::formatted)
+                    .map("{replica: {host: 127.0.0.1, port: %s}}"::formatted)
                     .collect(Collectors.joining(", ")));
   }
 
@@ -174,7 +174,7 @@ class UpgradeTest {
                           : "";
                   String insert =
                       LongStream.range(from, first + ROWS)
-                          .mapToObj(row -> "(%d, %d, 0)".formatted(id, row))
+                          .mapToObj(row -> "(%s, %s, 0)".formatted(id, row))
                           .collect(
                               Collectors.joining(
                                   ", ", "INSERT INTO " + table + settings + " VALUES ", ""));
@@ -335,7 +335,7 @@ class UpgradeTest {
                   .get(0)
                   .sql("SELECT count(), uniqExact(k) FROM cluster(c, default." + table + ")"))
           .as(table)
-          .isEqualTo("%d\t%<d".formatted(3 * logs.size()));
+          .isEqualTo("%s\t%<s".formatted(3 * logs.size()));
     }
   }
 
@@ -348,13 +348,13 @@ class UpgradeTest {
         eventually(() -> server.sql("SYSTEM SYNC REPLICA " + table.getKey()));
         assertThat(server.sql("SELECT count(), uniqExact(k), max(k) + 1 FROM " + table.getKey()))
             .as("%s on %s", table.getKey(), server.name)
-            .isEqualTo("%d\t%<d\t%<d".formatted(table.getValue()));
+            .isEqualTo("%s\t%<s\t%<s".formatted(table.getValue()));
       }
       assertThat(
               server.sql(
                   "SELECT table, state, next_sequence FROM system.coppice_producers ORDER BY"
                       + " table"))
-          .isEqualTo("front\tknown\t%d\nstored\tknown\t%d".formatted(front, stored));
+          .isEqualTo("front\tknown\t%s\nstored\tknown\t%s".formatted(front, stored));
     }
   }
 
@@ -428,7 +428,7 @@ class UpgradeTest {
     StringBuilder expected = new StringBuilder();
     for (int id = 0; id < PLAIN_CLIENTS; id++) {
       long rows = clients.get(id).running.get();
-      expected.append("%d\t%d\t%d\t%d\n".formatted(id, rows, rows, rows - 1));
+      expected.append("%s\t%s\t%s\t%s\n".formatted(id, rows, rows, rows - 1));
     }
     System.out.print("client, rows, distinct rows, last row:\n" + expected);
     for (ServerProcess server : servers) {
@@ -452,7 +452,7 @@ class UpgradeTest {
     assertThat(a.sql("SELECT sum(lost_part_count) FROM clusterAllReplicas(c, system.replicas)"))
         .isEqualTo("0");
     assertThat(a.sql("SELECT groupArray(n) FROM clusterAllReplicas(c, default.steps)"))
-        .isEqualTo("[%1$d,%1$d,%1$d]".formatted(steps));
+        .isEqualTo("[%1$s,%1$s,%1$s]".formatted(steps));
     assertThat(keepers.values()).as("no digest has differed").allMatch(Process::isAlive);
   }
 }

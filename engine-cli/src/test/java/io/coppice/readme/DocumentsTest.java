@@ -112,7 +112,7 @@ class DocumentsTest {
         }
       }
     }
-    System.out.printf("docs: %d tests are named and there%n", found);
+    System.out.printf("docs: %s tests are named and there%n", found);
     assertThat(missing).as("tests that the manual names").isEmpty();
     assertThat(found).isGreaterThan(20);
   }
@@ -157,7 +157,7 @@ class DocumentsTest {
       named.add(names.group(1));
     }
     assertThat(packages).as("packages that docs/ARCHITECTURE.md does not name").isSubsetOf(named);
-    System.out.printf("docs: %d packages on the map%n", packages.size());
+    System.out.printf("docs: %s packages on the map%n", packages.size());
   }
 
   @Test

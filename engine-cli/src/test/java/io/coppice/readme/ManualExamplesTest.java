@@ -43,7 +43,7 @@ class ManualExamplesTest {
             .toList();
     assertThat(pages).isNotEmpty();
     System.out.printf(
-        "docs: %d statements on %d pages%n",
+        "docs: %s statements on %s pages%n",
         pages.stream().mapToInt(page -> page.examples().size()).sum(), pages.size());
     return pages.stream()
         .map(page -> DynamicTest.dynamicTest(page.name(), () -> assertThat(run(page)).isEmpty()));

@@ -82,7 +82,7 @@ final class EdgeStatements {
   }
 
   private String row(int id) {
-    return "(%d, %s)"
+    return "(%s, %s)"
         .formatted(
             id, list(ALL.stream().map(one -> random.nextInt(8) == 0 ? "NULL" : literal(one))));
   }
@@ -121,7 +121,7 @@ final class EdgeStatements {
       case 5 ->
           "SELECT %s FROM e %s SELECT %s FROM e WHERE id > 3"
               .formatted(name, any("UNION", "EXCEPT", "INTERSECT"), other.name());
-      case 6 -> "SELECT (SELECT %s FROM e WHERE id < %d)".formatted(name, random.nextInt(3));
+      case 6 -> "SELECT (SELECT %s FROM e WHERE id < %s)".formatted(name, random.nextInt(3));
       case 7 -> "SELECT CAST(s AS %s) FROM e%s".formatted(any(ALL).type(), oneRow());
       case 8, 9 -> "SELECT id, " + time() + " FROM e";
       // H2 rounds a remainder to the type of its divisor, so it is no operand.

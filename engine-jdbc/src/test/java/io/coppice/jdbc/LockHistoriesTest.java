@@ -232,7 +232,7 @@ class LockHistoriesTest {
                 ? any(processes)
                 : any(List.copyOf(directory.holders));
         steps.add(
-            "%s p%d d%d"
+            "%s p%s d%s"
                 .formatted(step, processes.indexOf(process), directories.indexOf(directory)));
         take(step, process, directory);
         for (Directory one : directories) {

@@ -75,7 +75,7 @@ final class RandomStatements {
         + IntStream.rangeClosed(0, random.nextInt(2))
             .mapToObj(
                 row ->
-                    "(%d, %s, %s, %s, %s, %s, %s)"
+                    "(%s, %s, %s, %s, %s, %s, %s)"
                         .formatted(
                             random.nextInt(16),
                             literal(Kind.NUMBER),
@@ -93,7 +93,7 @@ final class RandomStatements {
     Kind kind = kind();
     return switch (random.nextInt(6)) {
       case 0 ->
-          "DELETE FROM %s WHERE %s AND MOD(id, 4) = %d"
+          "DELETE FROM %s WHERE %s AND MOD(id, 4) = %s"
               .formatted(table, value(Kind.TRUTH, 2), random.nextInt(4));
       case 1, 2 ->
           "UPDATE %s SET %s = %s WHERE %s"
@@ -274,7 +274,7 @@ final class RandomStatements {
     return switch (random.nextInt(5)) {
       case 0 -> any("UPPER", "LOWER", "TRIM") + "(" + value + ")";
       case 1 ->
-          "SUBSTRING(%s FROM %d FOR %d)".formatted(value, 1 + random.nextInt(3), random.nextInt(3));
+          "SUBSTRING(%s FROM %s FOR %s)".formatted(value, 1 + random.nextInt(3), random.nextInt(3));
       case 2 ->
           "CAST(%s AS VARCHAR)".formatted(column(random.nextBoolean() ? Kind.NUMBER : Kind.DAY));
       default -> "(%s || %s)".formatted(value, value(Kind.TEXT, depth));

@@ -221,7 +221,7 @@ class StandardCallsTest {
     Collections.shuffle(tables, new Random(Seeds.seed()));
     String links =
         IntStream.range(0, 63)
-            .mapToObj(i -> " AND t%d.id = t%d.id".formatted(i, i + 1))
+            .mapToObj(i -> " AND t%s.id = t%s.id".formatted(i, i + 1))
             .collect(Collectors.joining());
     assertThat(
             database.answer(

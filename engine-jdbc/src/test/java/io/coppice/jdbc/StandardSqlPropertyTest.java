@@ -35,7 +35,7 @@ class StandardSqlPropertyTest {
       run(Seeds.seed() + rounds++);
     }
     System.out.printf(
-        "%d seeds, %d statements compared, %d of them errors%n", rounds, compared, failing);
+        "%s seeds, %s statements compared, %s of them errors%n", rounds, compared, failing);
     assertThat(String.join("\n", differences)).isEmpty();
     assertThat(compared - failing)
         .as("answers on which the two agree")
@@ -70,7 +70,7 @@ class StandardSqlPropertyTest {
           List<String> found = outcome(coppice, sql, changes);
           if (!found.equals(expected.get())) {
             String difference =
-                "-Dcoppice.seed=%d: %s%nexpected %s%nfound    %s"
+                "-Dcoppice.seed=%s: %s%nexpected %s%nfound    %s"
                     .formatted(
                         seed,
                         sql,

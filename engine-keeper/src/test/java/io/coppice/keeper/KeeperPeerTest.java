@@ -92,13 +92,13 @@ class KeeperPeerTest {
               directory.resolve("config.xml"),
               """
               <clickhouse><keeper_map_path_prefix>/map</keeper_map_path_prefix>
-                <zookeeper><node><host>127.0.0.1</host><port>%d</port></node></zookeeper>
+                <zookeeper><node><host>127.0.0.1</host><port>%s</port></node></zookeeper>
               </clickhouse>
               """
                   .formatted(keeper.port()));
       try (ChdbPeer peer = ChdbPeer.start(directory.resolve("peer"), config)) {
         peer.run("CREATE TABLE m (k UInt64, s String) ENGINE = KeeperMap('/m') PRIMARY KEY k");
-        String insert = "INSERT INTO m SELECT number + %d, repeat('x', 1000) FROM numbers(%d)";
+        String insert = "INSERT INTO m SELECT number + %s, repeat('x', 1000) FROM numbers(%s)";
         assertThat(peer.ask(insert.formatted(0, 200), "TSV").code()).isEqualTo(999);
         peer.run(insert.formatted(0, 60));
         assertThat(peer.ask(insert.formatted(100, 5), "TSV").code()).isEqualTo(999);

@@ -70,7 +70,7 @@ record Parameter(String function, int index, Type type, Form form) {
     } catch (EngineException e) {
       throw new EngineException(
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
-          "function %s: argument %d has type %s, expected one that can be read as %s"
+          "function %s: argument %s has type %s, expected one that can be read as %s"
               .formatted(function, index + 1, given.text(), raw.getSimpleName()),
           e);
     }

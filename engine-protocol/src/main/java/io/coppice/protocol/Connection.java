@@ -216,7 +216,7 @@ public final class Connection implements AutoCloseable {
       whileWaiting.run();
       if (Duration.ofMillis(waited).compareTo(limit) >= 0) {
         throw new SocketTimeoutException(
-            "%s did not %s within %d ms".formatted(peer, action, limit.toMillis()));
+            "%s did not %s within %s ms".formatted(peer, action, limit.toMillis()));
       }
     }
   }

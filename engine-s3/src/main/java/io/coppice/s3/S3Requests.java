@@ -284,7 +284,7 @@ final class S3Requests implements AutoCloseable {
           String why =
               late
                   ? "the store did not answer in time"
-                  : "the store took no bytes for s3_request_timeout_ms, %d ms"
+                  : "the store took no bytes for s3_request_timeout_ms, %s ms"
                       .formatted(retries.idleTimeout().toMillis());
           throw SdkClientException.create(why, new SocketTimeoutException(why));
         }

@@ -200,8 +200,8 @@ class S3FunctionTest {
   @Test
   void onlyTheFoldersThatPassAreListed() throws IOException {
     for (int i = 0; i < 100; i++) {
-      put("flat/day=%d/%d.csv".formatted(i / 10, i), i + "\n");
-      put("deep/day=%d/hour=%d/a.csv".formatted(i / 10, i % 10), i + "\n");
+      put("flat/day=%s/%s.csv".formatted(i / 10, i), i + "\n");
+      put("deep/day=%s/hour=%s/a.csv".formatted(i / 10, i % 10), i + "\n");
     }
     put("flat/_temporary/0.csv", "1000\n");
     try (FileServer store = new FileServer(directory)) {

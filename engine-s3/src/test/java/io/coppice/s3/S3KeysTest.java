@@ -96,13 +96,13 @@ class S3KeysTest {
                 keys(
                     """
                     <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
-                    <AccessKeyId>key%d</AccessKeyId><SecretAccessKey>made-up</SecretAccessKey>
-                    <SessionToken>token%1$d</SessionToken><Expiration>%s</Expiration>
+                    <AccessKeyId>key%s</AccessKeyId><SecretAccessKey>made-up</SecretAccessKey>
+                    <SessionToken>token%1$s</SessionToken><Expiration>%s</Expiration>
                     </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>""");
             default ->
                 keys(
                     """
-                    {"AccessKeyId": "key%d", "SecretAccessKey": "made-up", "Token": "token%1$d", "Expiration": "%s"}""");
+                    {"AccessKeyId": "key%s", "SecretAccessKey": "made-up", "Token": "token%1$s", "Expiration": "%s"}""");
           };
       exchange.sendResponseHeaders(refusing ? 403 : 200, reply.length());
       exchange.getResponseBody().write(reply.getBytes(UTF_8));

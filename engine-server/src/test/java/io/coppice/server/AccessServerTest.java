@@ -57,7 +57,7 @@ class AccessServerTest {
         """
         users: {default: {password: ''}, admin: {password: a, access_management: 1}}
         distributed_ddl: {pool_size: 1}
-        remote_servers: {c: {shard: [{replica: {host: 127.0.0.1, port: %d}}, {replica: {host: 127.0.0.1, port: %d}}]}}
+        remote_servers: {c: {shard: [{replica: {host: 127.0.0.1, port: %s}}, {replica: {host: 127.0.0.1, port: %s}}]}}
         """
                 .formatted(ports[0], ports[1])
             + more;
@@ -158,7 +158,7 @@ class AccessServerTest {
             """
             users: {admin: {password: a}}
             tcp_port: 0
-            remote_servers: {c: {shard: [{replica: {host: 127.0.0.1, port: %d, user: u, password: p}}]}}
+            remote_servers: {c: {shard: [{replica: {host: 127.0.0.1, port: %s, user: u, password: p}}]}}
             """
                 .formatted(port));
     admin(
@@ -228,7 +228,7 @@ class AccessServerTest {
         a,
         "CREATE DATABASE own ON CLUSTER c; CREATE USER u IDENTIFIED BY 'hunter2' SETTINGS max_rows_to_read = 10 CONST, max_concurrent_queries_for_user = 1; GRANT ALL ON own.* TO u; GRANT CLUSTER ON *.* TO u");
     String create =
-        "CREATE TABLE own.t ON CLUSTER c ENGINE = Memory AS SELECT sum(number) AS n FROM numbers(%d)";
+        "CREATE TABLE own.t ON CLUSTER c ENGINE = Memory AS SELECT sum(number) AS n FROM numbers(%s)";
     refused(
         ErrorCode.TOO_MANY_ROWS,
         a,

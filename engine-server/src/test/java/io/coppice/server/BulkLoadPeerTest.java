@@ -90,7 +90,7 @@ class BulkLoadPeerTest {
       long loaded = serverMillis();
       shard.peer.insert("INSERT INTO own FORMAT TSV", Files.readAllBytes(file));
       System.out.printf(
-          "18.16.1: %d rows cost the server %d ms of CPU by load, %d ms by INSERT%n",
+          "18.16.1: %s rows cost the server %s ms of CPU by load, %s ms by INSERT%n",
           rows, loaded - before, serverMillis() - loaded);
       String sums = "SELECT count(), sum(cityHash64(toString(tuple(*)))) FROM ";
       assertThat(shard.server.sql(sums + "t"))

@@ -249,7 +249,7 @@ class ClassicAltersPeerTest {
   private void insertAndAgree(Node ours) {
     for (Node node : List.of(shard.server, ours)) {
       String insert =
-          "INSERT INTO t (x, v, s, a, at) VALUES (%d, %1$d, 'row', [1, 2], '2020-01-01 00:07:00')"
+          "INSERT INTO t (x, v, s, a, at) VALUES (%s, %1$s, 'row', [1, 2], '2020-01-01 00:07:00')"
               .formatted(++rowCount);
       Shard.eventually(() -> node.sql(insert));
     }

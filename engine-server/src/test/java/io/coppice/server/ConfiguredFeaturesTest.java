@@ -70,7 +70,7 @@ class ConfiguredFeaturesTest {
         Engine engine = Engine.open(directory.resolve("initiator"))) {
       assertThat(new Client(shard.addresses().get(0)).sql("SELECT getMacro('shard')"))
           .isEqualTo("07\n");
-      String remote = "remote('127.0.0.1:%d', system.one)".formatted(NativeSql.port(shard));
+      String remote = "remote('127.0.0.1:%s', system.one)".formatted(NativeSql.port(shard));
       for (String rest : List.of("", " GROUP BY 1")) {
         assertThat(
                 ShardedRows.text(

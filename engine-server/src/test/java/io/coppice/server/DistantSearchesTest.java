@@ -130,7 +130,7 @@ class DistantSearchesTest {
     for (int way = 0; way < 4; way++) {
       cluster.admin(
           "SET input_format_try_infer_dates = 0, input_format_try_infer_datetimes = 0, session_timezone = 'Asia/Tokyo'",
-          "SET prefer_localhost_replica = %d, distributed_foreground_insert = %d"
+          "SET prefer_localhost_replica = %s, distributed_foreground_insert = %s"
               .formatted(way % 2, way / 2),
           "INSERT INTO outbox SELECT " + way + ", '{\"d\": \"2024-01-01\"}' AS line, line");
     }

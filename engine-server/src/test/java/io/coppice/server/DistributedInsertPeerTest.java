@@ -39,7 +39,7 @@ class DistributedInsertPeerTest {
       "SELECT number, toString(number * 7), toDateTime(1500000000 + number),"
           + " if(number %% 3 = 0, NULL, toInt32(number)), [toUInt16(number %% 9)],"
           + " toString(number %% 4), CAST(toInt8(1 + number %% 2) AS Enum8('x' = 1, 'y' = 2)),"
-          + " toDecimal32(number %% 100, 2), toFixedString('ab', 2) FROM numbers(%d, %d)";
+          + " toDecimal32(number %% 100, 2), toFixedString('ab', 2) FROM numbers(%s, %s)";
   private static final String TABLE =
       "CREATE TABLE t " + COLUMNS + " ENGINE = MergeTree ORDER BY k";
   private static final String ALL = "SELECT k, s, t, n, a, l, e, toFloat64(m), `odd name` FROM ";
@@ -108,12 +108,12 @@ class DistributedInsertPeerTest {
       run(front, "CREATE TABLE e (k UInt16, n String) ENGINE = Distributed(c, default, t, k)");
       run(front, "SYSTEM STOP DISTRIBUTED SENDS");
       for (int i = 0; i < 10; i++) {
-        run(front, "INSERT INTO e VALUES (%d, '%<d')".formatted(i));
+        run(front, "INSERT INTO e VALUES (%s, '%<s')".formatted(i));
       }
       for (int i = 0; i < 2; i++) {
         run(
             front,
-            "INSERT INTO e SETTINGS insert_deduplication_token = 'a' VALUES (11, '%d')"
+            "INSERT INTO e SETTINGS insert_deduplication_token = 'a' VALUES (11, '%s')"
                 .formatted(i),
             "INSERT INTO e SELECT 13, '0' FROM numbers(2)"
                 + " SETTINGS max_block_size = 1, min_insert_block_size_rows = 1");
@@ -196,7 +196,7 @@ class DistributedInsertPeerTest {
     StringBuilder shards = new StringBuilder();
     for (int weight : weights) {
       shards.append(
-          "<shard><weight>%d</weight><replica><host>127.0.0.1</host><port>%d</port></replica></shard>"
+          "<shard><weight>%s</weight><replica><host>127.0.0.1</host><port>%s</port></replica></shard>"
               .formatted(weight, NativeSql.port(shard)));
     }
     return Files.writeString(
@@ -265,11 +265,11 @@ class DistributedInsertPeerTest {
             List.of("Int8", "Int16", "Int32", "Int64", "UInt8", "UInt32", "UInt64")) {
           for (int key : new int[] {-128, -3, -2, -1, 5}) {
             engine.accept(
-                "CREATE TABLE d%d (k %s) ENGINE = Distributed(c, default, t, k) SETTINGS flush_on_detach = 0"
+                "CREATE TABLE d%s (k %s) ENGINE = Distributed(c, default, t, k) SETTINGS flush_on_detach = 0"
                     .formatted(++table, type));
             engine.accept("SYSTEM STOP DISTRIBUTED SENDS d" + table);
             engine.accept(
-                "INSERT INTO d%d SELECT to%s(%d + number) FROM numbers(1)"
+                "INSERT INTO d%s SELECT to%s(%s + number) FROM numbers(1)"
                     .formatted(table, type, key));
           }
         }

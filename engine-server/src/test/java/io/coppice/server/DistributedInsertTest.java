@@ -144,8 +144,8 @@ class DistributedInsertTest {
   void replicaAtTheOwnPortIsLocal() throws IOException {
     int port = FreePorts.next();
     String yaml =
-        "remote_servers: {c: {shard: [{replica: {host: 127.0.0.1, port: %d}},".formatted(port)
-            + " {weight: 0, replica: {host: 127.0.0.2, port: %d}}]}}".formatted(port);
+        "remote_servers: {c: {shard: [{replica: {host: 127.0.0.1, port: %s}},".formatted(port)
+            + " {weight: 0, replica: {host: 127.0.0.2, port: %s}}]}}".formatted(port);
     Client server = client(start("one", yaml, port));
     server.sql(TABLE);
     server.sql(DISTRIBUTED);
@@ -197,7 +197,7 @@ class DistributedInsertTest {
   void serversThatPointToEachOtherEndAtTheDepthLimit() throws IOException {
     int port = FreePorts.next();
     String yaml =
-        "remote_servers: {c: {shard: {replica: {host: 127.0.0.1, default_database: default, port: %d}}}}";
+        "remote_servers: {c: {shard: {replica: {host: 127.0.0.1, default_database: default, port: %s}}}}";
     Client server = client(start("one", yaml.formatted(port), port));
     server.sql(DISTRIBUTED.replace(", t,", ", d,"));
     NativeSql.refused(

@@ -50,7 +50,7 @@ class ForwardedStatementsTest {
           "CREATE TABLE %s.t (id UInt64, s String) ENGINE = MergeTree ORDER BY id"
               .formatted(database),
           "INSERT INTO %s.t VALUES (1, '%s')".formatted(database, database),
-          "CREATE TABLE %s.gone ENGINE = MergeTree ORDER BY id AS SELECT toUInt64(%d) AS id"
+          "CREATE TABLE %s.gone ENGINE = MergeTree ORDER BY id AS SELECT toUInt64(%s) AS id"
               .formatted(database, database.equals("shop") ? 1 : 2));
     }
     cluster.admin("CREATE TABLE shop.dist AS shop.t ENGINE = Distributed(c, shop, t)");

@@ -414,7 +414,7 @@ class HttpInterfaceTest {
   void aReplicaWithoutItsZooKeeperIsToldOf() throws IOException {
     try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(directory.resolve("zookeeper"))) {
       start(
-          "zookeeper:\n  node:\n    - {host: 127.0.0.1, port: %d}\nmacros: {shard: 01, replica: a}\ninterserver_http_port: 0"
+          "zookeeper:\n  node:\n    - {host: 127.0.0.1, port: %s}\nmacros: {shard: 01, replica: a}\ninterserver_http_port: 0"
               .formatted(zookeeper.port()));
       client.sql(
           "CREATE TABLE r (x Int8) ENGINE = ReplicatedMergeTree('/{shard}', '{replica}') ORDER BY"
@@ -437,7 +437,7 @@ class HttpInterfaceTest {
     for (int i = 0; i < Seeds.count(Sweep.size(50, 1000)); i++) {
       byte[] request =
           bytes(
-              "POST /?param_a=1&max_memory_usage=99999999&session_id=1&decompress=%d&query=SELECT+%%7Ba:Int8%%7D HTTP/1.1\r\nHost: x\r\nAuthorization: Basic ZGVmYXVsdDo=\r\nContent-Encoding: %s\r\nTransfer-Encoding: chunked\r\n\r\n6\r\nFROM t\r\n0\r\n\r\n"
+              "POST /?param_a=1&max_memory_usage=99999999&session_id=1&decompress=%s&query=SELECT+%%7Ba:Int8%%7D HTTP/1.1\r\nHost: x\r\nAuthorization: Basic ZGVmYXVsdDo=\r\nContent-Encoding: %s\r\nTransfer-Encoding: chunked\r\n\r\n6\r\nFROM t\r\n0\r\n\r\n"
                   .formatted(i % 7 / 6, i % 5 == 0 ? "gzip" : "identity"));
       request[random.nextInt(request.length)] = (byte) random.nextInt(i % 2 == 0 ? 128 : 256);
       assertThat(answer(client.address().getPort(), request))
@@ -499,7 +499,7 @@ class HttpInterfaceTest {
   void anAnswerOverHttp10IsWholeOrAnError() throws IOException {
     start("");
     String rows =
-        "max_block_size=100&query=SELECT+repeat('x',997),throwIf(equals(number,%d))+FROM+numbers(3000)";
+        "max_block_size=100&query=SELECT+repeat('x',997),throwIf(equals(number,%s))+FROM+numbers(3000)";
     String waiting = "wait_end_of_query=1&" + rows;
     assertThat(overHttp10(rows.formatted(-1))[1].length()).isEqualTo(3_000_000);
     assertThatThrownBy(() -> overHttp10(rows.formatted(2999))).isInstanceOf(SocketException.class);
@@ -631,7 +631,7 @@ class HttpInterfaceTest {
     for (String form : List.of(field + "x".repeat(1_100_000) + "\r\n--B--\r\n", field, "row")) {
       String head =
           "POST / HTTP/1.1\r\nHost: x\r\nContent-Type: multipart/form-data; boundary=B\r\n"
-              + "Content-Length: %d\r\n\r\n".formatted(form.length());
+              + "Content-Length: %s\r\n\r\n".formatted(form.length());
       try (Socket socket = new Socket(client.address().getHost(), client.address().getPort())) {
         socket.getOutputStream().write(bytes(head + form + next));
         assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
@@ -655,7 +655,7 @@ class HttpInterfaceTest {
             "AUTHENTICATION_FAILED");
     for (String target : errors.keySet()) {
       String head =
-          "POST /?query=INSERT+INTO+%s HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n"
+          "POST /?query=INSERT+INTO+%s HTTP/1.1\r\nHost: x\r\nContent-Length: %s\r\n"
               .formatted(target, rows.length);
       assertThat(answer(client.address().getPort(), bytes(head + "\r\n"), rows))
           .contains(errors.get(target));
@@ -718,7 +718,7 @@ class HttpInterfaceTest {
   void aQueryEndsWithItsClientIfThatIsAskedFor() throws IOException {
     start("");
     String endless =
-        "GET /?query=SELECT+max(number)+FROM+numbers(9000000000000000)&query_id=%d&cancel_http_readonly_queries_on_client_close=%1$d"
+        "GET /?query=SELECT+max(number)+FROM+numbers(9000000000000000)&query_id=%s&cancel_http_readonly_queries_on_client_close=%1$s"
             + " HTTP/1.1\r\n"
             + "Host: x\r\n\r\n";
     String running = "SELECT query_id FROM system.processes WHERE length(query_id) = 1";

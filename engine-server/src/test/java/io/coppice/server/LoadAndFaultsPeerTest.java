@@ -85,7 +85,7 @@ class LoadAndFaultsPeerTest {
         List.of(shard.server, ours.get(0), ours.get(1)).forEach(this::hasEachRowOnce);
         ours.forEach(LoadAndFaultsPeerTest::holdsNothing);
         System.out.printf(
-            "after %d s of load: %s inserts, %s reads; tried again after %s%n",
+            "after %s s of load: %s inserts, %s reads; tried again after %s%n",
             loadedNanos / 1_000_000_000, acknowledged, reads, failures);
       }
       assertThat(failures).containsKey("no connection").doesNotContainKey("LOGICAL_ERROR");
@@ -123,7 +123,7 @@ class LoadAndFaultsPeerTest {
       victim.trouble(trouble);
       await(attempts);
       System.out.printf(
-          "%s has stopped by itself in %d ms; trouble: %s%n",
+          "%s has stopped by itself in %s ms; trouble: %s%n",
           victim, victim.stop().toMillis(), trouble);
       victim.start();
       await(acknowledged);

@@ -78,7 +78,7 @@ class MixedShardPeerTest {
     for (int i = random.nextInt(100); i >= 0; i--) {
       int x = next++;
       model.put(x, x % 50);
-      rows.add("(%d, %d, %d, 'row %2$d', [%3$d, NULL])".formatted(x % 3, x, x % 50));
+      rows.add("(%s, %s, %s, 'row %2$s', [%3$s, NULL])".formatted(x % 3, x, x % 50));
     }
     for (Node node : List.of(any(), any())) {
       Shard.eventually(
@@ -189,7 +189,7 @@ class MixedShardPeerTest {
       Shard.eventually(
           () ->
               node.sql(
-                  "INSERT INTO t (p, x) VALUES (%d, %d)".formatted(partition, x),
+                  "INSERT INTO t (p, x) VALUES (%s, %s)".formatted(partition, x),
                   "insert_quorum=" + (2 + x % 2)));
     }
     agree();
@@ -253,7 +253,7 @@ class MixedShardPeerTest {
     List<String> log = shard.log();
     assertThat(unexplained(log)).isEmpty();
     System.out.printf(
-        "18.16.1: %d rounds, %d rows; it merged %d times and fetched %d parts%n",
+        "18.16.1: %s rounds, %s rows; it merged %s times and fetched %s parts%n",
         round,
         model.size(),
         log.stream().filter(line -> line.contains("Merging ")).count(),
@@ -273,7 +273,7 @@ class MixedShardPeerTest {
     for (Node node : nodes) {
       int x = next++;
       model.put(x, 0);
-      node.sql("INSERT INTO t (p, x) VALUES (%d, %d)".formatted(x % 3, x), "insert_quorum=2");
+      node.sql("INSERT INTO t (p, x) VALUES (%s, %s)".formatted(x % 3, x), "insert_quorum=2");
       nodes.forEach(
           each ->
               Shard.eventually(

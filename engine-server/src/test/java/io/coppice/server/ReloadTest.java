@@ -58,7 +58,7 @@ class ReloadTest {
     Node write(String yaml) throws IOException {
       Files.writeString(
           directory.resolve(name + ".yaml"),
-          "path: DIR/%s\ntcp_port: %d\nmacros: {replica: %s}\n%s"
+          "path: DIR/%s\ntcp_port: %s\nmacros: {replica: %s}\n%s"
               .formatted(name, port, name, yaml)
               .replace("DIR", directory.toString()));
       return this;
@@ -92,7 +92,7 @@ class ReloadTest {
     }
 
     String replica() {
-      return "{replica: {host: 127.0.0.1, port: %d}}".formatted(port);
+      return "{replica: {host: 127.0.0.1, port: %s}}".formatted(port);
     }
   }
 
@@ -151,7 +151,7 @@ class ReloadTest {
         zookeeper()
             + "distributed_ddl: {host_name: 127.0.0.1, profile: ddl}\n"
             + "remote_servers: {c: {shard: %s}}\n".formatted(a.replica())
-            + "profiles: {ddl: {readonly: %d}}";
+            + "profiles: {ddl: {readonly: %s}}";
     a.start(yaml.formatted(0)).reload(yaml.formatted(1));
     String create = "CREATE TABLE t ON CLUSTER c (k UInt8) ENGINE = Memory";
     refused(ErrorCode.READONLY, () -> a.sql(create));
@@ -253,7 +253,7 @@ class ReloadTest {
     String storage =
         """
         storage_configuration:
-          disks: {second: {path: DIR/second}, cold: {path: DIR/cold, keep_free_space_bytes: %d}}
+          disks: {second: {path: DIR/second}, cold: {path: DIR/cold, keep_free_space_bytes: %s}}
           policies:
             default: {move_factor: 0, volumes: {default: {disk: [default, second]}, old: {disk: cold}}}
             fresh: {volumes: {only: {disk: cold}}}
@@ -298,7 +298,7 @@ class ReloadTest {
   void limitsAndDestinationsChange() throws IOException {
     Node a = new Node("a").start("max_concurrent_queries: 1");
     a.sql("CREATE TABLE t (k UInt64) ENGINE = MergeTree ORDER BY k");
-    String remote = "SELECT count() FROM remote('127.0.0.1:%d', default.t)".formatted(a.port);
+    String remote = "SELECT count() FROM remote('127.0.0.1:%s', default.t)".formatted(a.port);
     String backup = "BACKUP TABLE t TO File('%s/backups/b')".formatted(directory);
     String large = "INSERT INTO t SELECT number FROM numbers(3000000)";
     assertThatThrownBy(() -> a.sql(remote)).hasMessageContaining("remote_url_allow_hosts");
@@ -364,7 +364,7 @@ class ReloadTest {
             .start(
                 shared
                     + "interserver_https_port: 0\n"
-                    + "remote_servers: {c: {shard: {replica: {host: 127.0.0.1, secure: 1, port: %d}}}}"
+                    + "remote_servers: {c: {shard: {replica: {host: 127.0.0.1, secure: 1, port: %s}}}}"
                         .formatted(secure.getPort()));
     List<URI> ports =
         List.of(a.server.addresses().get(1), secure, URI.create("//127.0.0.1:" + interserver));
@@ -436,19 +436,19 @@ class ReloadTest {
             .with("require_client_certificate", true)
             .with("key_store", directory.resolve("keys.p12"))
             .with("key_store_password", "secret"));
-    Node a = new Node("a").start("zookeeper: {hosts: '127.0.0.1:%d'}".formatted(plain));
+    Node a = new Node("a").start("zookeeper: {hosts: '127.0.0.1:%s'}".formatted(plain));
     String shown = "SELECT name, host, port, index, is_expired FROM system.zookeeper_connection";
     assertThat(a.sql(shown)).isEqualTo("default\t127.0.0.1\t" + plain + "\t0\t0");
     a.sql("CREATE TABLE t (k UInt8) ENGINE = ReplicatedMergeTree('/t', 'r') ORDER BY k");
 
     String session = a.sql("SELECT client_id FROM system.zookeeper_connection");
-    a.reload("zookeeper: {hosts: '127.0.0.1:%d,localhost:%d'}".formatted(secure, plain));
+    a.reload("zookeeper: {hosts: '127.0.0.1:%s,localhost:%s'}".formatted(secure, plain));
     assertThat(a.sql("SELECT client_id, index FROM system.zookeeper_connection"))
         .isEqualTo(session + "\t1");
 
     a.reload(
         """
-        zookeeper: {hosts: '127.0.0.1:%d', secure: 1, trust_store: DIR/keys.p12,
+        zookeeper: {hosts: '127.0.0.1:%s', secure: 1, trust_store: DIR/keys.p12,
           trust_store_password: secret, key_store: DIR/keys.p12, key_store_password: secret}
         """
             .formatted(secure));

@@ -33,7 +33,7 @@ class ReplicaChoiceTest {
             directory.resolve(name),
             LOOPBACK
                 + "interserver_http_host: 127.0.0.1\ninterserver_http_port: 0\n"
-                + "zookeeper: {hosts: '127.0.0.1:%d'}".formatted(zookeeper.port()));
+                + "zookeeper: {hosts: '127.0.0.1:%s'}".formatted(zookeeper.port()));
     client(server)
         .sql(
             "CREATE TABLE t (k UInt8) ENGINE = ReplicatedMergeTree('%s', '%s') ORDER BY k"
@@ -59,7 +59,7 @@ class ReplicaChoiceTest {
                   .isEqualTo("1\n"));
       String count = "SELECT count() FROM remote('127.0.0.1:%s', default.t)";
       String both =
-          count.formatted("{%d|%d}".formatted(NativeSql.port(stale), NativeSql.port(fresh)));
+          count.formatted("{%s|%s}".formatted(NativeSql.port(stale), NativeSql.port(fresh)));
       String staleAlone = count.formatted(NativeSql.port(stale));
       String inOrder = "load_balancing=in_order";
       String limit = "max_replica_delay_for_distributed_queries=1";
@@ -87,7 +87,7 @@ class ReplicaChoiceTest {
       try (CoppiceServer joining = replica("joining", zookeeper)) {
         String count = "SELECT count() FROM remote('127.0.0.1:%s', default.t)";
         String both =
-            count.formatted("{%d|%d}".formatted(NativeSql.port(joining), NativeSql.port(fresh)));
+            count.formatted("{%s|%s}".formatted(NativeSql.port(joining), NativeSql.port(fresh)));
         assertThat(asking.sql(both, "load_balancing=in_order")).isEqualTo("1\n");
         refused(
             ErrorCode.ALL_REPLICAS_ARE_STALE,
@@ -105,7 +105,7 @@ class ReplicaChoiceTest {
             NativeSql.start(directory.resolve("shard"), tls + "tcp_port_secure: 0");
         CoppiceServer trusting = NativeSql.start(directory.resolve("trusting"), LOOPBACK + tls);
         CoppiceServer stranger = NativeSql.start(directory.resolve("stranger"), LOOPBACK)) {
-      String sum = "SELECT sum(number) FROM remoteSecure('127.0.0.1:%d', numbers(10))";
+      String sum = "SELECT sum(number) FROM remoteSecure('127.0.0.1:%s', numbers(10))";
       String secure = sum.formatted(shard.nativeAddresses().get(1).getPort());
       String once = "connections_with_failover_max_tries=1";
 
@@ -130,7 +130,7 @@ class ReplicaChoiceTest {
       client(spare).sql(view);
       client(slow).sql(view + " UNION ALL SELECT 0 FROM system.numbers WHERE sleep(0.1) > number");
       String count =
-          "SELECT count() FROM remote('127.0.0.1:%d,%s|127.0.0.1:%d', default.v) WHERE k != %d";
+          "SELECT count() FROM remote('127.0.0.1:%s,%s|127.0.0.1:%s', default.v) WHERE k != %s";
       for (int round : List.of(77, 78)) {
         CompletableFuture<String> answer =
             CompletableFuture.supplyAsync(

@@ -128,7 +128,7 @@ class RoutesPropertyTest {
         assertThatThrownBy(() -> values(naming, query), query)
             .hasMessageContaining("across shards");
       }
-      String twice = "remote('127.0.0.1:%1$d,127.0.0.1:%1$d', shop.t)".formatted(cluster.port);
+      String twice = "remote('127.0.0.1:%1$s,127.0.0.1:%1$s', shop.t)".formatted(cluster.port);
       for (String query :
           List.of(
               "SELECT toString((sum(k), count(), avgIf(k, k > 1), uniq(k))) FROM $ WHERE k > 99",
@@ -202,7 +202,7 @@ class RoutesPropertyTest {
           route.getKey().startsWith("policy")
               ? selected(List.of("USE shop"), trial.condition())
               : expected;
-      String where = "seed %d, route %s, %s: ".formatted(seed, route.getKey(), trial);
+      String where = "seed %s, route %s, %s: ".formatted(seed, route.getKey(), trial);
       try {
         if (rows.isPresent()) {
           List<String> found = route.getValue().apply(trial);
@@ -286,7 +286,7 @@ class RoutesPropertyTest {
           "USE " + database,
           "CREATE TABLE gone (k UInt64, at DateTime, doc JSON, n UInt8) ENGINE = MergeTree ORDER BY"
               + " k",
-          "INSERT INTO gone SELECT k, at, doc, 1 FROM shop.t WHERE k = 3 OR k %% %d = 1"
+          "INSERT INTO gone SELECT k, at, doc, 1 FROM shop.t WHERE k = 3 OR k %% %s = 1"
               .formatted(database.length()),
           "INSERT INTO gone SETTINGS input_format_try_infer_datetimes = 0 SELECT 30, at, line, 2"
               + " FROM shop.t WHERE k = 2",

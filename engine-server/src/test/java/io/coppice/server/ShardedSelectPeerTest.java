@@ -182,7 +182,7 @@ class ShardedSelectPeerTest {
   void pathsOfDocumentsGoToShardsInBothDirections() throws IOException {
     assertThat(differencesAsInitiator(DOCUMENT_QUERIES)).isEmpty();
     String remote =
-        "FROM remote('127.0.0.1:%d,127.0.0.1:%d', share.docs) AS docs".formatted(port(0), port(1));
+        "FROM remote('127.0.0.1:%s,127.0.0.1:%s', share.docs) AS docs".formatted(port(0), port(1));
     assertThat(
             ShardedRows.differences(
                 DOCUMENT_QUERIES,
@@ -206,7 +206,7 @@ class ShardedSelectPeerTest {
   @Test
   void theClassicEngineMergesTwoShardsOfCoppice() {
     String remote =
-        "FROM remote('127.0.0.1:%d,127.0.0.1:%d', share.old)".formatted(port(0), port(1));
+        "FROM remote('127.0.0.1:%s,127.0.0.1:%s', share.old)".formatted(port(0), port(1));
     assertThat(
             ShardedRows.differences(
                 OLD_QUERIES,
@@ -217,7 +217,7 @@ class ShardedSelectPeerTest {
 
   @Test
   void theModernEngineMergesTwoShardsOfCoppiceAndInsertsIntoThem() throws IOException {
-    String shard = "<shard><replica><host>127.0.0.1</host><port>%d</port></replica></shard>";
+    String shard = "<shard><replica><host>127.0.0.1</host><port>%s</port></replica></shard>";
     Path config =
         Files.writeString(
             directory.resolve("clusters.xml"),

@@ -587,12 +587,12 @@ class ShardedSelectTest {
 
   @Test
   void remoteTakesPatternsAndIsForClientsOnlyWhereTheServerAllowsIt() throws IOException {
-    String both = "'127.0.0.1:{%d,%d}'".formatted(port(1), port(2));
+    String both = "'127.0.0.1:{%s,%s}'".formatted(port(1), port(2));
     String count = "SELECT count() FROM remote(" + both + ", share.t, 'default', '')";
     assertThat(ask(count)).isEqualTo("1333");
     assertThat(
             ask(
-                "SELECT count() FROM remote('127.0.0.1:{%d|%d}', 'share', 't')"
+                "SELECT count() FROM remote('127.0.0.1:{%s|%s}', 'share', 't')"
                     .formatted(closedPort, port(2))))
         .isEqualTo("666");
     assertThat(ask("SELECT * FROM remote(" + both + ")")).isEqualTo("0\n0");

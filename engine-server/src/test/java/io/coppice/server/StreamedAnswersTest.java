@@ -108,7 +108,7 @@ class StreamedAnswersTest {
     try (Socket socket = new Socket(client.address().getHost(), client.address().getPort())) {
       String request =
           "GET /?query=SELECT+number,throwIf(number>290000)+FROM+numbers(300000)"
-              + "&http_headers_progress_interval_ms=0&send_progress_in_http_headers=%d"
+              + "&http_headers_progress_interval_ms=0&send_progress_in_http_headers=%s"
               + " HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: %s\r\n\r\n";
       socket
           .getOutputStream()

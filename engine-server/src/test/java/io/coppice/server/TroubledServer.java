@@ -63,7 +63,7 @@ final class TroubledServer {
               .filter(thread -> !thread.getName().matches("coppice-(http|interserver).*"))
               .count();
       System.out.printf(
-          "%d %d %d%n",
+          "%s %s %s%n",
           threads,
           ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed() >> 20,
           server.engine().allocator().getAllocatedMemory() >> 20);

@@ -162,7 +162,7 @@ final class ProducerRun {
   private boolean send(int client) {
     for (int n = client * TOKEN_INSERTS; n < (client + 1) * TOKEN_INSERTS; n++) {
       String insert =
-          "INSERT INTO tokens SETTINGS insert_deduplication_token = '%d' VALUES (%<d)".formatted(n);
+          "INSERT INTO tokens SETTINGS insert_deduplication_token = '%s' VALUES (%<s)".formatted(n);
       SimReplica machine = machines.get(0);
       for (int sends = 1 + random.nextInt(2); sends > 0; machine = any()) {
         sends -= attempt(machine, insert).isPresent() ? 1 : 0;
@@ -220,13 +220,13 @@ final class ProducerRun {
     private Optional<Long> mark() {
       return attempt(
               any(),
-              "SELECT max(next_sequence) FROM system.coppice_producers WHERE table = '%s' AND producer = 'p%d'"
+              "SELECT max(next_sequence) FROM system.coppice_producers WHERE table = '%s' AND producer = 'p%s'"
                   .formatted(table, who))
           .map(rows -> Long.valueOf(rows.get(0)));
     }
 
     private String insert(long from, long to) {
-      return "INSERT INTO %s SETTINGS coppice_producer = 'p%d', coppice_producer_epoch = %d, coppice_producer_sequence = %d, insert_quorum = %d, insert_quorum_timeout = 3000 VALUES %s"
+      return "INSERT INTO %s SETTINGS coppice_producer = 'p%s', coppice_producer_epoch = %s, coppice_producer_sequence = %s, insert_quorum = %s, insert_quorum_timeout = 3000 VALUES %s"
           .formatted(
               table,
               who,

@@ -155,7 +155,7 @@ class ReplicaFaultsTest {
         shard.disk.heal();
         Optional<EngineException> failure = running.join();
         String what =
-            "-Dcoppice.seed=%d, %s at %s: %s"
+            "-Dcoppice.seed=%s, %s at %s: %s"
                 .formatted(
                     seed,
                     kind == 0 ? "full" : kind == 1 ? "no renames" : "error",

@@ -80,7 +80,7 @@ final class RetryingClients implements AutoCloseable {
               int replica = next.getAndIncrement() % engines.size();
               Statements.insert(
                   engines.get(replica),
-                  "INSERT INTO t SETTINGS insert_deduplication_token = 'b%1$d' VALUES (%1$d, 0), (%1$d, 1)"
+                  "INSERT INTO t SETTINGS insert_deduplication_token = 'b%1$s' VALUES (%1$s, 0), (%1$s, 1)"
                       .formatted(batch));
               return acknowledged.get(replica).incrementAndGet();
             });

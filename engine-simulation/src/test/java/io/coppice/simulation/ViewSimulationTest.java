@@ -133,7 +133,7 @@ class ViewSimulationTest {
             .isEqualTo(ids);
         assertThat(machine.sql("SELECT toInt64(count()), toInt64(uniqExact(id)) FROM spread"))
             .as("rows without a fixed partition, seed %d", seed)
-            .containsExactly("%d\t%<d".formatted(2 * ids.size()));
+            .containsExactly("%s\t%<s".formatted(2 * ids.size()));
         assertThat(machine.sql("SELECT id FROM whole ORDER BY id"))
             .as("rows of whole blocks, seed %d", seed)
             .isEqualTo(ids);
@@ -150,7 +150,7 @@ class ViewSimulationTest {
     int failures = 0;
     for (int batch = client * INSERTS; batch < (client + 1) * INSERTS; batch++) {
       String insert =
-          "INSERT INTO %s %s VALUES (%d), (%d)"
+          "INSERT INTO %s %s VALUES (%s), (%s)"
               .formatted(
                   random.nextBoolean() ? "front" : "source",
                   random.nextBoolean()

@@ -409,7 +409,7 @@ public final class Appender implements AutoCloseable {
             : failure instanceof IOException
                 ? ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR
                 : ErrorCode.ABORTED,
-        "the appender of %s has stopped after committing the first %d of %d rows: %s"
+        "the appender of %s has stopped after committing the first %s of %s rows: %s"
             .formatted(table.name().text(), committedRows, appendedRows, failure.getMessage()),
         failure);
   }

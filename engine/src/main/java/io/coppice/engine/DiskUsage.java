@@ -38,7 +38,7 @@ public record DiskUsage(String path, long freeBytes, OptionalLong totalBytes) {
           case NEARLY_FULL -> "is nearly full";
           case FULL -> "is full";
         };
-    return "the disk of %s %s: %d%s bytes are free"
+    return "the disk of %s %s: %s%s bytes are free"
         .formatted(
             path, state, freeBytes, totalBytes.isPresent() ? " of " + totalBytes.getAsLong() : "");
   }

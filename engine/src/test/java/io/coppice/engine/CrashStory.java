@@ -290,7 +290,7 @@ public final class CrashStory {
     long operations = rehearsal.operations();
     int seeds = FULL_SWEEPS > 0 ? FULL_SWEEPS : 1 + asked.furtherSeeds();
     System.out.printf(
-        "crash sweep %s: seeds %d to %d (-Dcoppice.seed=%d -Dcoppice.crash.seeds=%d)%n",
+        "crash sweep %s: seeds %s to %s (-Dcoppice.seed=%s -Dcoppice.crash.seeds=%s)%n",
         name, firstSeed, firstSeed + seeds - 1, firstSeed, seeds);
     int cuts = 0;
     int tried = 0;
@@ -302,11 +302,11 @@ public final class CrashStory {
         int done = run(disk, null);
         if (done < steps.size()) {
           cuts++;
-          reopen(disk.reboot(), done, states, "seed %d, cut at operation %d".formatted(seed, at));
+          reopen(disk.reboot(), done, states, "seed %s, cut at operation %s".formatted(seed, at));
         }
       }
     }
-    System.out.printf("crash sweep %s: %d operations, %d cuts%n", name, operations, cuts);
+    System.out.printf("crash sweep %s: %s operations, %s cuts%n", name, operations, cuts);
     assertThat(cuts).isPositive().isGreaterThanOrEqualTo(tried * 9 / 10);
   }
 

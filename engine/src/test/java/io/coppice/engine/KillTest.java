@@ -58,7 +58,7 @@ class KillTest {
       check("kill " + kill);
     }
     System.out.printf(
-        "%d kills, %d statements acknowledged, %d rows%n", KILLS, acknowledged, rows.size());
+        "%s kills, %s statements acknowledged, %s rows%n", KILLS, acknowledged, rows.size());
   }
 
   /** Lets the process work until it has said so much; says how many statements it had done. */

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -119,14 +120,18 @@ class ManyPartsTest {
       Runtime runtime = Runtime.getRuntime();
       long heap = runtime.totalMemory() - runtime.freeMemory();
       System.out.printf(
+          Locale.ROOT,
           "%d parts: open %.1f s, processor %.1f s, heap %d MB%n",
-          count, (opened - began) / 1e9, (openedCpu - cpu) / 1e9, heap >> 20);
+          count,
+          (opened - began) / 1e9,
+          (openedCpu - cpu) / 1e9,
+          heap >> 20);
       Table table = engine.table("t");
       assertThat(table.rowCount()).isEqualTo(3L * count);
       assertThat(heap).isLessThan(1L << 30);
       long closing = System.nanoTime();
       engine.close();
-      System.out.printf("close %.1f s%n", (System.nanoTime() - closing) / 1e9);
+      System.out.printf(Locale.ROOT, "close %.1f s%n", (System.nanoTime() - closing) / 1e9);
     }
   }
 }

@@ -164,7 +164,7 @@ class KafkaToTablePeerTest {
                 replica,
                 "SELECT count(), uniqExact(value), countIf(value LIKE 'kept\\t%'),"
                     + " (SELECT sum(n) FROM totals) FROM records"))
-        .isEqualTo("%d\t%<d\t%<d\t%<d".formatted(count));
+        .isEqualTo("%s\t%<s\t%<s\t%<s".formatted(count));
     System.out.println(count + " records are on replica " + replica + " once");
   }
 
@@ -217,12 +217,12 @@ class KafkaToTablePeerTest {
     for (int i = 0; i < 3; i++) {
       coppice(
           "keeper" + i,
-          "keeper --port %d --id %d --peers %s".formatted(keeperPorts.get(i), i + 1, peers));
+          "keeper --port %s --id %s --peers %s".formatted(keeperPorts.get(i), i + 1, peers));
     }
     for (int i = 0; i < 2; i++) {
       coppice(
           "replica" + i,
-          "server --no-warm-up --http-port %d --zookeeper %s --macro replica=r%d --interserver-host 127.0.0.1 --interserver-port %d"
+          "server --no-warm-up --http-port %s --zookeeper %s --macro replica=r%s --interserver-host 127.0.0.1 --interserver-port %s"
               .formatted(httpPorts.get(i), hosts, i, FreePorts.next()));
     }
     for (int replica : List.of(0, 1)) {

@@ -30,7 +30,7 @@ final class Lint {
         List.of(arguments).contains("all")
             ? LintScope.all(checkout, "all were asked for")
             : LintScope.sinceBaseline(checkout);
-    System.out.printf("Note: lint of %d files: %s%n", scope.files().size(), scope.reason());
+    System.out.printf("Note: lint of %s files: %s%n", scope.files().size(), scope.reason());
     Path classes = Files.createDirectories(checkout.root().resolve("target/ci/lint-classes"));
     Files.write(
         classes.resolveSibling("lint-files"), scope.files().stream().map(Path::toString).toList());

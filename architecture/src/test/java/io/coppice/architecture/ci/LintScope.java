@@ -59,7 +59,7 @@ record LintScope(List<Path> files, String reason) {
     long users = files.stream().filter(file -> !changed.contains(file)).count();
     return new LintScope(
         files,
-        "%d have changed since %.8s, and %d use a changed declaration"
+        "%s have changed since %.8s, and %s use a changed declaration"
             .formatted(files.size() - users, baseline.get(), users));
   }
 

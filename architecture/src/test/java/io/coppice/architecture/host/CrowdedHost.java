@@ -63,7 +63,7 @@ final class CrowdedHost {
         .forEach(
             one ->
                 System.out.printf(
-                    "%s: %d collections, %d ms of %d%n",
+                    "%s: %s collections, %s ms of %s%n",
                     one.getName(),
                     one.getCollectionCount(),
                     one.getCollectionTime(),

@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * The time from the start of a JVM to its first answer, with the one jar and with DuckDB's driver.
@@ -91,7 +92,8 @@ public final class FirstAnswer {
       }
       double ours = median(times.get(0));
       double theirs = median(times.get(1));
-      System.out.printf("| %s | %.2f | %.2f | %.2f |%n", job.name(), ours, theirs, theirs / ours);
+      System.out.printf(
+          Locale.ROOT, "| %s | %.2f | %.2f | %.2f |%n", job.name(), ours, theirs, theirs / ours);
     }
   }
 

@@ -37,7 +37,7 @@ public final class JdbcTransactions {
 
     void load(int firstDay, int days) throws SQLException {
       run(
-          "INSERT INTO sales SELECT DATE '2025-01-01' + CAST(floor(number / %d) + %d AS INT), number, concat('item ', number %% 1000) FROM "
+          "INSERT INTO sales SELECT DATE '2025-01-01' + CAST(floor(number / %s) + %s AS INT), number, concat('item ', number %% 1000) FROM "
                   .formatted(ROWS_OF_DAY, firstDay)
               + numbers.formatted(days * ROWS_OF_DAY));
     }
@@ -57,8 +57,8 @@ public final class JdbcTransactions {
             DriverManager.getConnection("jdbc:duckdb:" + directory.resolve("duck.db"))) {
       List<Side> sides =
           List.of(
-              new Side(coppice, " PARTITION BY toYYYYMM(day) ORDER BY (day, id)", "numbers(%d)"),
-              new Side(duckDb, "", "range(%d) r(number)"));
+              new Side(coppice, " PARTITION BY toYYYYMM(day) ORDER BY (day, id)", "numbers(%s)"),
+              new Side(duckDb, "", "range(%s) r(number)"));
       for (Side side : sides) {
         side.run("CREATE TABLE orders" + COLUMNS + side.layout());
         side.run("CREATE TABLE sales" + COLUMNS + side.layout());

@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.OptionalLong;
@@ -144,7 +145,7 @@ final class MergeSimulation {
 
   private void insert(Insert insert) {
     long block = ++lastBlock;
-    String partition = "%03d".formatted(insert.partition());
+    String partition = String.format(Locale.ROOT, "%03d", insert.partition());
     add(
         new Simulated(
             new PartName(partition, block, block, 0),

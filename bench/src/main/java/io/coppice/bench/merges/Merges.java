@@ -80,7 +80,7 @@ public final class Merges {
 
   void run() throws IOException {
     out.printf(
-        "seed %d, %d minutes, %d threads, %d MB/s each%n",
+        "seed %s, %s minutes, %s threads, %s MB/s each%n",
         options.seed, options.minutes, options.threads, options.megabytes);
     out.println(
         "| pattern | rule | inserts | GB | parts, mean | most in a partition | at the end | merges"

@@ -43,7 +43,7 @@ final class SimulationPicture {
     int x = LEFT;
     for (Curve curve : curves) {
       rows.append(
-          "<line x1=\"%d\" y1=\"%d\" x2=\"%d\" y2=\"%d\" %s/>%n"
+          "<line x1=\"%s\" y1=\"%s\" x2=\"%s\" y2=\"%s\" %s/>%n"
               .formatted(x, y + HEIGHT + 30, x + 24, y + HEIGHT + 30, curve.style)
               .replace(System.lineSeparator(), "\n"));
       rows.append(text(x + 30, y + HEIGHT + 34, "start", "", curve.name));
@@ -62,13 +62,13 @@ final class SimulationPicture {
         curves.stream().flatMap(c -> c.samples.stream()).mapToDouble(value).max().orElse(1);
     double top = round(most);
     rows.append(
-        "<rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\" fill=\"#f7f7f4\"/>\n"
+        "<rect x=\"%s\" y=\"%s\" width=\"%s\" height=\"%s\" fill=\"#f7f7f4\"/>\n"
             .formatted(x, y, WIDTH, HEIGHT));
     rows.append(text(x, y - 7, "start", "fill=\"#555\"", title));
     for (int i = 0; i <= 2; i++) {
       int lineY = y + HEIGHT - i * HEIGHT / 2;
       rows.append(
-          "<line x1=\"%d\" y1=\"%d\" x2=\"%d\" y2=\"%d\" stroke=\"#ccc\"/>\n"
+          "<line x1=\"%s\" y1=\"%s\" x2=\"%s\" y2=\"%s\" stroke=\"#ccc\"/>\n"
               .formatted(x, lineY, x + WIDTH, lineY));
       rows.append(text(x - 6, lineY + 4, "end", "", number(top * i / 2)));
     }
@@ -107,7 +107,7 @@ final class SimulationPicture {
   }
 
   private static String text(int x, int y, String anchor, String style, String words) {
-    return "<text x=\"%d\" y=\"%d\" text-anchor=\"%s\" %s>%s</text>\n"
+    return "<text x=\"%s\" y=\"%s\" text-anchor=\"%s\" %s>%s</text>\n"
         .formatted(x, y, anchor, style, words.replace("&", "&amp;").replace("<", "&lt;"));
   }
 
@@ -116,7 +116,7 @@ final class SimulationPicture {
     int width = LEFT + 2 * WIDTH + GAP + 30;
     int height = TOP + count * ROW;
     return """
-    <svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %d %d" \
+    <svg xmlns="http://www.w3.org/2000/svg" width="%s" height="%s" viewBox="0 0 %s %s" \
     font-family="sans-serif" font-size="11">
     <rect width="100%%" height="100%%" fill="white"/>
     %s</svg>

@@ -102,10 +102,10 @@ public final class BillionRows {
       throws IOException, InterruptedException {
     String yaml =
         """
-        zookeeper: {hosts: '127.0.0.1:%d'}
+        zookeeper: {hosts: '127.0.0.1:%s'}
         macros: {replica: %s}
         interserver_http_host: 127.0.0.1
-        interserver_http_port: %d
+        interserver_http_port: %s
         durability: fast
         backups: {allowed_path: '%s'}
         """
@@ -128,7 +128,7 @@ public final class BillionRows {
     void changeAndQuery(String tableEngine) throws IOException {
       engine.text(CREATE.formatted(tableEngine) + " SETTINGS old_parts_lifetime = 10");
       String insert =
-          "INSERT INTO t SELECT number %% %1$d, intDiv(number, %1$d), number * 7919 %% 65521 FROM numbers(%2$d, %3$d)";
+          "INSERT INTO t SELECT number %% %1$s, intDiv(number, %1$s), number * 7919 %% 65521 FROM numbers(%2$s, %3$s)";
       time(
           "load",
           LongStream.range(0, INSERTS)

@@ -85,7 +85,7 @@ public final class ManyParts {
     Check.argument(parts >= 10, "%d parts, expected at least 10", parts);
     BenchData.deleteRecursively(root);
     Files.createDirectories(root);
-    out.printf("%n| %s, %d parts | |%n|---|---|%n", chdb ? "chDB" : "Coppice", parts);
+    out.printf("%n| %s, %s parts | |%n|---|---|%n", chdb ? "chDB" : "Coppice", parts);
     Running loading = start(chdb);
     try (AutoCloseable owner = loading.owner()) {
       load(loading, parts);
@@ -101,7 +101,7 @@ public final class ManyParts {
           "| resident memory | %.0f MB |%n",
           ResidentMemory.megabytes(engine.process()));
       if (!chdb) {
-        out.printf("| live heap | %d MB |%n", LiveHeap.bytes(engine.process().pid()) / 1_000_000);
+        out.printf("| live heap | %s MB |%n", LiveHeap.bytes(engine.process().pid()) / 1_000_000);
       }
       statements(engine, parts);
     }

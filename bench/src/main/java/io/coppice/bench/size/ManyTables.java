@@ -67,7 +67,7 @@ public final class ManyTables {
     for (String kind : only.isEmpty() ? List.of("coppice", "server") : List.of(only)) {
       boolean ours = kind.equals("coppice");
       BenchData.deleteRecursively(directory);
-      out.printf("%n| %d tables | %s |%n| --- | --- |%n", tables, ours ? "Coppice" : "18.16.1");
+      out.printf("%n| %s tables | %s |%n| --- | --- |%n", tables, ours ? "Coppice" : "18.16.1");
       try (LoneKeeper newKeeper = new LoneKeeper(directory.resolve("keeper"));
           ReplicaServer newServer =
               ours
@@ -97,7 +97,7 @@ public final class ManyTables {
     measure(
         "insert into a new partition",
         partitions,
-        () -> send(partitions, 1, p -> "INSERT INTO days VALUES (%d, 1), (%d, 2)".formatted(p, p)));
+        () -> send(partitions, 1, p -> "INSERT INTO days VALUES (%s, 1), (%s, 2)".formatted(p, p)));
     measure(
         "delete one row among " + partitions + " partitions",
         1,
@@ -107,18 +107,18 @@ public final class ManyTables {
     measure(
         "insert",
         merges,
-        () -> send(merges, 1, p -> "INSERT INTO days VALUES (%d, 3)".formatted(p)));
+        () -> send(merges, 1, p -> "INSERT INTO days VALUES (%s, 3)".formatted(p)));
     measure(
         "merge by OPTIMIZE",
         merges,
-        () -> send(merges, 1, p -> "OPTIMIZE TABLE days PARTITION %d FINAL".formatted(p)));
+        () -> send(merges, 1, p -> "OPTIMIZE TABLE days PARTITION %s FINAL".formatted(p)));
     measure(
         "part of a new replica",
         partitions,
         () -> {
           server.text(create("copy", "days", "r2"));
           await(
-              "SELECT count() = %d FROM system.parts WHERE active AND table = 'copy'"
+              "SELECT count() = %s FROM system.parts WHERE active AND table = 'copy'"
                   .formatted(partitions));
         });
     server.expect("SELECT sum(x) FROM copy", 3L * partitions - 1 + 3L * merges);
@@ -140,7 +140,7 @@ public final class ManyTables {
     measure(
         "first insert",
         tables,
-        () -> send(tables, CLIENTS, i -> "INSERT INTO t%d VALUES (0, %d)".formatted(i, i)));
+        () -> send(tables, CLIENTS, i -> "INSERT INTO t%s VALUES (0, %s)".formatted(i, i)));
     note("watches for each table", (keeper.figure("watch_count") - watches) / (double) tables);
   }
 
@@ -159,8 +159,8 @@ public final class ManyTables {
 
   private void statements() throws Exception {
     latency("CREATE", i -> create("more" + i, "more" + i, "r1"));
-    latency("INSERT", i -> "INSERT INTO more%d VALUES (0, 0)".formatted(i));
-    latency("ALTER", i -> "ALTER TABLE more%d ADD COLUMN y Int8".formatted(i));
+    latency("INSERT", i -> "INSERT INTO more%s VALUES (0, 0)".formatted(i));
+    latency("ALTER", i -> "ALTER TABLE more%s ADD COLUMN y Int8".formatted(i));
     latency("DROP", i -> "DROP TABLE more" + i);
   }
 
@@ -192,7 +192,7 @@ public final class ManyTables {
   private void untilWritable(String name, long startNanos, Duration cpu, long requests)
       throws IOException {
     await(
-        "SELECT count() = %d FROM system.replicas WHERE NOT (is_readonly OR is_session_expired)"
+        "SELECT count() = %s FROM system.replicas WHERE NOT (is_readonly OR is_session_expired)"
             .formatted(tables));
     note(name, tables, startNanos, cpu, requests);
   }

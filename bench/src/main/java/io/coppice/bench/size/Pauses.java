@@ -81,7 +81,7 @@ public final class Pauses {
             + "|");
     try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(root.resolve("zookeeper"))) {
       String yaml =
-          "zookeeper: {hosts: '127.0.0.1:%d'}\ninterserver_http_host: 127.0.0.1\ninterserver_http_port: %d\ndurability: fast\n";
+          "zookeeper: {hosts: '127.0.0.1:%s'}\ninterserver_http_host: 127.0.0.1\ninterserver_http_port: %s\ndurability: fast\n";
       Path config =
           Files.writeString(
               root.resolve("server.yaml"), yaml.formatted(zookeeper.port(), FreePorts.next()));

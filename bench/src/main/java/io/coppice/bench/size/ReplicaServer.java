@@ -32,7 +32,7 @@ interface ReplicaServer extends Sql, AutoCloseable {
           """
           zookeeper: {hosts: '%s'}
           interserver_http_host: 127.0.0.1
-          interserver_http_port: %d
+          interserver_http_port: %s
           durability: fast
           """
               .formatted(keeper.address(), FreePorts.next());

@@ -100,12 +100,12 @@ final class Gauges {
     StringBuilder svg = new StringBuilder();
     int top = 0;
     for (Map.Entry<String, Map<String, List<Point>>> figure : series.entrySet()) {
-      svg.append("<g transform='translate(60 %d)'>".formatted(top + 30));
+      svg.append("<g transform='translate(60 %s)'>".formatted(top + 30));
       panel(figure.getKey(), figure.getValue(), svg);
       svg.append("</g>\n");
       top += 160;
     }
-    return "<svg xmlns='http://www.w3.org/2000/svg' width='780' height='%d' font-family='sans-serif' font-size='12' style='background:white'>%n%s</svg>%n"
+    return "<svg xmlns='http://www.w3.org/2000/svg' width='780' height='%s' font-family='sans-serif' font-size='12' style='background:white'>%n%s</svg>%n"
         .formatted(top, svg);
   }
 
@@ -115,7 +115,7 @@ final class Gauges {
     svg.append(
         """
         <text y='-8' font-weight='bold'>%s</text><rect width='600' height='100' fill='none' stroke='#999'/>
-        <g text-anchor='end'><text x='-4' y='10'>%d</text><text x='-4' y='100'>0</text><text x='600' y='114'>%d min</text></g>
+        <g text-anchor='end'><text x='-4' y='10'>%s</text><text x='-4' y='100'>0</text><text x='600' y='114'>%s min</text></g>
         """
             .formatted(figure, Math.round(max), Math.round(lastMinute)));
     int line = 0;
@@ -130,7 +130,7 @@ final class Gauges {
                           + Math.round(100 - 100 * at.value / max))
               .collect(Collectors.joining(" "));
       svg.append(
-          "<polyline fill='none' stroke='%s' points='%s'/><text x='608' y='%d' fill='%s'>%s</text>%n"
+          "<polyline fill='none' stroke='%s' points='%s'/><text x='608' y='%s' fill='%s'>%s</text>%n"
               .formatted(colour, points, 16 * line, colour, process.getKey()));
     }
   }

@@ -41,6 +41,6 @@ final class Outcomes {
     out.println("| step | times | first error |\n|---|---|---|");
     counts.forEach(
         (kind, count) ->
-            out.printf("| %s | %d | %.300s |%n", kind, count, examples.getOrDefault(kind, "")));
+            out.printf("| %s | %s | %.300s |%n", kind, count, examples.getOrDefault(kind, "")));
   }
 }

@@ -21,7 +21,7 @@ final class ServerMember extends Member {
         """
         zookeeper: {hosts: '%s', session_timeout_ms: 10000}
         interserver_http_host: 127.0.0.1
-        interserver_http_port: %d
+        interserver_http_port: %s
         macros: {replica: '%s'}
         backups: {allowed_path: '%s'}
         """

@@ -79,7 +79,7 @@ public final class Soak {
       }
     }
     out.printf(
-        "passed: %d rows inserted, %d compared; see %s%n",
+        "passed: %s rows inserted, %s compared; see %s%n",
         writers.stream().mapToLong(one -> one.ledger().insertedRows()).sum(),
         writers.stream().mapToLong(one -> one.ledger().checkedRows()).sum(),
         root.resolve("soak.svg"));

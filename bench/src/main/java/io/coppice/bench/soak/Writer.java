@@ -81,7 +81,7 @@ final class Writer {
                   "events",
                   events,
                   "MergeTree",
-                  "PARTITION BY (writer, intDiv(batch, %d)) ORDER BY (batch, n) TTL expiry WHERE n = %d"
+                  "PARTITION BY (writer, intDiv(batch, %s)) ORDER BY (batch, n) TTL expiry WHERE n = %s"
                       .formatted(PARTITION_BATCHES, Ledger.EXPIRING_ROW)),
               create("totals", sums, "SummingMergeTree", "ORDER BY writer"),
               create("debits", sums, "SummingMergeTree", "ORDER BY writer"),
@@ -162,7 +162,7 @@ final class Writer {
   }
 
   private String into(String table, long token) {
-    return "INSERT INTO %s SETTINGS insert_deduplication_token = '%d-%d' VALUES "
+    return "INSERT INTO %s SETTINGS insert_deduplication_token = '%s-%s' VALUES "
         .formatted(table, id, token);
   }
 
@@ -172,7 +172,7 @@ final class Writer {
     StringJoiner rows = new StringJoiner(", ");
     for (int row = 0; row < batch.rows(); row++) {
       rows.add(
-          "(%d, %d, %d, '%s', %d)"
+          "(%s, %s, %s, '%s', %s)"
               .formatted(id, batch.id(), row, batch.note(row), batch.expirySeconds()));
     }
     send(Step.INSERT, into("events (writer, batch, n, note, expiry)", batch.id()) + rows);
@@ -182,13 +182,13 @@ final class Writer {
       take(Step.CHECK);
       send(
           Step.DELETE,
-          "ALTER TABLE events DROP PARTITION (%d, %d)".formatted(id, oldest) + WAITING);
+          "ALTER TABLE events DROP PARTITION (%s, %s)".formatted(id, oldest) + WAITING);
       ledger.dropBefore((oldest + 1) * PARTITION_BATCHES);
     }
   }
 
   private void transfer() {
-    String row = "(%d, %d)".formatted(id, ++transferCount);
+    String row = "(%s, %s)".formatted(id, ++transferCount);
     send(
         Step.TRANSACTION,
         "BEGIN",
@@ -203,7 +203,7 @@ final class Writer {
     boolean updates = step == Step.UPDATE;
     int version = old.version() + (updates ? 1 : 0);
     int rows = updates ? old.rows() : 1 + random.nextInt(old.rows());
-    String where = " WHERE writer = %d AND batch = %d AND ".formatted(id, old.id());
+    String where = " WHERE writer = %s AND batch = %s AND ".formatted(id, old.id());
     String delete = random.nextBoolean() ? "DELETE FROM events" : "ALTER TABLE events DELETE";
     String statement =
         updates
@@ -231,7 +231,7 @@ final class Writer {
         member, "SELECT (SELECT sum(amount) FROM debits) - (SELECT sum(amount) FROM credits)", 0);
     expect(
         member,
-        "SELECT count() - uniqExact(writer, batch, n) AS a%d FROM events WHERE note LIKE '%%%x%%'"
+        "SELECT count() - uniqExact(writer, batch, n) AS a%s FROM events WHERE note LIKE '%%%x%%'"
             .formatted(random.nextInt(1 << 30), random.nextInt(256)),
         0);
   }
@@ -242,7 +242,7 @@ final class Writer {
     member.run(
         List.of(
             "DROP TABLE IF EXISTS " + table + " SYNC",
-            "CREATE OR REPLACE TABLE new_%s ENGINE = MergeTree ORDER BY note AS SELECT * FROM events WHERE writer = %d"
+            "CREATE OR REPLACE TABLE new_%s ENGINE = MergeTree ORDER BY note AS SELECT * FROM events WHERE writer = %s"
                 .formatted(table, id),
             "RENAME TABLE new_" + table + " TO " + table));
     checkRows(member, table);
@@ -290,7 +290,7 @@ final class Writer {
     String found = member.run(query).strip();
     if (!found.equals(Long.toString(expected))) {
       throw new Ledger.Mismatch(
-          "%s: %s gives %s, expected %d".formatted(member.name(), query, found, expected));
+          "%s: %s gives %s, expected %s".formatted(member.name(), query, found, expected));
     }
   }
 }

@@ -27,7 +27,7 @@ public class PartMerge extends TableBenchmark {
     long each = (rowCount + inserts - 1) / inserts;
     for (long from = 0; from < rowCount; from += each) {
       run(
-          "INSERT INTO t SETTINGS insert_deduplicate = 0 SELECT * FROM source LIMIT %d, %d"
+          "INSERT INTO t SETTINGS insert_deduplicate = 0 SELECT * FROM source LIMIT %s, %s"
               .formatted(from, each));
     }
     expect(rowCount, count("t"), "rows");

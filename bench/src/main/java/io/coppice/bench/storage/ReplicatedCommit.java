@@ -45,7 +45,7 @@ public class ReplicatedCommit extends TableBenchmark {
   @Benchmark
   public void commit() throws IOException {
     run(
-        "INSERT INTO t SETTINGS insert_deduplication_token = '%d' SELECT * FROM source LIMIT %d"
+        "INSERT INTO t SETTINGS insert_deduplication_token = '%s' SELECT * FROM source LIMIT %s"
             .formatted(commits++, insertRows));
   }
 

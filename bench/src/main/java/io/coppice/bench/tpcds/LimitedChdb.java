@@ -18,7 +18,7 @@ final class LimitedChdb implements AutoCloseable {
         union_default_mode = 'DISTINCT', intersect_default_mode = 'DISTINCT',
         except_default_mode = 'DISTINCT', joined_subquery_requires_alias = 0,
         use_query_condition_cache = 0,
-        max_threads = %d, max_execution_time = %d, max_memory_usage = %d
+        max_threads = %s, max_execution_time = %s, max_memory_usage = %s
       """;
 
   /** How long chDB may overrun its own limit before its process is ended. */

@@ -150,7 +150,7 @@ public final class Tpcds {
       chdb.failures().forEach((name, reason) -> out.printf("chDB fails Q%s: %s%n", name, reason));
     }
     Check.invariant(unequal.isEmpty(), "the answers differ from DuckDB's: %s", unequal);
-    out.printf("All %d answers equal DuckDB's.%n", names.size());
+    out.printf("All %s answers equal DuckDB's.%n", names.size());
   }
 
   /** Runs a peer's query in so many rounds, and never gives more than the time of its first run. */

@@ -162,8 +162,8 @@ public final class TypeMatrix {
       }
       session.update(
           """
-          CREATE TABLE t%d ENGINE = MergeTree ORDER BY id AS
-          SELECT toInt32(number) AS id, toInt32(intHash32(number) %% 1000) AS k%s FROM numbers(%d)"""
+          CREATE TABLE t%s ENGINE = MergeTree ORDER BY id AS
+          SELECT toInt32(number) AS id, toInt32(intHash32(number) %% 1000) AS k%s FROM numbers(%s)"""
               .formatted(table, columns, rows));
     }
   }

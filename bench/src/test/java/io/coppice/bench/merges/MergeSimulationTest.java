@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,7 +50,8 @@ class MergeSimulationTest {
         }
         List<Simulated> parts =
             result.active().stream()
-                .filter(part -> part.name().partition().equals("%03d".formatted(its)))
+                .filter(
+                    part -> part.name().partition().equals(String.format(Locale.ROOT, "%03d", its)))
                 .toList();
         for (int i = 1; i < parts.size(); i++) {
           assertThat(parts.get(i).name().minBlock())

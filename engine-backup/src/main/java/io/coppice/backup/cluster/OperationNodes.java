@@ -206,7 +206,7 @@ record OperationNodes(String root, String name, String self) {
       ops.add(
           Op.create(
               inStage(ERROR),
-              "1\n%d\n%s"
+              "1\n%s\n%s"
                   .formatted(
                       failure.get().code().number(),
                       message.substring(0, Math.min(message.length(), MAX_MESSAGE_CHARS)))));

@@ -112,7 +112,7 @@ class BackupPlanTest {
     List<FileInfo> files = new ArrayList<>();
     List<String> names = IntStream.range(0, 50).mapToObj(i -> "column" + i + ".bin").toList();
     for (int part = 0; files.size() < MANY_FILES; part++) {
-      String inBackup = "data/database/table/all_%d_%<d_0".formatted(part);
+      String inBackup = "data/database/table/all_%s_%<s_0".formatted(part);
       names.forEach(name -> files.add(FileInfo.of(inBackup, name, content(files.size()))));
     }
     BackupPlan plan =

@@ -270,7 +270,7 @@ public final class Heap {
       release(moreBytes);
       throw full(
           String.format(
-              "%s: %d bytes of heap are needed, other work holds %d, and the limit for all is %d",
+              "%s: %s bytes of heap are needed, other work holds %s, and the limit for all is %s",
               what, totalBytes, all - totalBytes, ceilingBytes));
     }
     caches().forEach(Cache::shrink);

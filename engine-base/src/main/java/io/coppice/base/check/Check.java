@@ -2,6 +2,7 @@ package io.coppice.base.check;
 
 import com.google.errorprone.annotations.FormatMethod;
 import com.google.errorprone.annotations.FormatString;
+import java.util.Locale;
 
 /** Executable statements: of callers ({@link #argument}) and of ourselves ({@link #invariant}). */
 public final class Check {
@@ -11,7 +12,7 @@ public final class Check {
   @FormatMethod
   public static void argument(boolean holds, @FormatString String message, Object... values) {
     if (!holds) {
-      throw new IllegalArgumentException(String.format(message, values));
+      throw new IllegalArgumentException(String.format(Locale.ROOT, message, values));
     }
   }
 
@@ -19,7 +20,7 @@ public final class Check {
   @FormatMethod
   public static void invariant(boolean holds, @FormatString String message, Object... values) {
     if (!holds) {
-      throw new AssertionError(String.format(message, values));
+      throw new AssertionError(String.format(Locale.ROOT, message, values));
     }
   }
 }

@@ -67,7 +67,7 @@ public final class DirectBuffers {
       throw new EngineException(
           ErrorCode.CANNOT_ALLOCATE_MEMORY,
           String.format(
-              "%s: no %d bytes of direct memory are left; allow more with -XX:MaxDirectMemorySize",
+              "%s: no %s bytes of direct memory are left; allow more with -XX:MaxDirectMemorySize",
               what, sizeBytes),
           e);
     }

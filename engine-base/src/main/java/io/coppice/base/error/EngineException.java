@@ -2,6 +2,7 @@ package io.coppice.base.error;
 
 import com.google.errorprone.annotations.FormatMethod;
 import com.google.errorprone.annotations.FormatString;
+import java.util.Locale;
 
 /**
  * The one exception of the public API. Its message says what was being done to what, expected
@@ -26,7 +27,7 @@ public class EngineException extends RuntimeException {
   /** An error whose message is {@code format} filled with {@code values}. */
   @FormatMethod
   public static EngineException of(ErrorCode code, @FormatString String format, Object... values) {
-    return new EngineException(code, String.format(format, values));
+    return new EngineException(code, String.format(Locale.ROOT, format, values));
   }
 
   public ErrorCode code() {

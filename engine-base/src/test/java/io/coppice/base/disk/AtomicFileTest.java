@@ -50,7 +50,7 @@ class AtomicFileTest {
         crashes++;
       }
     }
-    System.out.printf("AtomicFile: %d crashes%n", crashes);
+    System.out.printf("AtomicFile: %s crashes%n", crashes);
   }
 
   @Test

@@ -123,7 +123,7 @@ class ShardingHashTest {
                 }
               });
     }
-    System.out.printf("hash_golden.tsv: %d rows; values checked by function: %s%n", rows, checked);
+    System.out.printf("hash_golden.tsv: %s rows; values checked by function: %s%n", rows, checked);
     assertThat(wrong).isEmpty();
     assertThat(rows).isEqualTo(53);
     assertThat(checked).hasSize(19);
@@ -156,7 +156,7 @@ class ShardingHashTest {
         values++;
       }
     }
-    System.out.printf("hash_lengths.tsv: %d values of %d functions%n", values, names.length - 1);
+    System.out.printf("hash_lengths.tsv: %s values of %s functions%n", values, names.length - 1);
     assertThat(values).isGreaterThan(6000);
   }
 

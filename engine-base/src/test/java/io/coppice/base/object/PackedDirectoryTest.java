@@ -151,7 +151,7 @@ class PackedDirectoryTest {
       separate.createDirectories("other");
       for (int i = 0; i < 4; i++) {
         Step step = randomStep(random);
-        String place = "seed %d, round %d, step %d".formatted(Seeds.seed(), round, i);
+        String place = "seed %s, round %s, step %s".formatted(Seeds.seed(), round, i);
         assertThat(outcome(step, packed)).as(place).isEqualTo(outcome(step, separate));
         assertThat(read(packed, "")).as(place).isEqualTo(read(separate, ""));
       }

@@ -205,7 +205,7 @@ public final class RebalanceCommand implements Callable<Integer> {
               @Override
               public void moving(int doneCount, List<Move> left) {
                 say(
-                    "  [%d/%d] %s"
+                    "  [%s/%s] %s"
                         .formatted(doneCount + 1, doneCount + left.size(), text(left.get(0))));
               }
 
@@ -228,7 +228,7 @@ public final class RebalanceCommand implements Callable<Integer> {
   }
 
   private static String text(Move move) {
-    return "partition %s from shard %d to %d: %s, %s"
+    return "partition %s from shard %s to %s: %s, %s"
         .formatted(
             move.partition(),
             move.from(),

@@ -154,7 +154,7 @@ public final class SpoolCommand {
         .ifPresent(
             from ->
                 shell.line(
-                    "from      %s, for shard %d of cluster %s"
+                    "from      %s, for shard %s of cluster %s"
                         .formatted(from.table(), from.shard(), from.cluster())));
     header
         .columns()

@@ -118,7 +118,7 @@ public final class SpoolSendCommand implements Callable<Integer> {
     if (given.isPresent() && all.size() > 1) {
       throw new ParameterException(
           spec.commandLine(),
-          "--to takes one spool directory, and %s holds %d with files".formatted(path, all.size()));
+          "--to takes one spool directory, and %s holds %s with files".formatted(path, all.size()));
     }
     DistributionConfig servers =
         config == null

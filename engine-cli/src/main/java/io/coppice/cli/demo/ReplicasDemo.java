@@ -91,7 +91,7 @@ final class ReplicasDemo {
     BackupState.Totals totals =
         engine.backups().runOnCluster("pair", Backup.to(location, Backup.table(flights))).totals();
     say(
-        "BACKUP TABLE flights ON CLUSTER pair lists %s and stores %s: deduplication saved %d %%"
+        "BACKUP TABLE flights ON CLUSTER pair lists %s and stores %s: deduplication saved %s %%"
             .formatted(
                 Amounts.bytes(totals.bytes()),
                 Amounts.bytes(totals.storedBytes()),

@@ -109,7 +109,7 @@ public final class ClusterCommand implements Callable<Integer> {
     shell.line("keeper at 127.0.0.1:" + cluster.keeperPort());
     for (int i = 0; i < servers.size(); i++) {
       shell.line(
-          "shard %d, replica %d: HTTP at %s, native protocol at %s"
+          "shard %s, replica %s: HTTP at %s, native protocol at %s"
               .formatted(
                   i / replicas + 1,
                   i % replicas + 1,

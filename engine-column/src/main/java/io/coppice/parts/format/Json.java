@@ -45,7 +45,7 @@ final class Json {
       throw new EngineException(
           ErrorCode.CORRUPTED_DATA,
           String.format(
-              "%s: not the JSON it should be, at byte %d: %s",
+              "%s: not the JSON it should be, at byte %s: %s",
               file, from + Math.max(0, e.getLocation().getByteOffset()), e.getOriginalMessage()),
           e);
     } catch (IOException e) {

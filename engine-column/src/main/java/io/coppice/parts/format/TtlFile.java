@@ -170,7 +170,7 @@ public record TtlFile(List<Rule> columns, Optional<Times> table, Map<RuleKind, L
 
   private static String text(Times times) {
     return String.format(
-        "\"min\":%d,\"max\":%d,\"finished\":%d",
+        "\"min\":%s,\"max\":%s,\"finished\":%s",
         times.minSeconds(), times.maxSeconds(), times.finished() ? 1 : 0);
   }
 }

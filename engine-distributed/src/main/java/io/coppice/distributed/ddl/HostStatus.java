@@ -18,7 +18,7 @@ public record HostStatus(int code, String message) {
     String message = String.valueOf(e.getMessage());
     return new HostStatus(
         e.code().number(),
-        "Code: %d. DB::Exception: %s. (%s)"
+        "Code: %s. DB::Exception: %s. (%s)"
             .formatted(
                 e.code().number(),
                 message.substring(0, Math.min(message.length(), MAX_CHARS)),

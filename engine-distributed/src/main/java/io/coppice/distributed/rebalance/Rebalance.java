@@ -189,7 +189,7 @@ public final class Rebalance {
               "shard " + emptied + " has no rows, but its producers cannot go on elsewhere");
         }
         progress.warning(
-            "shard %d is of an earlier release, and gets no marks of producers; after its upgrade, run there: %s"
+            "shard %s is of an earlier release, and gets no marks of producers; after its upgrade, run there: %s"
                 .formatted(shard, statement));
       }
     }
@@ -203,7 +203,7 @@ public final class Rebalance {
   }
 
   private String statement(Move move, boolean dryRun) {
-    return "ALTER TABLE %s MOVE PARTITION ID %s TO SHARD %s SETTINGS alter_sync = 3, %s = %d, %s = %d"
+    return "ALTER TABLE %s MOVE PARTITION ID %s TO SHARD %s SETTINGS alter_sync = 3, %s = %s, %s = %s"
         .formatted(
             request.table().text(),
             quoted(move.partition()),

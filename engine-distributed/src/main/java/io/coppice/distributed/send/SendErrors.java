@@ -175,7 +175,7 @@ public final class SendErrors {
 
   /** The text of a file's reason. */
   static String reason(EngineException error) {
-    return "Code: %d (%s). %s".formatted(error.code().number(), error.code(), error.getMessage());
+    return "Code: %s (%s). %s".formatted(error.code().number(), error.code(), error.getMessage());
   }
 
   /** Whether a file may be damaged in a way that its checksums do not show. */

@@ -399,7 +399,7 @@ public final class Spool {
     if (!room) {
       Cancellation.current().check();
       throw refusal(
-          "bytes_to_delay_insert is %d, and the insert has waited %d s"
+          "bytes_to_delay_insert is %s, and the insert has waited %s s"
               .formatted(settings.get().bytesToDelay(), settings.get().mostDelay().toSeconds()));
     }
   }

@@ -117,7 +117,7 @@ class ArgumentFormsTest {
                     .toList());
       }
     }
-    System.out.printf("%d of %d calls%n", checked, calls.size());
+    System.out.printf("%s of %s calls%n", checked, calls.size());
     assertThat(String.join("\n", faults.values())).isEmpty();
     if (only.isEmpty()) {
       assertThat(called).hasSizeGreaterThan(500);

@@ -187,7 +187,7 @@ final class DocumentExpressions {
     }
     List<String> moments = List.of("d", "t", "tb", "t6", "toDate('2014-12-28') + row");
     for (int mode = 0; mode < 10; mode++) {
-      add(moments, "toWeek($, %d) | toYearWeek($, %1$d)".formatted(mode));
+      add(moments, "toWeek($, %s) | toYearWeek($, %1$s)".formatted(mode));
     }
     add(
         moments,

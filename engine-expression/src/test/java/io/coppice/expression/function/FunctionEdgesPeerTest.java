@@ -138,7 +138,7 @@ class FunctionEdgesPeerTest {
       calls.forEach(call -> compare(peer, call));
     }
     System.out.printf(
-        "%d calls; %d answers compared, %d refused by one engine%n",
+        "%s calls; %s answers compared, %s refused by one engine%n",
         calls.size(), compared, refused);
     for (String known : lines("edge-differences.txt")) {
       boolean found = differences.keySet().removeIf(call -> call.matches(known));

@@ -666,7 +666,7 @@ class FunctionPeerTest {
       }
     }
     System.out.printf(
-        "%d expressions compared with 26.7; %d are known to differ%n",
+        "%s expressions compared with 26.7; %s are known to differ%n",
         expressions.size(), known.size());
     problems.forEach(System.out::println);
     assertThat(problems.size()).as("unexplained differences, printed above").isZero();

@@ -119,7 +119,7 @@ class MathPeerTest {
       assertThat(others)
           .as(entry.getKey())
           .isLessThanOrEqualTo((int) (entry.getValue().share() * rows));
-      System.out.printf("%s: %d of %d values differ%n", entry.getKey(), others, rows);
+      System.out.printf("%s: %s of %s values differ%n", entry.getKey(), others, rows);
     }
   }
 }

@@ -205,7 +205,7 @@ class VectorEdgesTest {
           int[] expected = rows(numbers.size, row -> within(numbers.get(row), from, to) != others);
           if (!Arrays.equals(rows, 0, count, expected, 0, expected.length)) {
             throw new AssertionError(
-                "%d to %d, %s, of layout %d and %s"
+                "%s to %s, %s, of layout %s and %s"
                     .formatted(from, to, others, numbers.layout, numbers.bounds()));
           }
         }

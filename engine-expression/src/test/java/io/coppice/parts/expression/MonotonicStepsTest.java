@@ -83,7 +83,7 @@ class MonotonicStepsTest {
           coded += stepped.isPresent() ? 1 : 0;
           if (stepped.isPresent() && !stepped.get().equals(byRows(function.get(), times))) {
             wrong.add(
-                "%s of %s from %d to %d"
+                "%s of %s from %s to %s"
                     .formatted(call, type.formatted(zone), times[0], times[ROWS - 1]));
           }
         }

@@ -140,7 +140,7 @@ final class ClientPort {
       } else {
         LOG.log(
             loggedOversized ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
-            "refusing a request of %d bytes from %s: max_request_size is %d"
+            "refusing a request of %s bytes from %s: max_request_size is %s"
                 .formatted(length, connection.address(), config.requestBytes()));
         loggedOversized = true;
         oversized =

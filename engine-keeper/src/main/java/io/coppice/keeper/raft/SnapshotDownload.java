@@ -234,7 +234,7 @@ final class SnapshotDownload {
   private void received(Snapshot complete) throws IOException {
     LOG.log(
         System.Logger.Level.INFO,
-        "fetched the %s of member %d at index %d in %d bytes"
+        "fetched the %s of member %s at index %s in %s bytes"
             .formatted(
                 membership == null ? "snapshot" : "differences", source, key.index(), movedBytes));
     snapshot = complete;

@@ -201,7 +201,7 @@ public final class TreeChanges {
     if (tree.znodeCount() != znodeCount
         || (verified && tree.digestVersion() == digestVersion && tree.digest() != digest)) {
       throw new MalformedPacketException(
-          "its changes give %d znodes with the digest %016x, expected %d with %016x"
+          "its changes give %s znodes with the digest %016x, expected %s with %016x"
               .formatted(tree.znodeCount(), tree.digest(), znodeCount, digest));
     }
     return tree;

@@ -179,8 +179,8 @@ class TreeSyncTest {
     long full = disk.sizeBytes("snapshots/" + written.get(0).name());
     long incremental = disk.sizeBytes("snapshots/" + written.get(1).name());
     System.out.printf(
-        "%d znodes, 1 %% changed: a compressed snapshot has %d bytes, its changes %d, and catching"
-            + " up moves %d%n",
+        "%s znodes, 1 %% changed: a compressed snapshot has %s bytes, its changes %s, and catching"
+            + " up moves %s%n",
         after.znodeCount(), full, incremental, moved);
     assertThat(moved).isLessThan(full / 20);
     assertThat(incremental).isLessThan(full / 20);

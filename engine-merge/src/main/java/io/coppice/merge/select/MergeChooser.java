@@ -73,14 +73,14 @@ public final class MergeChooser {
       return new Nothing(
           settings.maxBytesAtMaxSpace() == 0
               ? "merges are switched off by max_bytes_to_merge_at_max_space_in_pool = 0"
-              : "the disk has no space for a merge: %d bytes are free".formatted(now.freeBytes()));
+              : "the disk has no space for a merge: %s bytes are free".formatted(now.freeBytes()));
     }
     List<PartRange> ranges = now.predicate().ranges(now.parts());
     if (ranges.isEmpty()) {
       return new Nothing(
           now.parts().isEmpty()
               ? "the table has no parts"
-              : "none of %d parts may be merged: %s"
+              : "none of %s parts may be merged: %s"
                   .formatted(
                       now.parts().size(),
                       now.predicate().against(now.parts().get(0)).orElse("it is alone")));
@@ -198,7 +198,7 @@ public final class MergeChooser {
     long needed = (long) (range.sizeBytes() * MergeLimits.FREE_TO_CHOOSE);
     if (now.freeBytes() <= needed) {
       return new Nothing(
-          "merging %s needs more than %d bytes of free space, the disk has %d"
+          "merging %s needs more than %s bytes of free space, the disk has %s"
               .formatted(range, needed, now.freeBytes()));
     }
     return new Merge(range, MergeKind.REGULAR, last, false);
@@ -216,7 +216,7 @@ public final class MergeChooser {
             ? simple.whyNone(ranges, limits)
             : "the algorithm of merge_selector_algorithm finds nothing among them";
     return new Nothing(
-        "%d of %d parts may be merged, in %d ranges: %s"
+        "%s of %s parts may be merged, in %s ranges: %s"
             .formatted(usable, now.parts().size(), ranges.size(), why));
   }
 }

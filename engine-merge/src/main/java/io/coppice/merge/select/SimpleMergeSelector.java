@@ -3,6 +3,7 @@ package io.coppice.merge.select;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
@@ -114,12 +115,16 @@ public final class SimpleMergeSelector implements MergeSelector {
     String narrow =
         tooNarrow == 0
             ? ""
-            : "%d possible merges are too narrow: the widest has %.2f times the size of its largest part, %.2f are asked for"
-                .formatted(tooNarrow, widest, asked);
+            : String.format(
+                Locale.ROOT,
+                "%d possible merges are too narrow: the widest has %.2f times the size of its largest part, %.2f are asked for",
+                tooNarrow,
+                widest,
+                asked);
     String large =
         tooLarge == 0
             ? ""
-            : "%d are larger than the %d bytes and %d rows that pool, disk and settings allow"
+            : "%s are larger than the %s bytes and %s rows that pool, disk and settings allow"
                 .formatted(tooLarge, limit.maxSizeBytes(), limit.maxRowCount());
     return narrow + (narrow.isEmpty() || large.isEmpty() ? "" : "; ") + large;
   }

@@ -51,7 +51,7 @@ public final class TablePredicate implements MergePredicate {
     }
     if (firstUpdate.isPresent() && name.dataVersion() >= firstUpdate.getAsLong()) {
       return Optional.of(
-          "part %s has data version %d, and update %d before it is still being written"
+          "part %s has data version %s, and update %s before it is still being written"
               .formatted(name, name.dataVersion(), firstUpdate.getAsLong()));
     }
     return Optional.empty();
@@ -76,7 +76,7 @@ public final class TablePredicate implements MergePredicate {
     long level = levelBetween(first, second);
     if (level > Math.max(first.level(), second.level())) {
       return Optional.of(
-          "between parts %s and %s there is an outdated one of level %d"
+          "between parts %s and %s there is an outdated one of level %s"
               .formatted(first, second, level));
     }
     // A transaction gives a new version only to the parts that it changes.
@@ -85,7 +85,7 @@ public final class TablePredicate implements MergePredicate {
         .findFirst()
         .map(
             other ->
-                "between parts %s and %s there is an outdated one of mutation %d"
+                "between parts %s and %s there is an outdated one of mutation %s"
                     .formatted(first, second, other.mutation()));
   }
 

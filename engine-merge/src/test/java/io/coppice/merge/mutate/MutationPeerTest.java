@@ -311,12 +311,12 @@ class MutationPeerTest {
             sql + (sql.contains(" SETTINGS ") ? ", " : " SETTINGS ") + "auto_statistics_types = ''";
         if (OTHERWISE.matcher(create).find()) {
           System.out.printf(
-              "not compared: seed %d has %s%n",
+              "not compared: seed %s has %s%n",
               seed, OTHERWISE.matcher(create).results().map(found -> found.group()).toList());
           continue;
         }
         Random random = new Random(seed * 0x9E3779B97F4A7C15L);
-        String label = "seed %d: %s".formatted(seed, create);
+        String label = "seed %s: %s".formatted(seed, create);
         try {
           peer.run(create);
           Path input = directory.resolve("input.native");
@@ -338,7 +338,7 @@ class MutationPeerTest {
       }
     }
     System.out.printf(
-        "%d tables: %d mutations with equal bytes; 26.7 damaged %d tables, and ordered the virtual columns of %d otherwise%n",
+        "%s tables: %s mutations with equal bytes; 26.7 damaged %s tables, and ordered the virtual columns of %s otherwise%n",
         seeds.length, equal, damagedByTheEngine, orderedOtherwise);
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
   }

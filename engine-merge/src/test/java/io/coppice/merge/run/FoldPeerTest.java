@@ -152,7 +152,7 @@ class FoldPeerTest {
           columns.removeIf(c -> c.type().matches("LowCardinality\\((Nullable\\()?B?Float.*"));
         }
         String create = create(columns, engine, random);
-        String label = "seed %d: %s".formatted(seed, create);
+        String label = "seed %s: %s".formatted(seed, create);
         try {
           one(peer, seed, columns, create, label, random, allocator);
         } catch (PeerException | EngineException | IllegalStateException e) {
@@ -166,7 +166,7 @@ class FoldPeerTest {
       }
     }
     System.out.printf(
-        "seed %d, %s: of %d tables %d merged with equal bytes%n",
+        "seed %s, %s: of %s tables %s merged with equal bytes%n",
         firstSeed, engine, tables, merged);
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
     assertThat(merged).isEqualTo(tables);
@@ -182,8 +182,8 @@ class FoldPeerTest {
             + " gMap Nested(x UInt8), h Nested(x UInt8, v UInt8), y Int8)"
             + " ENGINE = %s ORDER BY k SETTINGS auto_statistics_types = '', %s";
     String array = "arrayMap(i -> %s, range(number %% 4))";
-    String few = "cityHash64(number, i, %d) %% 3";
-    String values = "cityHash64(number, i, %d) %% 4 * 64";
+    String few = "cityHash64(number, i, %s) %% 3";
+    String values = "cityHash64(number, i, %s) %% 4 * 64";
     try (BufferAllocator allocator = new RootAllocator();
         ChdbPeer peer = ChdbPeer.start()) {
       peer.run("CREATE DATABASE d");
@@ -308,7 +308,7 @@ class FoldPeerTest {
       }
     }
     System.out.printf(
-        "seed %d, %s: of %d tables of states %d merged with equal bytes%n",
+        "seed %s, %s: of %s tables of states %s merged with equal bytes%n",
         SEED, engine, TABLES, merged);
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
     assertThat(merged).isEqualTo(TABLES);
@@ -339,7 +339,7 @@ class FoldPeerTest {
     peer.run("SYSTEM STOP MERGES d.t");
     for (int part = 0; part < 3; part++) {
       peer.run(
-          "INSERT INTO d.t SELECT %s FROM numbers(%d, %d) GROUP BY 1"
+          "INSERT INTO d.t SELECT %s FROM numbers(%s, %s) GROUP BY 1"
               .formatted(select, part * rows / 2, rows));
     }
     try {

@@ -38,7 +38,7 @@ class GoldenMergeTest {
     StringBuilder first = new StringBuilder();
     StringBuilder second = new StringBuilder();
     for (int i = 0; i < 50; i++) {
-      String row = "\t1\t2\t%d\t[%d]\t%s\t%s\t1\t2\t3\t4\t5\t6%n";
+      String row = "\t1\t2\t%s\t[%s]\t%s\t%s\t1\t2\t3\t4\t5\t6%n";
       first.append(i * 2).append(row.formatted(i, i, i, "l"));
       second.append(i * 3).append(row.formatted(i, i, "\\N", "m"));
     }

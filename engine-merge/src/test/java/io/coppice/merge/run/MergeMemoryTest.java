@@ -42,7 +42,7 @@ class MergeMemoryTest {
     List<PartName> names = new ArrayList<>();
     for (int part = 1; part <= PARTS; part++) {
       build(disk, part);
-      names.add(PartName.parse("all_%d_%d_0".formatted(part, part)));
+      names.add(PartName.parse("all_%s_%s_0".formatted(part, part)));
     }
     String vertical =
         create("min_bytes_for_wide_part = 0, vertical_merge_algorithm_min_rows_to_activate = 1");
@@ -59,7 +59,7 @@ class MergeMemoryTest {
       Merges.Result merged = Merges.merge(vertical, disk, names, allocator);
       assertThat(merged.vertical()).isTrue();
       System.out.printf(
-          "%d columns of %d parts of %d rows merged with %d KiB of vectors%n",
+          "%s columns of %s parts of %s rows merged with %s KiB of vectors%n",
           COLUMNS, PARTS, ROWS, allocator.getPeakMemoryAllocation() >> 10);
     }
     try (BufferAllocator allocator = new RootAllocator()) {

@@ -123,10 +123,10 @@ class MergePeerTest {
         RandomTables.Table table = new RandomTables(seed, Golden.Engine.V26_7).next(MAX_COLUMNS);
         String create = create(table, new Random(seed * 0x9E3779B97F4A7C15L + 5));
         if (create.contains("with_block_number_offset")) {
-          System.out.printf("not compared: seed %d has minmax files of virtual columns%n", seed);
+          System.out.printf("not compared: seed %s has minmax files of virtual columns%n", seed);
           continue;
         }
-        String label = "seed %d: %s".formatted(seed, create);
+        String label = "seed %s: %s".formatted(seed, create);
         try {
           one(peer, seed, table, create, label, allocator);
         } catch (PeerException | EngineException | IllegalStateException e) {
@@ -140,7 +140,7 @@ class MergePeerTest {
       }
     }
     System.out.printf(
-        "seed %d, %d tables: %d merges with equal bytes, %d of them vertical, %d to Compact; %d packed otherwise%n",
+        "seed %s, %s tables: %s merges with equal bytes, %s of them vertical, %s to Compact; %s packed otherwise%n",
         firstSeed, tables, merged, vertical, compact, packedByTheEngine);
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
   }
@@ -175,10 +175,10 @@ class MergePeerTest {
         peer.run("SYSTEM STOP MERGES d.t");
         for (int part = 1; part <= 3; part++) {
           peer.run(
-              ("INSERT INTO d.t SELECT cityHash64(number, %1$d) %% 3000, toString(number),"
-                      + " toString(number %% 7), cityHash64(number, %1$d, 'v') %% 4,"
-                      + " cityHash64(number, %1$d, 'd') %% 2,"
-                      + " if(cityHash64(number, %1$d, 's') %% 2 = 0, 1, -1),"
+              ("INSERT INTO d.t SELECT cityHash64(number, %1$s) %% 3000, toString(number),"
+                      + " toString(number %% 7), cityHash64(number, %1$s, 'v') %% 4,"
+                      + " cityHash64(number, %1$s, 'd') %% 2,"
+                      + " if(cityHash64(number, %1$s, 's') %% 2 = 0, 1, -1),"
                       + " if(number %% 50 = 0, number, 0) FROM numbers(2500)")
                   .formatted(part));
         }

@@ -54,12 +54,12 @@ class MergeTaskTest {
       StringBuilder rows = new StringBuilder();
       for (int i = 0; i < ROWS; i++) {
         rows.append(
-            "%d\t%s\t%s\tw%d\t[%d]%n"
+            "%s\t%s\t%s\tw%s\t[%s]%n"
                 .formatted(
                     i * part, "part " + part + " row " + i, i % 3 == 0 ? "\\N" : i, i % 4, i));
       }
       Merges.insert(create, disk, part, rows.toString());
-      names.add(PartName.parse("all_%d_%d_0".formatted(part, part)));
+      names.add(PartName.parse("all_%s_%s_0".formatted(part, part)));
     }
     return names;
   }
@@ -100,7 +100,7 @@ class MergeTaskTest {
         rows.append(i % 100 == 0 ? "\t1" : "\t0").append("\t(1,'p')\t[1,2]\t['a','b']\n");
       }
       Merges.insert(MANY_KINDS, disk, part, rows.toString());
-      names.add(PartName.parse("all_%d_%d_0".formatted(part, part)));
+      names.add(PartName.parse("all_%s_%s_0".formatted(part, part)));
     }
     return names;
   }
@@ -167,7 +167,7 @@ class MergeTaskTest {
         rows.append('\t').append(i + 1).append("\ts").append(i % 9).append('\n');
       }
       Merges.insert(create, disk, part, rows.toString());
-      names.add(PartName.parse("all_%d_%d_0".formatted(part, part)));
+      names.add(PartName.parse("all_%s_%s_0".formatted(part, part)));
     }
     try (BufferAllocator allocator = new RootAllocator()) {
       byte[] checksums;

@@ -73,7 +73,7 @@ class TtlPeerTest {
       for (long i = 0; i < tables; i++) {
         Random random = new Random((seed + i) * 0x9E3779B97F4A7C15L);
         String create = create(random);
-        String label = "table %d: %s".formatted(i, create);
+        String label = "table %s: %s".formatted(i, create);
         try {
           merged += one(peer, create, label, random, allocator) ? 1 : 0;
         } catch (PeerException | EngineException | IllegalStateException e) {
@@ -83,7 +83,7 @@ class TtlPeerTest {
         assertThat(allocator.getAllocatedMemory()).as(label).isZero();
       }
     }
-    System.out.printf("seed %d: of %d tables %d merged with equal bytes%n", seed, tables, merged);
+    System.out.printf("seed %s: of %s tables %s merged with equal bytes%n", seed, tables, merged);
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
   }
 

@@ -98,7 +98,7 @@ class MergeChooserTest {
   void dueNeighboursJoinAsFarAsTheLimitsGo() {
     List<CandidatePart> parts = new ArrayList<>();
     for (int i = 1; i <= 9; i++) {
-      parts.add(expiring("all_%d_%d_0".formatted(i, i), 100 + Math.abs(i - 5), 9000));
+      parts.add(expiring("all_%s_%s_0".formatted(i, i), 100 + Math.abs(i - 5), 9000));
     }
     assertThat(result(chooser(settings()).next(situation(parts))))
         .isEqualTo("all_1_9_1 TTLDeleteMerge");
@@ -297,7 +297,7 @@ class MergeChooserTest {
     List<CandidatePart> parts = new ArrayList<>();
     parts.add(Parts.part("a_1_5_1", 10));
     for (int i = 6; i <= 15; i++) {
-      parts.add(Parts.part("a_%d_%d_0".formatted(i, i), 10));
+      parts.add(Parts.part("a_%s_%s_0".formatted(i, i), 10));
     }
     assertThat(result(trivial.next(situation(parts)))).isEqualTo("a_6_15_1 RegularMerge");
   }

@@ -93,7 +93,7 @@ class MergeChoosingPeerTest {
       merges += optimizeUntilDone(table, settings, 1 + random.nextInt(6));
       peer.run("DROP TABLE " + table + " SYNC");
     }
-    System.out.printf("%d merges of OPTIMIZE compared%n", merges);
+    System.out.printf("%s merges of OPTIMIZE compared%n", merges);
     assertThat(merges).isGreaterThan(40);
   }
 
@@ -113,7 +113,7 @@ class MergeChoosingPeerTest {
       merges += optimizeUntilDone(table, settings, 1 + random.nextInt(4));
       peer.run("DROP TABLE " + table + " SYNC");
     }
-    System.out.printf("%d merges of OPTIMIZE of old parts compared%n", merges);
+    System.out.printf("%s merges of OPTIMIZE of old parts compared%n", merges);
     assertThat(merges).isGreaterThan(10);
   }
 
@@ -144,7 +144,7 @@ class MergeChoosingPeerTest {
       merges += backgroundMerges(table, settings);
       peer.run("DROP TABLE " + table + " SYNC");
     }
-    System.out.printf("%d background merges compared%n", merges);
+    System.out.printf("%s background merges compared%n", merges);
     assertThat(merges).isGreaterThan(10);
   }
 
@@ -198,7 +198,7 @@ class MergeChoosingPeerTest {
                 .merge()
                 .map(MergeDecision.Merge::resultName);
         String statement =
-            "OPTIMIZE TABLE %s PARTITION ID '0'%s SETTINGS optimize_skip_merged_partitions = %d"
+            "OPTIMIZE TABLE %s PARTITION ID '0'%s SETTINGS optimize_skip_merged_partitions = %s"
                 .formatted(table, last ? " FINAL" : "", skip ? 1 : 0);
         peer.run(statement);
         Set<PartName> made = new TreeSet<>(PeerParts.activeNames(PeerParts.all(peer, table)));
@@ -276,7 +276,7 @@ class MergeChoosingPeerTest {
         rows = (int) Math.pow(10, random.nextDouble() * (random.nextInt(4) == 0 ? 6.3 : 4));
       }
       peer.run(
-          "INSERT INTO %s SELECT %d, number + 1 FROM numbers(%d) SETTINGS max_block_size = 10000000"
+          "INSERT INTO %s SELECT %s, number + 1 FROM numbers(%s) SETTINGS max_block_size = 10000000"
               .formatted(table, random.nextInt(partitions), rows));
     }
   }

@@ -108,8 +108,8 @@ class SimpleMergeSelectorTest {
     List<CandidatePart> small = new ArrayList<>();
     List<CandidatePart> large = new ArrayList<>();
     for (int i = 1; i <= 6; i++) {
-      large.add(Parts.part("a_%d_%d_0".formatted(i, i), 50 * MIB));
-      small.add(Parts.part("b_%d_%d_0".formatted(i, i), MIB));
+      large.add(Parts.part("a_%s_%s_0".formatted(i, i), 50 * MIB));
+      small.add(Parts.part("b_%s_%s_0".formatted(i, i), MIB));
     }
     SimpleMergeSelector selector = SimpleMergeSelector.of(settings(), false);
     List<PartRange> both =

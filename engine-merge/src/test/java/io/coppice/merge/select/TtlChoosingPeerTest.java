@@ -107,9 +107,9 @@ class TtlChoosingPeerTest {
       int partition = random.nextInt(2);
       int rows = 1 + random.nextInt(300);
       peer.run(
-          "INSERT INTO %s SELECT %d, if(number = 0, toDateTime('%s'), toDateTime('%s')), toDateTime('%s'),"
+          "INSERT INTO %s SELECT %s, if(number = 0, toDateTime('%s'), toDateTime('%s')), toDateTime('%s'),"
                   .formatted(table, partition, day(random), day(random), day(random))
-              + " number FROM numbers(%d)".formatted(rows));
+              + " number FROM numbers(%s)".formatted(rows));
     }
   }
 

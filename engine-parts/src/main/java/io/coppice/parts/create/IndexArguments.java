@@ -13,6 +13,7 @@ import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
 import java.math.BigInteger;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 
 /** What ClickHouse asks of the arguments of skip indexes made of bloom filters. */
@@ -112,6 +113,6 @@ final class IndexArguments {
         "index %s of type %s: %s",
         index.name(),
         index.type().text(),
-        String.format(message, values));
+        String.format(Locale.ROOT, message, values));
   }
 }

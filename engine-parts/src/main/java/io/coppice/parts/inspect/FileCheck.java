@@ -269,7 +269,7 @@ final class FileCheck implements AutoCloseable {
               label,
               ErrorCode.CHECKSUM_DOESNT_MATCH,
               String.format(
-                  "its frames hold %d bytes of hash %s, expected %d of hash %s by checksums.txt",
+                  "its frames hold %s bytes of hash %s, expected %s of hash %s by checksums.txt",
                   contentHash.sizeBytes(),
                   contentHash.value().numberHex(),
                   content.sizeBytes(),

@@ -418,7 +418,7 @@ final class KeyCheck implements AutoCloseable {
                       stored.file(),
                       ErrorCode.CORRUPTED_DATA,
                       String.format(
-                          "key %d has %s = %s, row %d has %s",
+                          "key %s has %s = %s, row %s has %s",
                           key,
                           element.text(),
                           shown(inIndex, key, type),
@@ -503,7 +503,7 @@ final class KeyCheck implements AutoCloseable {
                       part.files().containsKey(PartitionFile.NAME) ? PartitionFile.NAME : "",
                       ErrorCode.CORRUPTED_DATA,
                       String.format(
-                          "row %d has %s = %s, the partition has %s",
+                          "row %s has %s = %s, the partition has %s",
                           from + at,
                           partition.get(element).text(),
                           shown(values.get(element), at, type),
@@ -538,7 +538,7 @@ final class KeyCheck implements AutoCloseable {
                     range.file,
                     ErrorCode.CORRUPTED_DATA,
                     String.format(
-                        "row %d has %s = %s, expected %s to %s",
+                        "row %s has %s = %s, expected %s to %s",
                         from + at,
                         range.column,
                         shown(vector, at, range.type),

@@ -50,6 +50,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -206,7 +207,7 @@ public final class PartInspector {
 
     @FormatMethod
     private void fault(String file, ErrorCode code, @FormatString String format, Object... values) {
-      fault(Fault.of(file, code, String.format(format, values)));
+      fault(Fault.of(file, code, String.format(Locale.ROOT, format, values)));
     }
 
     /** A step of the inspection, whose failure is a fault. */
@@ -655,7 +656,7 @@ public final class PartInspector {
                     file,
                     ErrorCode.CORRUPTED_DATA,
                     String.format(
-                        "mark %d points to %d, %d in the frame: no frame starts there or it holds"
+                        "mark %s points to %s, %s in the frame: no frame starts there or it holds"
                             + " less",
                         mark, offset, inFrame)));
             return;

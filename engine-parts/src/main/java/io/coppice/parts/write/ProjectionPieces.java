@@ -64,7 +64,7 @@ public final class ProjectionPieces implements AutoCloseable {
     if (block == null) {
       return;
     }
-    String name = "all_%1$d_%1$d_0".formatted(written.size() + 1);
+    String name = "all_%1$s_%1$s_0".formatted(written.size() + 1);
     try (BlockAccumulator whole = block) {
       block = null;
       bytes = 0;

@@ -71,7 +71,7 @@ final class BadRows {
     if (++skipped > most && skipped > ratio * rows) {
       throw new EngineException(
           e.code(),
-          "%s; %d of %d rows so far are bad, more than input_format_allow_errors_num and input_format_allow_errors_ratio allow"
+          "%s; %s of %s rows so far are bad, more than input_format_allow_errors_num and input_format_allow_errors_ratio allow"
               .formatted(e.getMessage(), skipped, rows),
           e);
     }
@@ -82,7 +82,7 @@ final class BadRows {
   void report() {
     if (skipped > 0 && !reported) {
       reported = true;
-      String count = "skipped %d of %d rows".formatted(skipped, rows);
+      String count = "skipped %s of %s rows".formatted(skipped, rows);
       settings.note(name, count + "; the first: " + first);
       LOG.log(
           settings.heard() ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,

@@ -277,7 +277,7 @@ public final class TextStructure {
           throw StructureReader.unknown(
               format,
               name,
-              "%s: a row has %d fields, the first line has %d%s"
+              "%s: a row has %s fields, the first line has %s%s"
                   .formatted(
                       input.where(0).replace(", column 1", ""),
                       line.size(),

@@ -59,7 +59,7 @@ class CompatibilityPageTest {
               " rebuilt to equal bytes.\n\n| read | rebuilt | goldens |\n| --- | --- | --- |\n");
       byOutcome.forEach((outcome, names) -> page.append("| " + outcome + " | " + names + " |\n"));
       System.out.printf(
-          "%s: %d goldens, %d read, %d rebuilt to equal bytes%n",
+          "%s: %s goldens, %s read, %s rebuilt to equal bytes%n",
           engine.version(), Golden.all(engine).size(), read, rebuilt);
     }
 

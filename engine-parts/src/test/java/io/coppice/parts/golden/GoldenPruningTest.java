@@ -38,7 +38,7 @@ class GoldenPruningTest {
   @AfterAll
   static void say() {
     System.out.printf(
-        "%d explained queries: same rows, same granules; fewer granules in %d%n", questions, fewer);
+        "%s explained queries: same rows, same granules; fewer granules in %s%n", questions, fewer);
   }
 
   private record Question(String where, long granules, long rows) {}

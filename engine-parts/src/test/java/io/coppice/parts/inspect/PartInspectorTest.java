@@ -99,7 +99,7 @@ class PartInspectorTest {
       }
     }
     System.out.printf(
-        "inspect: %d parts of real engines, %d with their table, %d frames, %d rows%n",
+        "inspect: %s parts of real engines, %s with their table, %s frames, %s rows%n",
         parts, withTable, frames, rows);
     assertThat(wrong).isEmpty();
   }
@@ -219,7 +219,7 @@ class PartInspectorTest {
         }
       }
     }
-    System.out.printf("inspect: %d files with a byte flipped, and cut, each found%n", flips);
+    System.out.printf("inspect: %s files with a byte flipped, and cut, each found%n", flips);
     assertThat(flips).isGreaterThan(40);
   }
 
@@ -376,7 +376,7 @@ class PartInspectorTest {
                             "columns.txt: column a is UInt32, expected Int64 as table t has it"));
       }
     }
-    System.out.printf("inspect: %d types that are not the data's, each found%n", cases);
+    System.out.printf("inspect: %s types that are not the data's, each found%n", cases);
   }
 
   @Test
@@ -417,7 +417,7 @@ class PartInspectorTest {
         }
       }
     }
-    System.out.printf("inspect: %d damages, one fault each%n", cases);
+    System.out.printf("inspect: %s damages, one fault each%n", cases);
     assertThat(cases).isGreaterThan(20);
   }
 }

@@ -128,7 +128,7 @@ class PruningPeerTest {
               if(h(7) %% 3 = 0, [], [intDiv(number, 30) %% 55, h(8) %% 55]),
               if(h(9) %% 50 = 0, nan, (h(9) %% 1000) / 7 - 50),
               concat('k', toString(intDiv(number, 100) %% 12))
-            FROM numbers(%d, 800)
+            FROM numbers(%s, 800)
             """
                 .formatted(name, name.equals("days") ? "40" : "366", 1000 * insert)
                 .replaceAll("h\\((\\d)\\)", "cityHash64(number, " + SEED + ", $1)"));
@@ -176,7 +176,7 @@ class PruningPeerTest {
       for (int i = 0; i < CONDITIONS; i++) {
         String name = names.get(i % names.size());
         String where = new RandomPredicates(SEED + i).next();
-        String label = "seed %d, table %s, WHERE %s".formatted(SEED + i, name, where);
+        String label = "seed %s, table %s, WHERE %s".formatted(SEED + i, name, where);
         String query = "SELECT count() FROM d." + name + " WHERE " + where + ASKED;
         ChdbPeer.Answer count = peer.ask(query, "TSV");
         if (!count.ok()) {
@@ -231,8 +231,8 @@ class PruningPeerTest {
       threads.shutdown();
     }
     System.out.printf(
-        "pruning: seed %d, %d conditions on %d tables, granules as 26.7 reads them in %d, fewer in %d,"
-            + " in %d it loses rows itself; something left out in %d; 0 skipped%n",
+        "pruning: seed %s, %s conditions on %s tables, granules as 26.7 reads them in %s, fewer in %s,"
+            + " in %s it loses rows itself; something left out in %s; 0 skipped%n",
         SEED, CONDITIONS, TABLES.size(), equal, fewer, lost, pruned);
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
     assertThat(equal + fewer + lost).isEqualTo(CONDITIONS);

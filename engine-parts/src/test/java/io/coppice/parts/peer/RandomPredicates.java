@@ -2,6 +2,7 @@ package io.coppice.parts.peer;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 
 /**
@@ -49,12 +50,17 @@ final class RandomPredicates {
   }
 
   private String date() {
-    return "'2020-%02d-%02d'".formatted(1 + below(12), 1 + below(28));
+    return String.format(Locale.ROOT, "'2020-%02d-%02d'", 1 + below(12), 1 + below(28));
   }
 
   private String time() {
-    return "'2020-%02d-%02d %02d:%02d:00'"
-        .formatted(1 + below(2), 1 + below(28), below(24), below(60));
+    return String.format(
+        Locale.ROOT,
+        "'2020-%02d-%02d %02d:%02d:00'",
+        1 + below(2),
+        1 + below(28),
+        below(24),
+        below(60));
   }
 
   private String key() {

@@ -141,7 +141,7 @@ class RandomSchemaPeerTest {
               + " min_insert_block_size_rows = 0, min_insert_block_size_bytes = 0");
       for (long seed : seeds) {
         RandomTables.Table random = new RandomTables(seed, Golden.Engine.V26_7).next(MAX_COLUMNS);
-        String label = "seed %d: %s".formatted(seed, random.createSql("d.t"));
+        String label = "seed %s: %s".formatted(seed, random.createSql("d.t"));
         try {
           Case one = build(seed, random, Profile.MODERN, allocator);
           modern(peer, one, label, threads, allocator);
@@ -163,8 +163,8 @@ class RandomSchemaPeerTest {
 
   private void say(String engine, int tables) {
     System.out.printf(
-        "%s: %d tables, %d rows; ours attached and read %d, checked %d, merged %d; theirs"
-            + " read %d; equal bytes in %d of %d, other order of equal keys in %s; 0 skipped%n",
+        "%s: %s tables, %s rows; ours attached and read %s, checked %s, merged %s; theirs"
+            + " read %s; equal bytes in %s of %s, other order of equal keys in %s; 0 skipped%n",
         engine, tables, rows, attached, checked, merged, theirs, equalBytes, tables, reordered);
     assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
     assertThat(attached).isEqualTo(tables);
@@ -386,7 +386,7 @@ class RandomSchemaPeerTest {
       for (long seed = SEED; seed < SEED + TABLES; seed++) {
         RandomTables.Table random =
             new RandomTables(seed, Golden.Engine.V18_16_1).next(MAX_COLUMNS);
-        String label = "seed %d: %s".formatted(seed, random.createSql("d.t"));
+        String label = "seed %s: %s".formatted(seed, random.createSql("d.t"));
         try {
           Case one = build(seed, random, Profile.CLASSIC, allocator);
           classic(peer, one, label, allocator);

@@ -185,12 +185,12 @@ final class Rows {
     for (int i = 0; i < Math.min(expected.size(), found.size()); i++) {
       if (!expected.get(i).equals(found.get(i))) {
         return Optional.of(
-            "row %d of %d and %d: expected %s found %s"
+            "row %s of %s and %s: expected %s found %s"
                 .formatted(
                     i, expected.size(), found.size(), shown(expected.get(i)), shown(found.get(i))));
       }
     }
-    return Optional.of("%d rows, found %d".formatted(expected.size(), found.size()));
+    return Optional.of("%s rows, found %s".formatted(expected.size(), found.size()));
   }
 
   private static String shown(String row) {

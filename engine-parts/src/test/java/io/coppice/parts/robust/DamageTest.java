@@ -203,7 +203,7 @@ class DamageTest {
     for (int i = 0; i < subject.conditions().size(); i++) {
       String when =
           String.format(
-              "seed %d, %s, %s %s, condition %s",
+              "seed %s, %s, %s %s, condition %s",
               SEED, subject.name(), file, how, subject.conditions().get(i));
       try {
         byte[] answer = ask(subject, files, subject.conditions().get(i), true);
@@ -245,10 +245,10 @@ class DamageTest {
     counts.forEach(
         (name, count) ->
             System.out.printf(
-                "damage: %s, %s: %d refused, %d read as they were%n",
+                "damage: %s, %s: %s refused, %s read as they were%n",
                 what, name, count[0], count[1]));
     System.out.printf(
-        "damage: %s: %d parts%n", what, counts.values().stream().mapToInt(c -> c[0] + c[1]).sum());
+        "damage: %s: %s parts%n", what, counts.values().stream().mapToInt(c -> c[0] + c[1]).sum());
   }
 
   @Tag("sweep")

@@ -67,7 +67,7 @@ final class ManyColumns {
         throw new AssertionError(read + " rows, expected " + rows);
       }
       System.out.printf(
-          "memory: %d rows x %d columns, %s, %d files: built with %d MiB and read with %d MiB of"
+          "memory: %s rows x %s columns, %s, %s files: built with %s MiB and read with %s MiB of"
               + " vectors%n",
           rows,
           columns,

@@ -75,7 +75,7 @@ final class ManyRows {
         throw new AssertionError(found + " rows with sum " + foundSum);
       }
       System.out.printf(
-          "memory: %d rows to %d parts with at most %d MiB of vectors, read with %d MiB%n",
+          "memory: %s rows to %s parts with at most %s MiB of vectors, read with %s MiB%n",
           rows, parts.size(), builtPeak >> 20, allocator.getPeakMemoryAllocation() >> 20);
     }
   }

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
@@ -55,6 +56,7 @@ class DictionaryTest {
             i ->
                 json.append(
                     String.format(
+                        Locale.ROOT,
                         "{\"k\":%d,\"s\":\"s%d\",\"n\":%s,\"f\":\"%03d\",\"a\":[\"x\",\"%d\"]}",
                         i,
                         i / 50, // new values in every batch

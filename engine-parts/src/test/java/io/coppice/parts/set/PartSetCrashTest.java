@@ -169,7 +169,7 @@ class PartSetCrashTest {
       }
     }
     System.out.printf(
-        "crash sweep: %d operations, power cut at each with %d seeds, %d acknowledged parts whole%n",
+        "crash sweep: %s operations, power cut at each with %s seeds, %s acknowledged parts whole%n",
         operations, seeds, acknowledgedParts);
   }
 
@@ -188,7 +188,7 @@ class PartSetCrashTest {
       check(disk.reboot(), acknowledged, "failing at " + at + ", then a power cut");
     }
     System.out.printf(
-        "crash sweep: %d operations and reads, each failing once, %d stopped the story%n",
+        "crash sweep: %s operations and reads, each failing once, %s stopped the story%n",
         operations, stopped);
   }
 
@@ -206,7 +206,7 @@ class PartSetCrashTest {
       check(disk, acknowledged, "full from " + at);
     }
     System.out.printf(
-        "crash sweep: disk full from each of %d operations on, %d stopped the story%n",
+        "crash sweep: disk full from each of %s operations on, %s stopped the story%n",
         operations, stopped);
   }
 
@@ -245,7 +245,7 @@ class PartSetCrashTest {
       }
     }
     System.out.printf(
-        "crash sweep: loading with damage and leftovers, %d operations, power cut at each with %d"
+        "crash sweep: loading with damage and leftovers, %s operations, power cut at each with %s"
             + " seeds%n",
         operations, seeds);
   }
@@ -315,7 +315,7 @@ class PartSetCrashTest {
       }
     }
     System.out.printf(
-        "crash sweep: 600 parts without sync: %d whole, %d detached, %d refused when read%n",
+        "crash sweep: 600 parts without sync: %s whole, %s detached, %s refused when read%n",
         whole, detached, refused);
   }
 

@@ -211,7 +211,7 @@ class PartSetTest {
   @Test
   void partsThatThePowerTookBeforeTheyWereWrittenAreNoDamage() throws IOException {
     for (int i = 1; i <= 4; i++) {
-      put(disk, "all_%d_%d_0".formatted(i, i), 1, allocator);
+      put(disk, "all_%s_%s_0".formatted(i, i), 1, allocator);
     }
     for (String empty : List.of("all_1_1_0/data.bin", "all_2_2_0/checksums.txt")) {
       disk.delete(empty);

@@ -69,7 +69,7 @@ class CreateCheckTest {
         refused += one.engine() == 0 ? 0 : 1;
         if (code != one.ours()) {
           otherwise.add(
-              String.format("%d, expected %d: %s%n    %s", code, one.ours(), one.sql(), message));
+              String.format("%s, expected %s: %s%n    %s", code, one.ours(), one.sql(), message));
         }
       }
     }

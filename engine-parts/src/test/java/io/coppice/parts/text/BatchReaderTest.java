@@ -92,7 +92,7 @@ class BatchReaderTest {
       }
     }
     System.out.printf(
-        "formats: seed %d, %d types in %d formats, %d rows%n",
+        "formats: seed %s, %s types in %s formats, %s rows%n",
         SEED, Batches.TYPES.size(), DataFormat.values().length, rows);
   }
 
@@ -449,7 +449,7 @@ class BatchReaderTest {
       }
     }
     System.out.printf(
-        "formats: seed %d, damaged inputs: %d refused, %d read, none else%n", SEED, refused, read);
+        "formats: seed %s, damaged inputs: %s refused, %s read, none else%n", SEED, refused, read);
     assertThat(refused).isGreaterThan(tries * 5 / 4);
   }
 }

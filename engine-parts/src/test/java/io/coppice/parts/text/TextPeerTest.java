@@ -120,7 +120,7 @@ class TextPeerTest {
       }
     }
     System.out.printf(
-        "text: seed %d, %d types, %d rows printed as 26.7 prints them, %d read back, %d taken by"
+        "text: seed %s, %s types, %s rows printed as 26.7 prints them, %s read back, %s taken by"
             + " 26.7, 0 skipped%n",
         SEED, Batches.TYPES.size(), compared, readBack, taken);
     assertThat(differences).isEmpty();
@@ -192,7 +192,7 @@ class TextPeerTest {
         }
       }
     }
-    System.out.printf("text: %d times at the edges printed as 26.7 prints them%n", compared);
+    System.out.printf("text: %s times at the edges printed as 26.7 prints them%n", compared);
     assertThat(differences).isEmpty();
   }
 
@@ -356,7 +356,7 @@ class TextPeerTest {
         }
       }
     }
-    System.out.printf("text: %d single values read as 26.7 reads them%n", cases.size());
+    System.out.printf("text: %s single values read as 26.7 reads them%n", cases.size());
     assertThat(differences).isEmpty();
   }
 

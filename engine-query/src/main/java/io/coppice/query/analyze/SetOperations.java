@@ -170,7 +170,7 @@ final class SetOperations {
     PlanNode groups =
         select("%s, toUInt64(%s) AS n GROUP BY %1$s HAVING n > 0".formatted(keys, copies), both);
     if (operator == Operator.INTERSECT_ALL || operator == Operator.EXCEPT_ALL) {
-      String pieces = "%s, toUInt16(least(n - arrayJoin(range(0, n, %d)), %<d)) AS copies";
+      String pieces = "%s, toUInt16(least(n - arrayJoin(range(0, n, %s)), %<s)) AS copies";
       groups = select(pieces.formatted(keys, MAX_COPIES), groups);
       groups = select(keys + ", arrayJoin(range(copies))", groups);
     }

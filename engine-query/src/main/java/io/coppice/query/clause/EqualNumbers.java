@@ -70,7 +70,7 @@ public record EqualNumbers(String value, String exists) {
               .mapToObj(
                   i ->
                       of(
-                          "tupleElement(%s, %d)".formatted(given, i + 1),
+                          "tupleElement(%s, %s)".formatted(given, i + 1),
                           from.children().get(i),
                           to.children().get(i)))
               .toList();

@@ -321,7 +321,7 @@ public final class FileWriters implements AutoCloseable {
           e instanceof EngineException known
               ? known.code()
               : ErrorCode.CANNOT_WRITE_TO_FILE_DESCRIPTOR,
-          "%s; %d files could not be taken back: %s"
+          "%s; %s files could not be taken back: %s"
               .formatted(e.getMessage(), left.size(), left.get(0)),
           e);
     }

@@ -61,7 +61,7 @@ public final class TableDefaults {
                       .toList();
               if (!lacking.isEmpty()) {
                 warnings.add(
-                    ("merge_tree/%s applies to new tables only. Tables without it: %d, such as %s;"
+                    ("merge_tree/%s applies to new tables only. Tables without it: %s, such as %s;"
                             + " set it with ALTER TABLE … MODIFY SETTING")
                         .formatted(name, lacking.size(), lacking.get(0).name().text()));
               }

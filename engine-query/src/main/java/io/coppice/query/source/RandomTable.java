@@ -57,7 +57,7 @@ public final class RandomTable {
   }
 
   private String draw(String source) {
-    return "cityHash64(%s, %d)".formatted(source, ++draws);
+    return "cityHash64(%s, %s)".formatted(source, ++draws);
   }
 
   private String raw(DataType type, String source) {
@@ -68,7 +68,7 @@ public final class RandomTable {
       case UINT8, UINT16, UINT32, UINT64, UINT128, UINT256 -> bits;
       case FLOAT32, FLOAT64, BFLOAT16 -> "toInt32(" + bits + ") / 1024";
       case DECIMAL ->
-          "concat(toString(toInt64(%s) %% 1%s), 'e-%d')"
+          "concat(toString(toInt64(%s) %% 1%s), 'e-%s')"
               .formatted(
                   bits,
                   "0".repeat(Math.min(18, ((DataType.DecimalType) type).precision())),
@@ -106,13 +106,13 @@ public final class RandomTable {
   }
 
   private static String text(String bits, String length, long most) {
-    return "substring(repeat(substring(base64Encode(sipHash128(%s)), 1, 20), %d), 1, %s)"
+    return "substring(repeat(substring(base64Encode(sipHash128(%s)), 1, 20), %s), 1, %s)"
         .formatted(bits, most / 20 + 1, length);
   }
 
   private String array(DataType element, String bits) {
     String index = "`random index " + ++draws + "`";
-    return "arrayMap(%s -> %s, range(%s %% %d))"
+    return "arrayMap(%s -> %s, range(%s %% %s))"
         .formatted(index, value(element, "(" + bits + " + " + index + ")"), bits, maxElements + 1);
   }
 

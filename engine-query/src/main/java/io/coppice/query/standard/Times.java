@@ -114,7 +114,7 @@ final class Times {
             calls.test("less", year, Value.of(years.first())),
             calls.test("greater", year, Value.of(years.last()))),
         ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
-        "a date is out of the range of %s, the years %d to %d"
+        "a date is out of the range of %s, the years %s to %s"
             .formatted(type.text(), years.first(), years.last()),
         time);
   }

@@ -90,7 +90,7 @@ final class Findings {
                     .get(MAX_OF_A_KIND)
                     .with(
                         "problem",
-                        "There are %d more %s."
+                        "There are %s more %s."
                             .formatted(found.size() - MAX_OF_A_KIND, kind.plural()))
                     .with("next_step", "They are listed when those above are solved."));
           }
@@ -103,7 +103,7 @@ final class Findings {
       add(
           FindingKind.IDLE_TRANSACTIONS,
           Fact.warning(
-              "Transaction %d has been idle for %d s. It keeps old parts, and %d uncommitted bytes."
+              "Transaction %s has been idle for %s s. It keeps old parts, and %s uncommitted bytes."
                   .formatted(open.id(), open.idle().toSeconds(), open.sizeBytes()),
               "Commit it, or end its session; see system.transactions."));
     }
@@ -335,7 +335,7 @@ final class Findings {
         limit.given(table.create().settings()).orElse(classic ? 150 : limit.defaultValue());
     if (delayed > 0 && figures.mostParts() > delayed / 2) {
       String problem =
-          "Table %s has %d parts in one partition, and inserts are delayed from %d on; %s."
+          "Table %s has %s parts in one partition, and inserts are delayed from %s on; %s."
               .formatted(name, figures.mostParts(), delayed, table.explainMerges());
       String next = "Let merges run, and insert larger blocks or use async_insert.";
       add(
@@ -465,7 +465,7 @@ final class Findings {
             .findFirst();
     if (failure.isPresent() || figures.delaySeconds() >= DELAY_WARNING_SECONDS) {
       String problem =
-          "Table %s is %d s behind, with a queue of %d%s."
+          "Table %s is %s s behind, with a queue of %s%s."
               .formatted(
                   name,
                   figures.delaySeconds(),

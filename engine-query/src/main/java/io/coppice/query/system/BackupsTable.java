@@ -64,7 +64,7 @@ final class BackupsTable {
                     .error()
                     .map(
                         e ->
-                            "Code: %d. DB::Exception: %s. (%s)"
+                            "Code: %s. DB::Exception: %s. (%s)"
                                 .formatted(
                                     e.code().number(), Secrets.mask(e.getMessage()), e.code()))
                     .or(

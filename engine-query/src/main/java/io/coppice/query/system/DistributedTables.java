@@ -110,7 +110,7 @@ final class DistributedTables {
                         .lastError()
                         .map(
                             e ->
-                                "Code: %d. %s (%s)"
+                                "Code: %s. %s (%s)"
                                     .formatted(e.code().number(), e.getMessage(), e.code())))
                 .time("last_exception_time", queue.lastErrorMillis())
                 .time("oldest_file_time", queue.oldestFileMillis().orElse(0)));

@@ -211,7 +211,7 @@ final class ReplicaTables {
   }
 
   private static String uri(FetchInfo fetch) {
-    return "%s://%s:%d/?endpoint=%s&part=%s&compress=false"
+    return "%s://%s:%s/?endpoint=%s&part=%s&compress=false"
         .formatted(
             fetch.source().scheme(),
             fetch.source().host(),

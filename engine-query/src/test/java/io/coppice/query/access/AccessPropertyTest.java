@@ -303,7 +303,7 @@ class AccessPropertyTest {
                 .formatted(pick(random, SETTINGS), pick(random, SETTINGS), query(random));
         String answer = answer(one, Session.of(one, "u", ""), sql);
         String context =
-            "seed %d, hidden %s, policy %s: %s"
+            "seed %s, hidden %s, policy %s: %s"
                 .formatted(seed, secrets, policy ? condition : "none", sql);
         assertThat(answer)
             .as("the answer depends on what is hidden; " + context)
@@ -417,11 +417,11 @@ class AccessPropertyTest {
           SECRETS.get(i), (secrets.contains(SECRETS.get(i)) && world == 2 ? hidden : usual).get(i));
     }
     String rows =
-        "SELECT number * 2 AS k, number %% %d AS g, %s FROM numbers(10)"
+        "SELECT number * 2 AS k, number %% %s AS g, %s FROM numbers(10)"
             .formatted(policy ? 2 : 3, String.join(", ", values.values()));
     if (policy && !rules.isEmpty()) {
       rows +=
-          " UNION ALL SELECT number * 2 + 1, 2, %s FROM numbers(%d)"
+          " UNION ALL SELECT number * 2 + 1, 2, %s FROM numbers(%s)"
               .formatted(String.join(", ", hidden), 4 * world);
       admin.update("INSERT INTO d.keys VALUES (" + (20 + 2 * world) + ")");
     }
@@ -429,7 +429,7 @@ class AccessPropertyTest {
       admin.update("INSERT INTO d." + table + " " + rows.replace("W", "" + world));
     }
     String secret =
-        "SELECT number * 2 + 1, 2, %s FROM numbers(%d)"
+        "SELECT number * 2 + 1, 2, %s FROM numbers(%s)"
             .formatted(String.join(", ", hidden), 4 * world)
             .replace("W", "" + world);
     admin.update("INSERT INTO default.t " + secret);

@@ -97,7 +97,7 @@ class UserLimitsTest {
   void aRefreshRunsWithinTheLimitsOfItsDefiner() {
     db.admin("ALTER USER ann SETTINGS max_rows_to_read = 100000 CONST");
     String view =
-        "CREATE MATERIALIZED VIEW own.%s REFRESH EVERY 1 YEAR ENGINE = Memory EMPTY AS SELECT sum(number) AS n FROM numbers(%d)";
+        "CREATE MATERIALIZED VIEW own.%s REFRESH EVERY 1 YEAR ENGINE = Memory EMPTY AS SELECT sum(number) AS n FROM numbers(%s)";
     db.ann(
         view.formatted("small", 1000)
             + "; SYSTEM REFRESH VIEW own.small; SYSTEM WAIT VIEW own.small");
@@ -167,7 +167,7 @@ class UserLimitsTest {
   void aFullQuotaLocksOutOnlyItsOwnNewKeys() {
     String intervals =
         IntStream.range(0, 1000)
-            .mapToObj(i -> "FOR INTERVAL %d second MAX queries = 9".formatted(100_000 + i))
+            .mapToObj(i -> "FOR INTERVAL %s second MAX queries = 9".formatted(100_000 + i))
             .collect(Collectors.joining(", "));
     db.admin(
         "CREATE QUOTA many KEYED BY client_key "

@@ -77,7 +77,7 @@ class LargeSetTest {
               ? "SET max_bytes_before_external_join = 1, max_block_size = 10"
               : "SELECT 1");
       String set =
-          "(SELECT %s FROM (SELECT number * 3 AS n FROM numbers(%d)))".formatted(member, members);
+          "(SELECT %s FROM (SELECT number * 3 AS n FROM numbers(%s)))".formatted(member, members);
       assertThat(
               tsv(
                   "SELECT countIf(%1$s IN %2$s), countIf(%1$s NOT IN %2$s)".formatted(left, set)

@@ -272,7 +272,7 @@ class PlanCachePropertyTest {
           "CREATE TABLE %s (k UInt32, v %s, s String) ENGINE = ReplacingMergeTree ORDER BY k"
               .formatted(table, table.endsWith("t") ? "Int32" : "UInt8"));
       admin.update(
-          "INSERT INTO %s SELECT number, number * 3, '%s' FROM numbers(%d)"
+          "INSERT INTO %s SELECT number, number * 3, '%s' FROM numbers(%s)"
               .formatted(table, table, rows++));
     }
     admin.update("CREATE TABLE keys (k UInt64) ENGINE = Memory");

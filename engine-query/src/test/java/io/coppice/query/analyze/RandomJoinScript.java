@@ -66,7 +66,7 @@ final class RandomJoinScript {
       List<String> rows = new ArrayList<>();
       for (int id = random.nextInt(12) == 0 ? 0 : 1 + random.nextInt(25); id > 0; id--) {
         rows.add(
-            "(%d, %s, %d, %s, '%s', %s)"
+            "(%s, %s, %s, %s, '%s', %s)"
                 .formatted(
                     id,
                     key(type),

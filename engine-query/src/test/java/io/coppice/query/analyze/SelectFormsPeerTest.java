@@ -29,8 +29,8 @@ class SelectFormsPeerTest {
 
   /** Up to six rows of small numbers; {@code id} is unique, and {@code b} may be NULL. */
   private String rows() {
-    String hash = "cityHash64(number, " + random.nextInt(1000) + ", %d) %% %d";
-    return "(SELECT toUInt8(number + 1) AS id, toInt32(%s) AS a, nullIf(toInt16(%s), 5) AS b, toInt64(%s) AS c FROM numbers(%d))"
+    String hash = "cityHash64(number, " + random.nextInt(1000) + ", %s) %% %s";
+    return "(SELECT toUInt8(number + 1) AS id, toInt32(%s) AS a, nullIf(toInt16(%s), 5) AS b, toInt64(%s) AS c FROM numbers(%s))"
         .formatted(
             hash.formatted(1, 12), hash.formatted(2, 6), hash.formatted(3, 4), random.nextInt(7));
   }
@@ -109,7 +109,7 @@ class SelectFormsPeerTest {
             Texts.tsv(session, engine.allocator(), sql + pick("", " SETTINGS max_block_size = 2"));
         if (!ours.strip().equals(theirs)) {
           unlike.add(
-              "seed %d: %s%n theirs: %s%n ours:   %s"
+              "seed %s: %s%n theirs: %s%n ours:   %s"
                   .formatted(seed, sql, theirs.lines().toList(), ours.lines().toList()));
         }
       }

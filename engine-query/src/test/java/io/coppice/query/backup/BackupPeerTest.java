@@ -44,7 +44,7 @@ class BackupPeerTest {
                       + " = 0, enable_block_number_column = 1, enable_block_offset_column = 1"));
       for (int i = 12; i > 0; i--) { // the last row of a key counts, and block 10 is behind block 9
         script.add(
-            "INSERT INTO d.`a/ü` SELECT number, %d, [toString(number)] FROM numbers(%<d0)"
+            "INSERT INTO d.`a/ü` SELECT number, %s, [toString(number)] FROM numbers(%<s0)"
                 .formatted(i));
       }
       script.addAll(

@@ -111,7 +111,7 @@ class BackupStatementsTest {
 
   private void insert(String table, int from) throws IOException {
     sql(
-        "INSERT INTO %s SELECT number, toString(number) FROM numbers(%d, 10)"
+        "INSERT INTO %s SELECT number, toString(number) FROM numbers(%s, 10)"
             .formatted(table, from));
   }
 
@@ -329,7 +329,7 @@ class BackupStatementsTest {
     for (int i = 2; i <= 3; i++) {
       insert("d.t", 10 * i);
       sql(
-          "BACKUP DATABASE d TO Disk('sim', '%d') SETTINGS base_backup = Disk('sim', '%d')"
+          "BACKUP DATABASE d TO Disk('sim', '%s') SETTINGS base_backup = Disk('sim', '%s')"
               .formatted(i, i - 1));
     }
   }
@@ -666,7 +666,7 @@ class BackupStatementsTest {
   })
   void aPendingMutationKeepsTheExpressionsOfItsTable(
       String kind, String command, String column, String sum) throws IOException {
-    String create = "CREATE TABLE %s (k Int64, v Int64, c Int64 %s v * %d) ORDER BY k";
+    String create = "CREATE TABLE %s (k Int64, v Int64, c Int64 %s v * %s) ORDER BY k";
     sql(create.formatted("a", kind, 2));
     sql(create.formatted("b", kind, 1));
     sql("INSERT INTO a VALUES (1, 1), (2, 2)");
@@ -726,7 +726,7 @@ class BackupStatementsTest {
           "INSERT INTO a VALUES (1)",
           "ALTER TABLE a ADD COLUMN v Int64 DEFAULT 5",
           "ALTER TABLE a MODIFY SETTING fsync_after_insert = 0, fsync_part_directory = 0",
-          "CREATE TABLE b (k Int64, v Int64 DEFAULT %d) ORDER BY k".formatted(value),
+          "CREATE TABLE b (k Int64, v Int64 DEFAULT %s) ORDER BY k".formatted(value),
           "ALTER TABLE " + copy);
       world.restart();
       assertThat(world.sql("SELECT k, v FROM b")).isEqualTo("1 5");
@@ -789,7 +789,7 @@ class BackupStatementsTest {
   @Test
   void anImplicitIndexDoesNotOutliveATableWithoutIt() throws IOException {
     String create =
-        "CREATE TABLE %s (k Int64, v Int64) ORDER BY k SETTINGS min_bytes_for_wide_part = 0, add_minmax_index_for_numeric_columns = %d";
+        "CREATE TABLE %s (k Int64, v Int64) ORDER BY k SETTINGS min_bytes_for_wide_part = 0, add_minmax_index_for_numeric_columns = %s";
     sql(create.formatted("a", 1));
     sql(create.formatted("b", 0));
     sql("INSERT INTO a VALUES (1, 1)");
@@ -802,7 +802,7 @@ class BackupStatementsTest {
 
   @Test
   void restoredRowsExpireByTheRuleOfTheirNewTable() throws IOException {
-    String create = "CREATE TABLE %s (d Date) ORDER BY d TTL d + INTERVAL %d YEAR";
+    String create = "CREATE TABLE %s (d Date) ORDER BY d TTL d + INTERVAL %s YEAR";
     sql(create.formatted("a", 1));
     sql("SYSTEM STOP MERGES a");
     sql("INSERT INTO a VALUES ('2000-06-01')");

@@ -253,7 +253,7 @@ class RetentionRuleTest {
 
   @Test
   void aBackupThatDidNotWaitForRowsNeedsAllPartsOfAPartition() throws IOException {
-    String backup = "BACKUP ALL TO Disk('b', '%d') SETTINGS coppice_wait_for_rows = 0";
+    String backup = "BACKUP ALL TO Disk('b', '%s') SETTINGS coppice_wait_for_rows = 0";
     run("INSERT INTO t VALUES (20)");
     make("1");
     run("ALTER TABLE t DROP PART 'all_1_1_0'", backup.formatted(2));
@@ -270,7 +270,7 @@ class RetentionRuleTest {
         "ALTER TABLE t DROP PART 'all_2_2_0'; OPTIMIZE TABLE t FINAL"
       })
   void aBackupOfAPartitionIsJudgedByTheContentsOfItsParts(String change) throws IOException {
-    String backup = "BACKUP TABLE t PARTITION tuple() TO Disk('b', '%d')";
+    String backup = "BACKUP TABLE t PARTITION tuple() TO Disk('b', '%s')";
     make();
     run("INSERT INTO t VALUES (20)", "INSERT INTO t VALUES (20)", backup.formatted(1));
     run(change.split(";"));
@@ -287,7 +287,7 @@ class RetentionRuleTest {
   private void ofClickHouse(int day, String... files) throws IOException {
     StringBuilder text =
         new StringBuilder(
-            "<config><version>1</version><timestamp>2024-01-0%d 00:00:00</timestamp><uuid>%s</uuid><contents>"
+            "<config><version>1</version><timestamp>2024-01-0%s 00:00:00</timestamp><uuid>%s</uuid><contents>"
                 .formatted(day, new UUID(1, day)));
     for (String file : files) {
       text.append("<file><name>" + file + "</name><size>0</size></file>");

@@ -54,7 +54,7 @@ final class Ledger {
           long count = counts.getOrDefault(id, 0L);
           if (count < entry.acknowledged || count > entry.attempts) {
             differences.add(
-                "row %d is there %d times, acknowledged %d of %d: %s"
+                "row %s is there %s times, acknowledged %s of %s: %s"
                     .formatted(id, count, entry.acknowledged, entry.attempts, entry.how));
           }
         });

@@ -307,7 +307,7 @@ final class LedgerWorld implements AutoCloseable {
       case 3 -> {
         step("RENAME TABLE %s TO %s".formatted(table, other));
         if (family.equals("live")) {
-          between.send(ledger.newRow(), "INSERT INTO " + other + " (id, v) VALUES (%d, %d)", true);
+          between.send(ledger.newRow(), "INSERT INTO " + other + " (id, v) VALUES (%s, %s)", true);
         }
         ddl("CREATE TABLE " + table + " " + definition(family));
       }
@@ -316,7 +316,7 @@ final class LedgerWorld implements AutoCloseable {
     }
     if (family.equals("live")) {
       // Equal rows, in parts of equal names, of tables with equal names
-      between.send(0, "INSERT INTO db.live (id, v) VALUES (%d, %d)", true);
+      between.send(0, "INSERT INTO db.live (id, v) VALUES (%s, %s)", true);
     }
   }
 
@@ -329,7 +329,7 @@ final class LedgerWorld implements AutoCloseable {
       }
       case 1 -> {
         step("RENAME DATABASE db TO " + other);
-        between.send(ledger.newRow(), "INSERT INTO " + other + ".front VALUES (%d, %d)", true);
+        between.send(ledger.newRow(), "INSERT INTO " + other + ".front VALUES (%s, %s)", true);
         ddl("RENAME DATABASE " + other + " TO db");
       }
       case 2 -> {
@@ -404,7 +404,7 @@ final class LedgerWorld implements AutoCloseable {
   }
 
   void insertDirectly() throws IOException {
-    between.send(ledger.newRow(), "INSERT INTO db.live (id, v) VALUES (%d, %d)", true);
+    between.send(ledger.newRow(), "INSERT INTO db.live (id, v) VALUES (%s, %s)", true);
   }
 
   /** Inserts rows in every way. Confined to one thread. */
@@ -459,14 +459,14 @@ final class LedgerWorld implements AutoCloseable {
                 withNote.formatted(
                     "SETTINGS async_insert = 1, async_insert_busy_timeout_min_ms = 1, async_insert_busy_timeout_max_ms = 2"),
                 certain);
-        case 6 -> send(id, "INSERT INTO db.live (id, v) SELECT %d, %d", certain);
-        case 7 -> repeatable(id, "INSERT INTO db.front VALUES (%d, %d)", certain);
-        case 8 -> send(id, "INSERT INTO db.pass (id, v) VALUES (%d, %d)", certain);
+        case 6 -> send(id, "INSERT INTO db.live (id, v) SELECT %s, %s", certain);
+        case 7 -> repeatable(id, "INSERT INTO db.front VALUES (%s, %s)", certain);
+        case 8 -> send(id, "INSERT INTO db.pass (id, v) VALUES (%s, %s)", certain);
         case 9 -> repeatable(id, spread.formatted("distributed_foreground_insert = 1"), certain);
         case 10 -> send(id, spread.formatted("prefer_localhost_replica = 0"), certain);
         case 11 -> append(id, certain);
         case 12 -> rewriteParts();
-        case 13 -> send(id, "INSERT INTO db.buffered (id) VALUES (%d)", certain);
+        case 13 -> send(id, "INSERT INTO db.buffered (id) VALUES (%s)", certain);
         default -> repeat(certain);
       }
     }

@@ -47,7 +47,7 @@ class RangeLookupsTest {
         "CREATE TABLE ranges (k UInt64, a Nullable(Int8), b Nullable(Int8), v UInt32) ENGINE = Memory");
     sql(
         IntStream.rangeClosed(1, 120)
-            .mapToObj(v -> "(%d, %s, %s, %d)".formatted(random.nextInt(25), bound(), bound(), v))
+            .mapToObj(v -> "(%s, %s, %s, %s)".formatted(random.nextInt(25), bound(), bound(), v))
             .collect(Collectors.joining(", ", "INSERT INTO ranges VALUES ", "")));
     sql(
         "CREATE DICTIONARY d (k UInt64, a Nullable(Int8), b Nullable(Int8), v UInt32) PRIMARY KEY k SOURCE(CLICKHOUSE(TABLE 'ranges')) LAYOUT(RANGE_HASHED(RANGE_LOOKUP_STRATEGY '%s')) RANGE(MIN a MAX b) LIFETIME(0)"

@@ -110,7 +110,7 @@ class GoldenScriptTest {
       }
     }
     System.out.printf(
-        "golden scripts: %d cases, %d cut short, %d equal, %d equal but for bytes, %d not supported%n",
+        "golden scripts: %s cases, %s cut short, %s equal, %s equal but for bytes, %s not supported%n",
         cases.size(), cut, equal, otherBytes.size(), refused.size());
     problems.forEach(System.out::println);
     otherBytes.forEach((name, how) -> System.out.println(name + ": other bytes" + how));

@@ -88,7 +88,7 @@ class PartBytesPeerTest {
         }
       }
     }
-    System.out.printf("%s: %d parts compared%n", script, parts);
+    System.out.printf("%s: %s parts compared%n", script, parts);
     assertThat(problems).as(String.join("\n", problems)).isEmpty();
     assertThat(parts).isPositive();
   }

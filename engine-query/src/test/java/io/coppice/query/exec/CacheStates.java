@@ -107,7 +107,7 @@ final class CacheStates {
         && expected.get(row).equals(found.get(row))) {
       row++;
     }
-    return "expected %d rows, found %d%n  expected %.300s%n  found    %.300s"
+    return "expected %s rows, found %s%n  expected %.300s%n  found    %.300s"
         .formatted(
             expected.size(),
             found.size(),

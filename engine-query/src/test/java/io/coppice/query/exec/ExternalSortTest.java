@@ -135,7 +135,7 @@ class ExternalSortTest {
   @Test
   void theFilesOfAGroupByGoAwayToo() throws IOException {
     String query =
-        "SELECT number, sum(intDiv(1, number - %d)) FROM numbers(300000) GROUP BY number"
+        "SELECT number, sum(intDiv(1, number - %s)) FROM numbers(300000) GROUP BY number"
             + " SETTINGS max_bytes_before_external_group_by = 200000";
     try (Engine engine = open(disk)) {
       Session session = new Session(engine);

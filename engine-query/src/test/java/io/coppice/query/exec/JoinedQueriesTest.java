@@ -283,7 +283,7 @@ class JoinedQueriesTest {
   void theNumberOfJoinsIsLimited() throws IOException {
     StringBuilder sql = new StringBuilder("SELECT count() FROM numbers(3) AS t0");
     for (int i = 1; i <= 200; i++) {
-      sql.append(" %s JOIN numbers(3) AS t%d USING number".formatted(i % 50 == 0 ? "LEFT" : "", i));
+      sql.append(" %s JOIN numbers(3) AS t%s USING number".formatted(i % 50 == 0 ? "LEFT" : "", i));
     }
     assertThat(ask(sql.toString())).isEqualTo("3");
     refused(ErrorCode.NOT_IMPLEMENTED, sql + " CROSS JOIN small");

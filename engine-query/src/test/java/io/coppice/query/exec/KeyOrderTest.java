@@ -72,10 +72,10 @@ class KeyOrderTest {
           int step = 1 + random.nextInt(5000);
           session
               .execute(
-                  ("INSERT INTO t SELECT number * %1$d %% 17, toString(number * %1$d %% 5),"
-                          + " number * %1$d %% 201, if(number %% 4 = 0, NULL, number %% 7),"
-                          + " if(number %% 6 = 0, nan, number * %1$d %% 9 - 4), number + %2$d"
-                          + " FROM numbers(%3$d)")
+                  ("INSERT INTO t SELECT number * %1$s %% 17, toString(number * %1$s %% 5),"
+                          + " number * %1$s %% 201, if(number %% 4 = 0, NULL, number %% 7),"
+                          + " if(number %% 6 = 0, nan, number * %1$s %% 9 - 4), number + %2$s"
+                          + " FROM numbers(%3$s)")
                       .formatted(step, part * 1000, rows))
               .close();
         }
@@ -113,9 +113,9 @@ class KeyOrderTest {
         for (int part = 0; part < 3; part++) {
           session
               .execute(
-                  ("INSERT INTO t SELECT number * %1$d %% 17, toString(number * %1$d %% 53), number"
-                          + " * %1$d %% 201, if(number %% 4 = 0, NULL, number %% 7), [nan, -0., 0.,"
-                          + " 1.5][number %% 4 + 1], toString(number %% 11) FROM numbers(%2$d)")
+                  ("INSERT INTO t SELECT number * %1$s %% 17, toString(number * %1$s %% 53), number"
+                          + " * %1$s %% 201, if(number %% 4 = 0, NULL, number %% 7), [nan, -0., 0.,"
+                          + " 1.5][number %% 4 + 1], toString(number %% 11) FROM numbers(%2$s)")
                       .formatted(1 + random.nextInt(5000), 1 + random.nextInt(25_000)))
               .close();
         }
@@ -187,7 +187,7 @@ class KeyOrderTest {
       for (int part = 0; part < 2; part++) {
         session
             .execute(
-                "INSERT INTO t SELECT if(number %% 50 = 0, number %% 7, 2 + number %% 3 %% 2), number * 31, number FROM numbers(%d, 150000)"
+                "INSERT INTO t SELECT if(number %% 50 = 0, number %% 7, 2 + number %% 3 %% 2), number * 31, number FROM numbers(%s, 150000)"
                     .formatted(part * 150_000))
             .close();
       }

@@ -68,7 +68,7 @@ class LateGroupsTest {
             text(
                 ("SELECT count(), sum(c), countIf(a = low AND z = high) FROM (SELECT count() AS c, any(n) AS a,"
                         + " anyLast(n) AS z, min(n) AS low, max(n) AS high FROM t GROUP BY %s)"
-                        + " SETTINGS max_bytes_before_external_group_by = %d")
+                        + " SETTINGS max_bytes_before_external_group_by = %s")
                     .formatted(KEY, spillBytes)))
         .isEqualTo("170000\t" + ROWS + "\t170000");
   }
@@ -114,8 +114,8 @@ class LateGroupsTest {
       String call, int rows, String keys, int megabytes, String groups) throws IOException {
     assertThat(
             text(
-                ("SELECT countIf(notEmpty(v)) FROM (SELECT %s AS v FROM t WHERE n < %d GROUP BY %s)"
-                        + " SETTINGS max_memory_usage = %d000000")
+                ("SELECT countIf(notEmpty(v)) FROM (SELECT %s AS v FROM t WHERE n < %s GROUP BY %s)"
+                        + " SETTINGS max_memory_usage = %s000000")
                     .formatted(call, rows, keys, megabytes)))
         .isEqualTo(groups);
   }

@@ -53,7 +53,7 @@ final class ManyColumns {
         throw new AssertionError(read + " rows, expected " + rows);
       }
       System.out.printf(
-          "memory: %d rows x %d columns inserted and selected with a budget of %d MiB, peak %d"
+          "memory: %s rows x %s columns inserted and selected with a budget of %s MiB, peak %s"
               + " MiB%n",
           rows, columns, budget >> 20, engine.allocator().getPeakMemoryAllocation() >> 20);
     }

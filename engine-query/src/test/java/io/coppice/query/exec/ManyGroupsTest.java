@@ -80,8 +80,8 @@ class ManyGroupsTest {
     for (int from = 0; from < ROWS; from += 35_000) {
       session
           .execute(
-              ("INSERT INTO t SELECT number, cityHash64(cityHash64(number, %d) %% 150000)"
-                      + " FROM numbers(%d, %d)")
+              ("INSERT INTO t SELECT number, cityHash64(cityHash64(number, %s) %% 150000)"
+                      + " FROM numbers(%s, %s)")
                   .formatted(SEED, from, Math.min(35_000, ROWS - from)))
           .close();
     }

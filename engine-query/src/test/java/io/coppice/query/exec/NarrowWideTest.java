@@ -57,8 +57,8 @@ class NarrowWideTest {
         String value = "CAST(" + PARTS.get(part) + " AS " + type + ")";
         session.update(
             """
-            INSERT INTO t WITH cityHash64(number, %d) AS h, intHash64(h) AS g
-            SELECT number, %d, if(h %% 11 = 0, NULL, %s), %s FROM numbers(%d, 600)"""
+            INSERT INTO t WITH cityHash64(number, %s) AS h, intHash64(h) AS g
+            SELECT number, %s, if(h %% 11 = 0, NULL, %s), %s FROM numbers(%s, 600)"""
                 .formatted(Seeds.seed(), part, value, value.replace('h', 'g'), 600 * part));
       }
       session.update(

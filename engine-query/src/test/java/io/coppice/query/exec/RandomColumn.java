@@ -159,9 +159,9 @@ record RandomColumn(String type, String values, Family family, String path) {
       case 0, 1, 2 -> hash + " % " + pick(random, 2, 3, 7, 30);
       case 3 -> hash + " % " + pick(random, 256, 257, 1500, 5000);
       case 4 -> "intDiv(@, " + pick(random, 64, 100, 700, 9000) + ")";
-      case 5 -> "%s %% %d + intDiv(@, 3000) * %<d".formatted(hash, pick(random, 3, 200, 2000));
-      case 6 -> "[0, 1, %d][%s %% 3 + 1]".formatted(span, hash);
-      case 7 -> "if(@ %% 9001 = 9000, %d, %s %% 4)".formatted(span, hash);
+      case 5 -> "%s %% %s + intDiv(@, 3000) * %<s".formatted(hash, pick(random, 3, 200, 2000));
+      case 6 -> "[0, 1, %s][%s %% 3 + 1]".formatted(span, hash);
+      case 7 -> "if(@ %% 9001 = 9000, %s, %s %% 4)".formatted(span, hash);
       case 8 -> "@";
       default -> hash;
     };

@@ -26,11 +26,11 @@ final class RandomPipelines {
     String columns =
         "(id UInt64, few UInt8, many UInt32, word LowCardinality(String), v Int64, x Float64)";
     String values =
-        "SELECT number, intHash32(number) %% 7 * (number %% 3 > 0), intHash32(number + %d) %%"
+        "SELECT number, intHash32(number) %% 7 * (number %% 3 > 0), intHash32(number + %s) %%"
             + " "
             + manyKeys
             + ", concat('w', toString(intHash32(number + 2) %% 300)),"
-            + " toInt64(intHash32(number + %<d) %% 2001) - 1000, intHash32(number + 4) %% 400 / 4"
+            + " toInt64(intHash32(number + %<s) %% 2001) - 1000, intHash32(number + 4) %% 400 / 4"
             + " FROM numbers("
             + rows
             + ") WHERE %s";

@@ -37,7 +37,7 @@ final class RandomVectorQueries {
   /** A statement that chooses the sizes of batches, the threads, and whether to spill. */
   String settings() {
     int spill = pick(random, 0, 0, 0, 0, 0, 300_000);
-    return "SET max_block_size = %d, max_threads = %d, max_bytes_before_external_group_by = %d"
+    return "SET max_block_size = %s, max_threads = %s, max_bytes_before_external_group_by = %s"
         .formatted(pick(random, 65_409, 65_409, 8192, 1500), pick(random, 1, 3, 3), spill);
   }
 
@@ -253,7 +253,7 @@ final class RandomVectorQueries {
   }
 
   private String top() {
-    return "SELECT id, %s FROM $%s ORDER BY %s%s, id LIMIT %d"
+    return "SELECT id, %s FROM $%s ORDER BY %s%s, id LIMIT %s"
         .formatted(
             some(3, this::name),
             where(),

@@ -67,7 +67,7 @@ final class RandomVectorTable {
   }
 
   private String select(int from, int to, String where) {
-    return "SELECT id, %s FROM (SELECT id, %s FROM (SELECT toUInt32(number) AS id FROM numbers(%d, %d)) WHERE %s)"
+    return "SELECT id, %s FROM (SELECT id, %s FROM (SELECT toUInt32(number) AS id FROM numbers(%s, %s)) WHERE %s)"
         .formatted(
             each(i -> columns.get(i).at("n" + i)),
             each(i -> numbers.get(i) + " AS n" + i),
@@ -80,8 +80,8 @@ final class RandomVectorTable {
   List<String> create(int leastRows) {
     return List.of(
         "DROP TABLE IF EXISTS t SYNC",
-        ("CREATE TABLE t %s ENGINE = %sMergeTree ORDER BY %s SETTINGS index_granularity = %d,"
-                + " min_bytes_for_wide_part = %d, enable_block_number_column = 1,"
+        ("CREATE TABLE t %s ENGINE = %sMergeTree ORDER BY %s SETTINGS index_granularity = %s,"
+                + " min_bytes_for_wide_part = %s, enable_block_number_column = 1,"
                 + " enable_block_offset_column = 1, max_bytes_to_merge_at_max_space_in_pool = 1")
             .formatted(
                 definition(),

@@ -40,7 +40,7 @@ class RunLimitsTest {
                 .withThreads(16));
     sql("CREATE TABLE t (k UInt32, id UInt32, s String) ENGINE = MergeTree ORDER BY k");
     sql(
-        "INSERT INTO t SELECT number %% 1000, number, toString(1000000000 + number) FROM numbers(%d)"
+        "INSERT INTO t SELECT number %% 1000, number, toString(1000000000 + number) FROM numbers(%s)"
             .formatted(ROWS));
   }
 
@@ -75,7 +75,7 @@ class RunLimitsTest {
       throws IOException {
     assertThat(
             rowCount(
-                "SELECT repeat(s, %d) FROM %s SETTINGS max_memory_usage = %d"
+                "SELECT repeat(s, %s) FROM %s SETTINGS max_memory_usage = %s"
                     .formatted(WIDE_BYTES / 10, source, limitBytes)))
         .isEqualTo(ROWS);
   }

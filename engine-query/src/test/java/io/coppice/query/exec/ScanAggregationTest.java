@@ -50,7 +50,7 @@ class ScanAggregationTest {
     String rows =
         " FROM (SELECT number, intHash64(number + "
             + random.nextInt(1000)
-            + ") AS h FROM numbers(%d, %d))";
+            + ") AS h FROM numbers(%s, %s))";
     sql("INSERT INTO t SELECT " + values + rows.formatted(70_000, 1000));
     sql("ALTER TABLE t ADD COLUMN b LowCardinality(Nullable(String))");
     values += ", nullIf(toString(h % 4), '0')";
@@ -132,7 +132,7 @@ class ScanAggregationTest {
     for (int i = 0; i < 4; i++) {
       List<String> members =
           new ArrayList<>(
-              sql("SELECT k FROM t ORDER BY intHash32(v + %d) LIMIT 9"
+              sql("SELECT k FROM t ORDER BY intHash32(v + %s) LIMIT 9"
                       .formatted(random.nextInt(1000)))
                   .lines()
                   .toList());

@@ -34,7 +34,7 @@ class SelectiveReadsTest {
     session.update(
         """
         CREATE TABLE t ENGINE = MergeTree ORDER BY id SETTINGS %s AS
-        SELECT number AS id, cityHash64(id, %d) AS h, intDiv(id, 300) AS block, toInt8(h) AS small,
+        SELECT number AS id, cityHash64(id, %s) AS h, intDiv(id, 300) AS block, toInt8(h) AS small,
           repeat(toString(h), h %% 7) AS text, if(h %% 9 = 0, NULL, toInt32(h %% 997)) AS maybe,
           toLowCardinality(toString(h %% 11)) AS low, range(h %% 13) AS list, toInt128(h %% 1009) AS wide,
           if(h %% 53 = 0, 'x', '') AS rare FROM numbers(30000)"""

@@ -97,8 +97,8 @@ class SlidingAggregationTest {
             + (VALUES.contains(value) ? ", sum(v) OVER w, avg(v) OVER w" : "");
     String general = query.replace("()", "If(1)").replace("(v)", "If(v, 1)");
     String from =
-        (" FROM (SELECT cityHash64(number, %d) AS h, %s AS v, %s AS p, h %% 200 AS k FROM"
-                + " numbers(%d)) WINDOW w AS (PARTITION BY p ORDER BY k %s)")
+        (" FROM (SELECT cityHash64(number, %s) AS h, %s AS v, %s AS p, h %% 200 AS k FROM"
+                + " numbers(%s)) WINDOW w AS (PARTITION BY p ORDER BY k %s)")
             .formatted(Seeds.seed(), value, partition, rows, frame);
     List<String> found = Texts.tsv(session, engine.allocator(), query + from).lines().toList();
     List<String> expected = Texts.tsv(session, engine.allocator(), general + from).lines().toList();

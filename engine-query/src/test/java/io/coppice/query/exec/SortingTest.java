@@ -275,7 +275,7 @@ class SortingTest {
   void aSortOfNumberedStringsGivesTheRowsOfOneWithout(String later) throws IOException {
     String insert =
         "INSERT INTO t SELECT number, cityHash64(number) %% 50, %s, toInt16(number * 77)"
-            + " FROM numbers(%d, %d)";
+            + " FROM numbers(%s, %s)";
     List<String> statements =
         List.of(
             "CREATE TABLE t (id UInt32, k UInt8, s LowCardinality(Nullable(String)),"

@@ -85,7 +85,7 @@ class ThreadsPropertyTest {
     for (long seed = Seeds.seed(); seed < last || System.nanoTime() < end; seed++) {
       String query = new RandomPipelines(seed).next();
       Random random = new Random(~seed);
-      String context = "seed %d: %s".formatted(seed, query);
+      String context = "seed %s: %s".formatted(seed, query);
       try {
         check(query, random, context);
       } catch (RuntimeException e) {
@@ -106,7 +106,7 @@ class ThreadsPropertyTest {
       String query =
           new RandomPipelines(seed * 0x9E3779B97F4A7C15L).next().replace("000, 5", "0, 5");
       Random random = new Random(~seed);
-      String context = "seed %d: %s".formatted(seed, query);
+      String context = "seed %s: %s".formatted(seed, query);
       List<String> usual = sorted(answer(query, "coppice_use_plan_cache = 0"));
       try (SmallThresholds small = SmallThresholds.draw(seed)) {
         String settings = "coppice_use_plan_cache = 0, max_threads = " + (1 + random.nextInt(5));

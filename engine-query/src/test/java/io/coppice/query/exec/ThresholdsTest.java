@@ -67,7 +67,7 @@ class ThresholdsTest {
         small.crossed().forEach(uncrossed::remove);
       }
     }
-    System.out.printf("ThresholdsTest: %d seeds from %d%n", done, Seeds.seed());
+    System.out.printf("ThresholdsTest: %s seeds from %s%n", done, Seeds.seed());
     assertThat(uncrossed).as("no statement crosses %s", uncrossed).isEmpty();
   }
 

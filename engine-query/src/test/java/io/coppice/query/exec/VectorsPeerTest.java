@@ -63,7 +63,7 @@ class VectorsPeerTest {
       }
       assertThat(engine.columnCache().hitCount()).isPositive();
     }
-    System.out.printf("%d queries, %d compared%n", asked, compared);
+    System.out.printf("%s queries, %s compared%n", asked, compared);
     assertThat(unlike.size()).as("different answers, printed above").isZero();
     assertThat(compared).isGreaterThan(asked * 3 / 4);
   }
@@ -104,7 +104,7 @@ class VectorsPeerTest {
                 : List.of("error " + answer.code());
         states
             .difference(query, theirs, i % 3 == 2)
-            .ifPresent(how -> unlike.add("seed %d: %s%n  %s".formatted(seed, query, how)));
+            .ifPresent(how -> unlike.add("seed %s: %s%n  %s".formatted(seed, query, how)));
       }
       if (unlike.size() > before) {
         history.forEach(statement -> System.out.println(statement + ";"));

@@ -60,7 +60,7 @@ class VectorsPropertyTest {
     } finally {
       wrong.forEach(System.out::println);
     }
-    System.out.printf("%d queries, %d without an error%n", asked, answered);
+    System.out.printf("%s queries, %s without an error%n", asked, answered);
     assertThat(wrong.size()).as("wrong answers, printed above").isZero();
     assertThat(answered).isGreaterThan(asked * 3 / 4);
   }
@@ -126,6 +126,6 @@ class VectorsPropertyTest {
     answered += CacheStates.isError(expected) ? 0 : 1;
     states
         .difference(query, expected, clearing)
-        .ifPresent(how -> wrong.add("seed %d: %s%n  %s".formatted(seed, query, how)));
+        .ifPresent(how -> wrong.add("seed %s: %s%n  %s".formatted(seed, query, how)));
   }
 }

@@ -183,7 +183,7 @@ class AbsentColumnsTest extends FileStatements {
     StringBuilder structure = new StringBuilder("c0 Int64 DEFAULT 1");
     for (int i = 1; i <= 40; i++) {
       values.append(i % 3 == 0 ? "" : ", nullIf(number, 0) AS c" + i);
-      structure.append(", c%d Int64 DEFAULT c%2$d + c%2$d".formatted(i, i - 1));
+      structure.append(", c%s Int64 DEFAULT c%2$s + c%2$s".formatted(i, i - 1));
     }
     run(
         "INSERT INTO FUNCTION file('DIR/b', %s) SELECT %s FROM numbers(2)"

@@ -107,7 +107,7 @@ class FolderPropertyTest extends FileStatements {
         assertThat(
                 rowsOf(
                     duck,
-                    "read_%s('DIR/out%d/**', hive_partitioning = true, hive_types_autocast = false%s)"
+                    "read_%s('DIR/out%s/**', hive_partitioning = true, hive_types_autocast = false%s)"
                         .formatted(theirs, seed, options)))
             .as("seed %d", seed)
             .isEqualTo(expected);
@@ -126,7 +126,7 @@ class FolderPropertyTest extends FileStatements {
    */
   private void export(long seed, String format, String from) throws IOException {
     String insert =
-        "INSERT INTO FUNCTION file('DIR/out%d', %s, partition_strategy = 'hive') PARTITION BY p SELECT * FROM %s"
+        "INSERT INTO FUNCTION file('DIR/out%s', %s, partition_strategy = 'hive') PARTITION BY p SELECT * FROM %s"
             .formatted(seed, format, from);
     try {
       run(insert);
@@ -162,7 +162,7 @@ class FolderPropertyTest extends FileStatements {
       int from = id;
       for (int left = full ? 1 : random.nextInt(5); left > 0; left--) {
         duck.execute(
-            "INSERT INTO t (p, %s) VALUES (%s, %d%s)"
+            "INSERT INTO t (p, %s) VALUES (%s, %s%s)"
                 .formatted(
                     names,
                     pick(PARTITIONS),
@@ -176,9 +176,9 @@ class FolderPropertyTest extends FileStatements {
       duck.execute(
           filled(
               id == from
-                  ? "COPY (SELECT %s FROM t LIMIT 0) TO 'DIR/%s/empty%d' (FORMAT %s)"
+                  ? "COPY (SELECT %s FROM t LIMIT 0) TO 'DIR/%s/empty%s' (FORMAT %s)"
                       .formatted(names, folder, piece, format)
-                  : "COPY (SELECT p, %s FROM t WHERE id >= %d) TO 'DIR/%s' (FORMAT %s, PARTITION_BY (p), OVERWRITE_OR_IGNORE, FILENAME_PATTERN 'piece%d_')"
+                  : "COPY (SELECT p, %s FROM t WHERE id >= %s) TO 'DIR/%s' (FORMAT %s, PARTITION_BY (p), OVERWRITE_OR_IGNORE, FILENAME_PATTERN 'piece%s_')"
                       .formatted(names, from, folder, format, piece)));
     }
   }

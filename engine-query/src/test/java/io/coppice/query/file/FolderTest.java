@@ -277,7 +277,7 @@ class FolderTest extends FileStatements {
 
   @Test
   void aViewLeavesOutTheNewFieldsOfAStruct() throws IOException {
-    String insert = "INSERT INTO FUNCTION file('DIR/%d.parquet') SELECT %s AS s, [s] AS a";
+    String insert = "INSERT INTO FUNCTION file('DIR/%s.parquet') SELECT %s AS s, [s] AS a";
     run(
         insert.formatted(1, "tuple(1)::Tuple(p Int8)"),
         "CREATE VIEW v AS SELECT * FROM file('DIR/*.parquet')",
@@ -317,7 +317,7 @@ class FolderTest extends FileStatements {
         "SELECT arrayJoin([10, NULL]) AS a",
         "SELECT 1.5 AS a");
     gives("2024-01-02", "min(a)", format, "SELECT 'x' AS a", "SELECT toDate32('2024-01-02') AS a");
-    String insert = "INSERT INTO FUNCTION file('DIR/t/%d', %s) SELECT %s AS a";
+    String insert = "INSERT INTO FUNCTION file('DIR/t/%s', %s) SELECT %s AS a";
     run(insert.formatted(0, format, "arrayJoin([1, 9, 10])"), insert.formatted(1, format, "'x'"));
     assertThat(rows("SELECT a FROM file('DIR/t', " + format + ") WHERE a = '9'")).isEqualTo("9");
   }

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -231,7 +232,7 @@ class ParquetScanPropertyTest extends FileStatements {
       run(
           "INSERT INTO FUNCTION file('DIR/rows.native') SELECT *, range(id % 3) AS list, toInt256(i) AS wide, toDecimal256(d, 2) AS huge FROM source");
       writer.run(
-          "INSERT INTO FUNCTION file('DIR/a.parquet') SELECT * FROM file('DIR/rows.native') SETTINGS engine_file_truncate_on_insert = 1, output_format_parquet_write_bloom_filter = 1, output_format_parquet_batch_size = 3, output_format_parquet_data_page_size = %d, output_format_parquet_row_group_size = %d"
+          "INSERT INTO FUNCTION file('DIR/a.parquet') SELECT * FROM file('DIR/rows.native') SETTINGS engine_file_truncate_on_insert = 1, output_format_parquet_write_bloom_filter = 1, output_format_parquet_batch_size = 3, output_format_parquet_data_page_size = %s, output_format_parquet_row_group_size = %s"
               .formatted(pick(List.of(1, 20, 70)), pick(List.of(40, 80))));
       run("SET session_timezone = '" + pick(List.of("UTC", "Asia/Tokyo", "Europe/Berlin")) + "'");
       for (int i = 0; i < 100; i++) {
@@ -272,7 +273,7 @@ class ParquetScanPropertyTest extends FileStatements {
         for (String index : indexes) {
           String indexed =
               query
-                  + " SETTINGS input_format_parquet_%s = 1, input_format_parquet_use_offset_index = %d"
+                  + " SETTINGS input_format_parquet_%s = 1, input_format_parquet_use_offset_index = %s"
                       .formatted(index, random.nextInt(2));
           assertThat(rows(indexed)).as("seed %d: %s", seed, indexed).isEqualTo(expected);
           if (session.read().rows() < ROWS) {
@@ -353,8 +354,13 @@ class ParquetScanPropertyTest extends FileStatements {
       for (int from = 0; from < ROWS; from += GROUP_ROWS) {
         statement.execute(
             filled(
-                "COPY (FROM 'DIR/own.parquet' WHERE id BETWEEN %d AND %d) TO 'DIR/duck%03d.parquet' (FORMAT parquet%s)"
-                    .formatted(from, from + GROUP_ROWS - 1, from, options)));
+                String.format(
+                    Locale.ROOT,
+                    "COPY (FROM 'DIR/own.parquet' WHERE id BETWEEN %d AND %d) TO 'DIR/duck%03d.parquet' (FORMAT parquet%s)",
+                    from,
+                    from + GROUP_ROWS - 1,
+                    from,
+                    options)));
       }
     }
     return "duck*";

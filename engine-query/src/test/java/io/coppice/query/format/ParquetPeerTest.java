@@ -252,7 +252,7 @@ class ParquetPeerTest {
       compareReading(type + " written there with " + codec, theirs);
       difference(type + " written there", rows, ours("SELECT * FROM t"));
     }
-    System.out.printf("parquet: seed %d, %d types, %d rows each way%n", SEED, TYPES.size(), ROWS);
+    System.out.printf("parquet: seed %s, %s types, %s rows each way%n", SEED, TYPES.size(), ROWS);
     assertThat(differences).isEmpty();
   }
 

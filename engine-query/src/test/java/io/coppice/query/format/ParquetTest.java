@@ -191,7 +191,7 @@ class ParquetTest {
         }
       }
     }
-    System.out.printf("parquet: seed %d, %d damaged files refused, %d read%n", SEED, refused, read);
+    System.out.printf("parquet: seed %s, %s damaged files refused, %s read%n", SEED, refused, read);
     assertThat(refused).isGreaterThan(Sweep.size(20, 200));
   }
 

@@ -72,7 +72,7 @@ class AggregateRunsPeerTest {
               "CREATE TABLE t (id UInt32, run UInt32, name Nullable(String), i Int16, u UInt64, d"
                   + " Decimal(18, 2), w Int128, f Float64, g Float32, day Date, s String, z"
                   + " Nullable(Int8), c UInt8) ENGINE = MergeTree ORDER BY id",
-              "INSERT INTO t SELECT number, toUInt32(sqrt(number / 40)) AS run, if(run %% 5 = 0, NULL, repeat('ab', run %% 3)), toInt16(h) %% 100, if(run = 3, 18446744073709551615, h), toDecimal64(toInt32(h), 2), toInt128(toInt64(h)) * 1000000007, toInt8(h) / 4, if(h %% 3 = 0 OR run = 2, nan, toInt8(h)), toDate(h %% 700), toString(h %% 30), if(h %% 7 < 3 OR run = 4, NULL, h %% 5), h %% 11 %% 3 * (run != 6) FROM (SELECT number, intHash64(number + %d) AS h FROM numbers(50000))"
+              "INSERT INTO t SELECT number, toUInt32(sqrt(number / 40)) AS run, if(run %% 5 = 0, NULL, repeat('ab', run %% 3)), toInt16(h) %% 100, if(run = 3, 18446744073709551615, h), toDecimal64(toInt32(h), 2), toInt128(toInt64(h)) * 1000000007, toInt8(h) / 4, if(h %% 3 = 0 OR run = 2, nan, toInt8(h)), toDate(h %% 700), toString(h %% 30), if(h %% 7 < 3 OR run = 4, NULL, h %% 5), h %% 11 %% 3 * (run != 6) FROM (SELECT number, intHash64(number + %s) AS h FROM numbers(50000))"
                   .formatted(random.nextInt(1000)))) {
         sql(statement);
         peer.run(statement);
@@ -110,7 +110,7 @@ class AggregateRunsPeerTest {
           List.of(
               "CREATE TABLE t (id UInt32, g UInt32, piece UInt8, u UInt64, s String) ENGINE ="
                   + " MergeTree ORDER BY id",
-              "INSERT INTO t SELECT number, toUInt32(pow(h %% 9973 / 9973, 4) * 500), intDiv(h, 9973) %% 5, h %% 1500 * 77, repeat(toString(h %% 900), h %% 4) FROM (SELECT number, intHash64(number + %d) AS h FROM numbers(30000))"
+              "INSERT INTO t SELECT number, toUInt32(pow(h %% 9973 / 9973, 4) * 500), intDiv(h, 9973) %% 5, h %% 1500 * 77, repeat(toString(h %% 900), h %% 4) FROM (SELECT number, intHash64(number + %s) AS h FROM numbers(30000))"
                   .formatted(random.nextInt(1000)))) {
         sql(statement);
         peer.run(statement);

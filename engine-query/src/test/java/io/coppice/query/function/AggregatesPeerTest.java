@@ -90,7 +90,7 @@ class AggregatesPeerTest {
     String value = pick(number(), "toString(x)", "toDate(x)", "toLowCardinality(toString(x))");
     String options =
         pick("", ", 'strict_order'", ", 'strict_increase'", ", 'strict_deduplication'");
-    return "SELECT %s AS r, toTypeName(r) FROM (SELECT toUInt32(number) AS id, toUInt8(cityHash64(number, %d) %% 5) AS x FROM numbers(%s))%s"
+    return "SELECT %s AS r, toTypeName(r) FROM (SELECT toUInt32(number) AS id, toUInt8(cityHash64(number, %s) %% 5) AS x FROM numbers(%s))%s"
         .formatted(
             call.replace("$v", value)
                 .replace("$n", number())
@@ -117,7 +117,7 @@ class AggregatesPeerTest {
         String ours = ours(session, engine, sql + pick("", " SETTINGS max_block_size = 5"));
         if (!ours.equals(theirs)) {
           unlike.add(
-              "seed %d: %s%n theirs: %s%n ours:   %s"
+              "seed %s: %s%n theirs: %s%n ours:   %s"
                   .formatted(seed, sql, theirs.lines().toList(), ours.lines().toList()));
         }
       }

@@ -113,7 +113,7 @@ class ArraysPeerTest {
     return ("CREATE TABLE t ENGINE = MergeTree ORDER BY id SETTINGS index_granularity = 256 AS"
             + " SELECT number AS id, toInt8(h %% 19) - toInt8(9) AS n, %s AS a, %s AS b,"
             + " arrayMap(e -> %s, [intHash64(h + 2)])[1] AS x"
-            + " FROM (SELECT number, intHash64(number + %d) AS h, intHash64(h) AS g FROM numbers(700))")
+            + " FROM (SELECT number, intHash64(number + %s) AS h, intHash64(h) AS g FROM numbers(700))")
         .formatted(
             array.formatted(element, "h"),
             array.formatted(element, "g"),

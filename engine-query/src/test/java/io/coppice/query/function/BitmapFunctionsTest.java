@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 class BitmapFunctionsTest {
   private static final String QUERY =
       """
-      WITH arrayMap(i -> %1$s, arrayMap(j -> cityHash64(j, %3$d), range(number %% 7 * %2$d))) AS x,
-        arrayMap(i -> %1$s, arrayMap(j -> cityHash64(j + number %% 2 * 9, %3$d), range(%4$s * %2$d))) AS y,
+      WITH arrayMap(i -> %1$s, arrayMap(j -> cityHash64(j, %3$s), range(number %% 7 * %2$s))) AS x,
+        arrayMap(i -> %1$s, arrayMap(j -> cityHash64(j + number %% 2 * 9, %3$s), range(%4$s * %2$s))) AS y,
         bitmapBuild(x) AS a, bitmapBuild(y) AS b,
         arrayUniq(x) AS xs, arrayUniq(y) AS ys, arrayUniq(arrayConcat(x, y)) AS either
       SELECT DISTINCT bitmapCardinality(a) = xs,

@@ -49,7 +49,7 @@ class CollectingAggregatesTest {
     engine = Engine.open(EngineConfig.on(new SimDisk(1)).withBackgroundThreads(0));
     sql("CREATE TABLE t (id UInt32, g UInt32, h UInt64) ENGINE = MergeTree ORDER BY id");
     sql(
-        "INSERT INTO t SELECT number, intHash32(number), cityHash64(number, %d) FROM numbers(6000)"
+        "INSERT INTO t SELECT number, intHash32(number), cityHash64(number, %s) FROM numbers(6000)"
             .formatted(SEED));
   }
 
@@ -83,8 +83,8 @@ class CollectingAggregatesTest {
   @Test
   void valuesOfEveryKindAreKeptAsArraysKeepThem() throws IOException {
     for (String value : VALUES) {
-      String first = "arraySlice(arraySort(groupArray(v)), 1, %d)";
-      String last = "arrayReverse(arraySlice(arrayReverse(groupArray(v)), 1, %d))";
+      String first = "arraySlice(arraySort(groupArray(v)), 1, %s)";
+      String last = "arrayReverse(arraySlice(arrayReverse(groupArray(v)), 1, %s))";
       agree(
           value,
           "groupArraySorted(1)(v)",

@@ -44,7 +44,7 @@ class ConstantDivisionTest {
               continue;
             }
             String sql =
-                "WITH to%s(%s) AS x, to%s(%d) AS y SELECT %s FROM numbers(600)"
+                "WITH to%s(%s) AS x, to%s(%s) AS y SELECT %s FROM numbers(600)"
                     .formatted(a, VALUES, b, divisor, differences);
             assertThat(Texts.tsv(session, engine.allocator(), sql)).as(sql).isEqualTo("0");
           }

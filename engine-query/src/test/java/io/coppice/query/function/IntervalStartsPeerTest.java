@@ -43,7 +43,7 @@ class IntervalStartsPeerTest {
         for (String unit : UNITS) {
           // Times of a year with both changes of clocks.
           String time =
-              "toDateTime(%d + number * 100003, '%s')"
+              "toDateTime(%s + number * 100003, '%s')"
                   .formatted(1_700_000_000 + random.nextInt(100_000), zone);
           int count =
               2 + random.nextInt(unit.equals("SECOND") ? 10_000 : unit.equals("YEAR") ? 20 : 100);
@@ -53,7 +53,7 @@ class IntervalStartsPeerTest {
                   : List.of(time, "toDate(" + time + ")", "toDate32(" + time + ")");
           for (String value : values) {
             String sql =
-                "SELECT toStartOfInterval(%s, INTERVAL %d %s) FROM numbers(320)"
+                "SELECT toStartOfInterval(%s, INTERVAL %s %s) FROM numbers(320)"
                     .formatted(value, count, unit);
             assertThat(Texts.tsv(session, engine.allocator(), sql))
                 .as(sql)

@@ -142,7 +142,7 @@ class JavaFunctionsTest {
                 ? value.bitLength() < given
                 : value.signum() >= 0 && value.bitLength() <= given) {
               String query =
-                  "SELECT as%d(materialize(to%sInt%d('%s')))".formatted(bits, sign, given, value);
+                  "SELECT as%s(materialize(to%sInt%s('%s')))".formatted(bits, sign, given, value);
               if (value.bitLength() < bits) {
                 db.answers(query, value.toString());
               } else {
@@ -226,10 +226,10 @@ class JavaFunctionsTest {
             }));
     db.run("CREATE TABLE t (n Int32, f Int32 DEFAULT failing(n)) ORDER BY n");
     for (int i = 0; i < failures.size(); i++) {
-      assertThat(db.refuses(ErrorCode.UDF_EXECUTION_FAILED, "SELECT failing(%d)".formatted(i)))
+      assertThat(db.refuses(ErrorCode.UDF_EXECUTION_FAILED, "SELECT failing(%s)".formatted(i)))
           .hasRootCause(failures.get(i));
       db.refuses(
-          ErrorCode.UDF_EXECUTION_FAILED, "INSERT INTO t (n) VALUES (-1), (%d)".formatted(i));
+          ErrorCode.UDF_EXECUTION_FAILED, "INSERT INTO t (n) VALUES (-1), (%s)".formatted(i));
     }
     db.answers("SELECT count() FROM t", "0");
   }

@@ -86,7 +86,7 @@ class SettingEffectsTest {
       }
     }
     System.out.printf(
-        "SettingEffectsTest: seed %d, %d calls, %d wrapped%n", Seeds.seed(), compared, wrapped);
+        "SettingEffectsTest: seed %s, %s calls, %s wrapped%n", Seeds.seed(), compared, wrapped);
     assertThat(wrong).isEmpty();
     assertThat(compared).isGreaterThan(100);
     assertThat(wrapped).as("most calls stay plain SQL").isLessThan(compared / 2);

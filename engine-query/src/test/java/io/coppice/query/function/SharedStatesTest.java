@@ -86,7 +86,7 @@ class SharedStatesTest {
         "CREATE TABLE t (id UInt32, c UInt8, i Int16, f Float64, d Decimal(9, 2), z Nullable(Int8))"
             + " ENGINE = MergeTree ORDER BY id");
     sql(
-        "INSERT INTO t SELECT number, h %% 3, toInt8(h), if(h %% 3 = 2, nan, toInt8(h) / 4), toInt8(h), if(h %% 7 < 3 OR h %% 3 = 1, NULL, h %% 11) FROM (SELECT number, intHash64(number + %d) AS h FROM numbers(900))"
+        "INSERT INTO t SELECT number, h %% 3, toInt8(h), if(h %% 3 = 2, nan, toInt8(h) / 4), toInt8(h), if(h %% 7 < 3 OR h %% 3 = 1, NULL, h %% 11) FROM (SELECT number, intHash64(number + %s) AS h FROM numbers(900))"
             .formatted(random.nextInt(1000)));
     for (int round = 0; round < Seeds.count(12); round++) {
       try (SmallThresholds small = SmallThresholds.drawIfOdd(Seeds.seed() + round / 4)) {
@@ -122,9 +122,9 @@ class SharedStatesTest {
   void manyQuantilesOfOneColumnFitWhereThoseOfManyColumnsDoNot() throws IOException {
     String query =
         "SELECT %s FROM numbers(1000000) SETTINGS max_memory_usage = 40000000, max_threads = 1";
-    assertThat(sql(query.formatted(eight("quantileExact(0.%d)(number)"))))
+    assertThat(sql(query.formatted(eight("quantileExact(0.%s)(number)"))))
         .startsWith("100000\t200000\t300000");
-    assertThatThrownBy(() -> sql(query.formatted(eight("quantileExact(number + %d)"))))
+    assertThatThrownBy(() -> sql(query.formatted(eight("quantileExact(number + %s)"))))
         .hasMessageContaining("memory");
   }
 

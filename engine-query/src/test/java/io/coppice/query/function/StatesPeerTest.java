@@ -146,7 +146,7 @@ class StatesPeerTest {
       assertThat(engine.allocator().getAllocatedMemory()).isZero();
     }
     problems.stream().limit(MAX_SHOWN).forEach(System.out::println);
-    System.out.printf("26.7: seed %d, equal %s%nunlike %s%n", SEED, compared, unlike);
+    System.out.printf("26.7: seed %s, equal %s%nunlike %s%n", SEED, compared, unlike);
     assertThat(problems.stream().limit(3)).as("%d problems", problems.size()).isEmpty();
   }
 

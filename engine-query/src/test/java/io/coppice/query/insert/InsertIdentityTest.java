@@ -246,7 +246,7 @@ class InsertIdentityTest {
   private void send(String format, int count, boolean some, Optional<String> token)
       throws IOException {
     String rows =
-        "SELECT number + %d AS k, intDiv(number, 4) AS p, if(%b AND number %% 3 = 0, number %% 2, NULL)::Nullable(UInt64) AS d FROM numbers(%d) ORDER BY ALL"
+        "SELECT number + %s AS k, intDiv(number, 4) AS p, if(%b AND number %% 3 = 0, number %% 2, NULL)::Nullable(UInt64) AS d FROM numbers(%s) ORDER BY ALL"
             .formatted(rowCount, some, count);
     String insert =
         "INSERT INTO %s SETTINGS insert_deduplication_token = '%s'%s "
@@ -604,8 +604,8 @@ class InsertIdentityTest {
       throws IOException {
     views = withViews;
     create(chosen, "k UInt8", "k", "k");
-    String earlier = ", coppice_block_ids = '1:id%d' VALUES (%<d), (1%<d)";
-    String present = ", coppice_block_identities = '1:identity%1$d'" + earlier;
+    String earlier = ", coppice_block_ids = '1:id%s' VALUES (%<s), (1%<s)";
+    String present = ", coppice_block_identities = '1:identity%1$s'" + earlier;
     insertTwice("", present.formatted(1));
     insertTwice("", earlier.formatted(2));
     insertTwice("", present.formatted(1));
@@ -626,7 +626,7 @@ class InsertIdentityTest {
     views = withViews;
     create(chosen, "k UInt8", "tuple()", "rand()");
     String earlier =
-        "INSERT INTO s%d.t SETTINGS coppice_block_ids = '1:%s' SELECT number * 2 + %1$d - 1 FROM numbers(50)";
+        "INSERT INTO s%s.t SETTINGS coppice_block_ids = '1:%s' SELECT number * 2 + %1$s - 1 FROM numbers(50)";
     run(earlier.formatted(1, "a"), earlier.formatted(2, "a"));
     refused(", insert_deduplication_token = 'a'" + sparse(1), "random shards");
     insertTwice("", ", insert_deduplication_token = 'b' SELECT number FROM numbers(100, 100)");
@@ -666,7 +666,7 @@ class InsertIdentityTest {
 
   /** The numbers below 100, of which each batch of the source has one in so many. */
   private static String sparse(int step) {
-    return " SELECT intDiv(number, %d) AS k FROM numbers(%<d00) WHERE number %% %<d = 0"
+    return " SELECT intDiv(number, %s) AS k FROM numbers(%<s00) WHERE number %% %<s = 0"
         .formatted(step);
   }
 
@@ -686,10 +686,10 @@ class InsertIdentityTest {
 
   /** A hundred rows with a token, in blocks of a size. A single block comes as data. */
   private static String inBlocks(int first, int size) {
-    return ", insert_deduplication_token = 'from %d', max_block_size = %d, min_insert_block_size_rows = %<d "
+    return ", insert_deduplication_token = 'from %s', max_block_size = %s, min_insert_block_size_rows = %<s "
             .formatted(first, size)
         + (size < 100
-            ? "SELECT number FROM numbers(%d, 100)".formatted(first)
+            ? "SELECT number FROM numbers(%s, 100)".formatted(first)
             : IntStream.range(first, first + 100)
                 .mapToObj(k -> "(" + k + ")")
                 .collect(Collectors.joining(", ", "VALUES ", "")));
@@ -924,7 +924,7 @@ class InsertIdentityTest {
     for (int later = 0; later < window; later++) {
       insertTwice("(k)", group);
       expect(100 + later, "within the window");
-      insertTwice("(k)", "VALUES (%d)".formatted(100 + later));
+      insertTwice("(k)", "VALUES (%s)".formatted(100 + later));
       run("DETACH TABLE s1.t", "ATTACH TABLE s1.t");
     }
     insertTwice("(k)", group);
@@ -965,7 +965,7 @@ class InsertIdentityTest {
                   () ->
                       insertTwice(
                           "(k)", ", distributed_foreground_insert = 1" + inBlocks(rowCount, size)),
-                  "%d after %d",
+                  "%s after %s",
                   size,
                   first)
               .hasMessageContaining("other sizes");
@@ -974,7 +974,7 @@ class InsertIdentityTest {
       insertTwice("(k)", inBlocks(rowCount, first));
       insertTwice(
           "(k)",
-          ", insert_deduplication_token = 'from %d' VALUES (%<d), (%<d + 1)".formatted(rowCount));
+          ", insert_deduplication_token = 'from %s' VALUES (%<s), (%<s + 1)".formatted(rowCount));
       rowCount += 100;
       expect(rowCount, "blocks of " + first);
     }
@@ -1042,7 +1042,7 @@ class InsertIdentityTest {
     run(load, load);
     for (int i = 0; i < 400; i++) {
       run(
-          "INSERT INTO t SETTINGS insert_deduplication_token = '%d', async_insert = 1, async_insert_deduplicate = 1, wait_for_async_insert = 0, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_max_ms = 600000 VALUES (0)"
+          "INSERT INTO t SETTINGS insert_deduplication_token = '%s', async_insert = 1, async_insert_deduplicate = 1, wait_for_async_insert = 0, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_max_ms = 600000 VALUES (0)"
               .formatted(i));
     }
     run("SYSTEM FLUSH ASYNC INSERT QUEUE");

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RetryCombinationsTest {
   private static final List<Boolean> BOTH = List.of(false, true);
   private static final String COLUMNS = "(p Int32, v Int32, s Int8)";
-  private static final String ZERO = "(%1$d, 1, 1), (%1$d, -1, -1)";
+  private static final String ZERO = "(%1$s, 1, 1), (%1$s, -1, -1)";
 
   @TempDir Path directory;
   private Engine engine;

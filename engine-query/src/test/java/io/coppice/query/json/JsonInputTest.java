@@ -318,7 +318,7 @@ class JsonInputTest {
             joined(
                     12_000,
                     "\n",
-                    i -> "{\"o\":{\"k%d\":\"%s\"}}".formatted(i / 11_000, "x".repeat(100)))
+                    i -> "{\"o\":{\"k%s\":\"%s\"}}".formatted(i / 11_000, "x".repeat(100)))
                 .getBytes(UTF_8),
             "");
     refused("SELECT max(o) FROM " + rows, "the name 'k1' is new (the type JSON takes any names");

@@ -91,7 +91,7 @@ class SemiStructuredPartsPeerTest {
     try (Engine engine = Engine.open(directory)) {
       Session session = new Session(engine);
       String insert =
-          "INSERT INTO t SELECT number, concat('{\"k', toString(number %% 500), '\":1,\"o\":{\"p', toString(number %% 300), '\":[{\"a\":1}]}}') FROM numbers(%d, 10000)";
+          "INSERT INTO t SELECT number, concat('{\"k', toString(number %% 500), '\":1,\"o\":{\"p', toString(number %% 300), '\":[{\"a\":1}]}}') FROM numbers(%s, 10000)";
       for (String sql :
           List.of(
               WAIT,
@@ -124,7 +124,7 @@ class SemiStructuredPartsPeerTest {
   @Test
   void keysAndSetIndexesOverPathsServeBothEngines() throws IOException {
     String insert =
-        "INSERT INTO t SELECT concat('{\"k\":', number %% 2, ',\"a\":', if(number %% 4 < 2, toString(number), '2.5'), '}'), (number %% 2, 0), if(number > 5, 'x', toInt64(number)) FROM numbers(%d, 8)";
+        "INSERT INTO t SELECT concat('{\"k\":', number %% 2, ',\"a\":', if(number %% 4 < 2, toString(number), '2.5'), '}'), (number %% 2, 0), if(number > 5, 'x', toInt64(number)) FROM numbers(%s, 8)";
     List<String> queries =
         List.of(
             "SELECT count() FROM t WHERE j.a = 9",

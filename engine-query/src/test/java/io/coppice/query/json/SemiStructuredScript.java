@@ -68,7 +68,7 @@ final class SemiStructuredScript {
     List<String> rows = new ArrayList<>();
     for (int left = 1 + random.nextInt(120); left > 0; left--) {
       rows.add(
-          "{\"id\":%d,\"j\":%s,\"d\":%s,\"v\":%s,\"a\":[%s],\"n\":%s,\"p\":{\"x\":1,\"y\":%s},\"m\":{\"k\":%s}}"
+          "{\"id\":%s,\"j\":%s,\"d\":%s,\"v\":%s,\"a\":[%s],\"n\":%s,\"p\":{\"x\":1,\"y\":%s},\"m\":{\"k\":%s}}"
               .formatted(
                   ++nextId * 7919 % 10007,
                   "{" + pick("", "\"t\":\"x\",", "\"u\":{\"n\":4,\"s\":[\"s\"]},") + members(0, 1),

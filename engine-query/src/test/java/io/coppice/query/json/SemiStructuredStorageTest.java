@@ -151,7 +151,7 @@ class SemiStructuredStorageTest {
         "min_bytes_for_wide_part = 0, object_shared_data_buckets_for_wide_part = 2");
     for (int from : List.of(0, 12_000)) {
       db.run(
-          "INSERT INTO t SELECT number, concat('{\"k', toString(number), '\":1}') FROM numbers(%d, 12000)"
+          "INSERT INTO t SELECT number, concat('{\"k', toString(number), '\":1}') FROM numbers(%s, 12000)"
               .formatted(from));
     }
     db.run("OPTIMIZE TABLE t FINAL");

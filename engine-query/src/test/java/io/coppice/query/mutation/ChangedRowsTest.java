@@ -178,7 +178,7 @@ class ChangedRowsTest {
       for (TestReplica one : List.of(a, b, c)) {
         ClusterDdl.start(one.engine, DdlConfig.of("host" + List.of(a, b, c).indexOf(one), 9000));
       }
-      String database = "CREATE DATABASE r ENGINE = Replicated('/r', '%d', '{replica}')";
+      String database = "CREATE DATABASE r ENGINE = Replicated('/r', '%s', '{replica}')";
       a.run(database.formatted(1));
       b.run(database.formatted(1));
       a.tsv("CREATE TABLE r.t (k Int32, v Int32) ENGINE = ReplicatedMergeTree ORDER BY k");

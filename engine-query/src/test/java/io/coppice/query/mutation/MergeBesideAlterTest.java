@@ -546,7 +546,7 @@ class MergeBesideAlterTest {
   void timesBefore1970ExpireOnce(String rule, int onlyParts, String values) throws IOException {
     try (TieredWorld world =
         fiveDaysAfter(
-            "CREATE TABLE t (k Int8, d Date32, x Int64) ORDER BY k TTL %s SETTINGS ttl_only_drop_parts = %d"
+            "CREATE TABLE t (k Int8, d Date32, x Int64) ORDER BY k TTL %s SETTINGS ttl_only_drop_parts = %s"
                 .formatted(rule, onlyParts),
             "INSERT INTO t VALUES (1, '1960-01-01', 1), (1, '1961-01-01', 2)")) {
       workDaily(world, 3);

@@ -98,7 +98,7 @@ class MovedPatchesTest {
       run("CREATE OR REPLACE TABLE e AS t", "CREATE OR REPLACE TABLE t AS e");
       run("INSERT INTO t VALUES (1, 1)", "INSERT INTO t VALUES " + second);
       run("OPTIMIZE TABLE t FINAL", "INSERT INTO e VALUES (11, 11), (12, 12)");
-      String backup = "File('%s/backup%d')".formatted(directory, second.length());
+      String backup = "File('%s/backup%s')".formatted(directory, second.length());
       switch (way) {
         case "copy" -> run("ALTER TABLE e ATTACH PARTITION tuple() FROM t");
         case "move" -> run("ALTER TABLE t MOVE PARTITION tuple() TO TABLE e");

@@ -50,7 +50,7 @@ class PatchPeerTest {
       peer.run("SYSTEM STOP MERGES t");
       for (int i = 0; i < 3; i++) {
         peer.run(
-            "INSERT INTO t SELECT %d + number, concat('s', toString(number)), number * 2, 'l',"
+            "INSERT INTO t SELECT %s + number, concat('s', toString(number)), number * 2, 'l',"
                     .formatted(i * 30)
                 + " number FROM numbers(30)");
       }
@@ -161,8 +161,8 @@ class PatchPeerTest {
     statements.add("INSERT INTO t SELECT number, 's', 0 FROM numbers(40)");
     statements.add("INSERT INTO t SELECT number, 's', 0 FROM numbers(40, 40)");
     for (int i = 2; i < 5; i++) {
-      statements.add("UPDATE t SET v = %d WHERE id %% %1$d = 0".formatted(i));
-      statements.add("UPDATE t SET v = -%d, s = '%1$d' WHERE id %% %1$d = 1".formatted(i));
+      statements.add("UPDATE t SET v = %s WHERE id %% %1$s = 0".formatted(i));
+      statements.add("UPDATE t SET v = -%s, s = '%1$s' WHERE id %% %1$s = 1".formatted(i));
       statements.add("DELETE FROM t WHERE id = " + i * 15);
     }
     String rows;

@@ -26,7 +26,7 @@ class PatchPropertyTest {
         run(seed, directory, history);
       } catch (IOException | RuntimeException | AssertionError e) {
         throw new AssertionError(
-            "-Dcoppice.seed=%d -Dcoppice.count=1: %s after%n%s"
+            "-Dcoppice.seed=%s -Dcoppice.count=1: %s after%n%s"
                 .formatted(seed, e, String.join(";\n", history)),
             e);
       }

@@ -54,7 +54,7 @@ final class PatchScript {
 
   void begin() throws IOException {
     tables.create(
-        "CREATE TABLE t (id Int32, p Int32, k Int32, sign Int8, c1 Int64, c2 Nullable(Int64), c3 Int64 DEFAULT 7, c4 Int64 MATERIALIZED %s + 1, c5 Int64 ALIAS %s + 2, n Nested(a1 Int64, a2 Int64)%s) ENGINE = %s PARTITION BY p ORDER BY k SETTINGS index_granularity = %d, min_bytes_for_wide_part = 0, min_rows_for_wide_part = %d, lightweight_mutation_projection_mode = 'rebuild', deduplicate_merge_projection_mode = 'rebuild'%s"
+        "CREATE TABLE t (id Int32, p Int32, k Int32, sign Int8, c1 Int64, c2 Nullable(Int64), c3 Int64 DEFAULT 7, c4 Int64 MATERIALIZED %s + 1, c5 Int64 ALIAS %s + 2, n Nested(a1 Int64, a2 Int64)%s) ENGINE = %s PARTITION BY p ORDER BY k SETTINGS index_granularity = %s, min_bytes_for_wide_part = 0, min_rows_for_wide_part = %s, lightweight_mutation_projection_mode = 'rebuild', deduplicate_merge_projection_mode = 'rebuild'%s"
             .formatted(
                 numberOf("c3"),
                 numberOf("c1"),
@@ -143,7 +143,7 @@ final class PatchScript {
             .formatted(column));
     for (ColumnDefinition number : columns(one -> isNumber(one) && isAided(one))) {
       tables.compare(
-          "SELECT id, %s FROM t WHERE %1$s %s '%d'"
+          "SELECT id, %s FROM t WHERE %1$s %s '%s'"
               .formatted(number.name(), any("=", ">", "<"), random.nextInt(12)));
     }
   }
@@ -158,11 +158,11 @@ final class PatchScript {
       values.append(
           isArray(column)
               ? ", range(number % 2, number % 4 + 1)"
-              : ", (number * %d) %% 12".formatted(1 + random.nextInt(7)));
+              : ", (number * %s) %% 12".formatted(1 + random.nextInt(7)));
     }
     int count = 1 + random.nextInt(6);
     rowCount += count;
-    return "INSERT INTO t (id, p, k, sign%s) SELECT number, number %% %d, (number * 7) %% 5, if(number %% 3 = 2, -1, 1)%s FROM numbers(%d, %d)"
+    return "INSERT INTO t (id, p, k, sign%s) SELECT number, number %% %s, (number * 7) %% 5, if(number %% 3 = 2, -1, 1)%s FROM numbers(%s, %s)"
         .formatted(
             given.stream().map(one -> ", " + quoted(one)).collect(Collectors.joining()),
             any(1, 2, 2),
@@ -195,8 +195,8 @@ final class PatchScript {
         switch (random.nextInt(4)) {
           case 0 -> "id = " + random.nextInt(rowCount);
           case 1 -> few ? "k = " + random.nextInt(5) : "1";
-          case 2 -> "id %% %d = 1".formatted(few ? 5 : 2);
-          default -> "%s %% %d = 1".formatted(valueOf(any(columns(one -> true))), few ? 5 : 2);
+          case 2 -> "id %% %s = 1".formatted(few ? 5 : 2);
+          default -> "%s %% %s = 1".formatted(valueOf(any(columns(one -> true))), few ? 5 : 2);
         };
     return inPartition() + " WHERE " + condition;
   }
@@ -216,7 +216,7 @@ final class PatchScript {
       String length = "(%s) %% 4".formatted(value());
       for (ColumnDefinition array : chosen) {
         texts.add(
-            "%s = arrayMap(e -> e + %d, range(toUInt8(%s)))"
+            "%s = arrayMap(e -> e + %s, range(toUInt8(%s)))"
                 .formatted(quoted(array), random.nextInt(9), length));
       }
     } else if (isArray(first)) {
@@ -479,7 +479,7 @@ final class PatchScript {
   }
 
   private void updateDuringMerge() throws IOException {
-    tables.during("OPTIMIZE TABLE t PARTITION %d FINAL".formatted(any(0, 1)), lightweight());
+    tables.during("OPTIMIZE TABLE t PARTITION %s FINAL".formatted(any(0, 1)), lightweight());
   }
 
   private void restart() throws IOException {
@@ -519,7 +519,7 @@ final class PatchScript {
       tables.compareFiles(directory);
       return;
     }
-    String backup = " Disk('backups', 'b%d')".formatted(names++);
+    String backup = " Disk('backups', 'b%s')".formatted(names++);
     tables.backUp("BACKUP TABLE t TO" + backup);
     if (rarely()) {
       tables.run(

@@ -53,7 +53,7 @@ class PatchesBesideAltersTest {
       for (String table : List.of("piled", "prompt")) {
         sql(
             engine,
-            "CREATE TABLE %s (id UInt32, a UInt32, b UInt32, c UInt32, d UInt32) ENGINE = MergeTree ORDER BY id SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1, add_minmax_index_for_numeric_columns = 1, index_granularity = 2, min_bytes_for_wide_part = %d"
+            "CREATE TABLE %s (id UInt32, a UInt32, b UInt32, c UInt32, d UInt32) ENGINE = MergeTree ORDER BY id SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1, add_minmax_index_for_numeric_columns = 1, index_granularity = 2, min_bytes_for_wide_part = %s"
                 .formatted(table, seed % 2 * 1_000_000));
         sql(
             engine,
@@ -112,7 +112,7 @@ class PatchesBesideAltersTest {
         return "ALTER TABLE %s CLEAR COLUMN " + one;
       }
       default -> {
-        return "UPDATE %%s SET %s = %s + %d WHERE id > %d"
+        return "UPDATE %%s SET %s = %s + %s WHERE id > %s"
             .formatted(one, other, step, random.nextInt(8));
       }
     }

@@ -128,11 +128,11 @@ class TtlHistoriesTest {
         }
         case 4 -> {
           rowDelay = delay;
-          sql("ALTER TABLE t MODIFY TTL d + %d SETTINGS %s".formatted(delay, how));
+          sql("ALTER TABLE t MODIFY TTL d + %s SETTINGS %s".formatted(delay, how));
         }
         case 5 -> {
           valueDelay = delay;
-          sql("ALTER TABLE t MODIFY COLUMN x Int64 TTL d + %d SETTINGS %s".formatted(delay, how));
+          sql("ALTER TABLE t MODIFY COLUMN x Int64 TTL d + %s SETTINGS %s".formatted(delay, how));
         }
         case 6 -> removeRule();
         case 7 -> update();
@@ -159,7 +159,7 @@ class TtlHistoriesTest {
         row.day = random.nextInt(8) == 0 ? 0 : today + random.nextInt(-3, 6);
         int key = rows.size() + 1;
         rows.put(key, row);
-        values.add("(%d, %d, %d)".formatted(key, row.day, key));
+        values.add("(%s, %s, %s)".formatted(key, row.day, key));
       }
       sql("INSERT INTO " + table + " VALUES " + String.join(", ", values));
     }
@@ -180,7 +180,7 @@ class TtlHistoriesTest {
       int day = today + random.nextInt(-1, 12);
       rows.forEach((key, row) -> row.day = key % 2 == rest ? day : row.day);
       sql(
-          "ALTER TABLE t UPDATE d = %d WHERE k %% 2 = %d SETTINGS mutations_sync = 0"
+          "ALTER TABLE t UPDATE d = %s WHERE k %% 2 = %s SETTINGS mutations_sync = 0"
               .formatted(day, rest));
     }
 

@@ -342,7 +342,7 @@ class EstimatedPlansTest {
     List<String> sets = new ArrayList<>();
     for (int set = 0; set < 8; set++) {
       sets.add(
-          "SELECT toInt32(item * %d) AS a, toInt32(day * %d) AS b, toInt32(cents * %d) AS c%sa, b, c"
+          "SELECT toInt32(item * %s) AS a, toInt32(day * %s) AS b, toInt32(cents * %s) AS c%sa, b, c"
               .formatted(set & 1, set >> 1 & 1, set >> 2, from));
     }
     assertThat(
@@ -356,7 +356,7 @@ class EstimatedPlansTest {
   void theStrictestOfSixtyFourJoinsComesFirst() throws IOException {
     StringBuilder query = new StringBuilder("SELECT count() FROM buyers t0");
     for (int i = 1; i <= 64; i++) {
-      query.append(" JOIN buyers t%d ON t%<d.id = t%d.id".formatted(i, i - 1));
+      query.append(" JOIN buyers t%s ON t%<s.id = t%s.id".formatted(i, i - 1));
     }
     String plan = text("EXPLAIN ANALYZE " + query + " WHERE t64.name = 'buyer 7'");
     assertThat(numbers("I/O: rows 12001 → ", plan)).hasSize(64).containsOnly(1L);

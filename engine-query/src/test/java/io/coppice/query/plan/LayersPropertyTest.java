@@ -153,11 +153,11 @@ class LayersPropertyTest {
       } catch (RuntimeException | AssertionError e) {
         String message = e instanceof EngineException ? e.getMessage() : e.toString();
         wrong.add(
-            "seed %d, %s: %s%n%s%n%.600s%n%s"
+            "seed %s, %s: %s%n%s%n%.600s%n%s"
                 .formatted(seed, step, layers.views, query, message, drawn));
       }
     }
-    System.out.printf("%d queries, %d with rows%n", seed - Seeds.seed(), withRows);
+    System.out.printf("%s queries, %s with rows%n", seed - Seeds.seed(), withRows);
     assertThat(wrong).isEmpty();
     assertThat(withRows).isGreaterThan(count / 2);
   }

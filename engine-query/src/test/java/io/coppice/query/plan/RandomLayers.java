@@ -87,8 +87,8 @@ final class RandomLayers {
   }
 
   private static String insert(String table, int round) {
-    return ("INSERT INTO %s SELECT toInt32(number) * 2 + %2$d * (number %% 2) - 6,"
-            + " cityHash64(number, %2$d) %% 7, nullIf(toInt8(number %% 5) - 1, 3), char(97 +"
+    return ("INSERT INTO %s SELECT toInt32(number) * 2 + %2$s * (number %% 2) - 6,"
+            + " cityHash64(number, %2$s) %% 7, nullIf(toInt8(number %% 5) - 1, 3), char(97 +"
             + " number %% 4), [0., -0., nan, 1.5][number %% 4 + 1], range(number %% 3) FROM"
             + " numbers(90)")
         .formatted(table, round);
@@ -445,7 +445,7 @@ final class RandomLayers {
     if (random.nextInt(4) == 0) {
       return select(
           all(inner),
-          " FROM (SELECT *, 1 AS branch%s UNION ALL SELECT *, 2%s) AS s WHERE branch = %d"
+          " FROM (SELECT *, 1 AS branch%s UNION ALL SELECT *, 2%s) AS s WHERE branch = %s"
               .formatted(from(inner), from(filtered(inner)), 1 + random.nextInt(2)));
     }
     String operator =

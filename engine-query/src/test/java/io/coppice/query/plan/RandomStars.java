@@ -27,9 +27,9 @@ final class RandomStars {
   private static String table(String name, String key, int rows, int keys) {
     return """
         CREATE TABLE %s ORDER BY %s SETTINGS index_granularity = 8 AS SELECT toInt32(number) AS id,
-          toInt32(intHash32(number + %d) %% %d) AS k, toInt32(intHash64(number) %% 5) AS x,
+          toInt32(intHash32(number + %s) %% %s) AS k, toInt32(intHash64(number) %% 5) AS x,
           if(number %% 7 = 3, NULL, toInt32(cityHash64(number, 1) %% 20)) AS n, toDecimal32(n, 2) AS price,
-          toString(number %% 11) AS s, toLowCardinality(toString(number %% 3)) AS c FROM numbers(%3$d)
+          toString(number %% 11) AS s, toLowCardinality(toString(number %% 3)) AS c FROM numbers(%3$s)
         """
         .formatted(name, key, rows, keys);
   }
@@ -104,7 +104,7 @@ final class RandomStars {
   }
 
   private String memberships() {
-    return "SELECT %s FROM %s a%s WHERE a.id < %d + ? AND %s AND %s"
+    return "SELECT %s FROM %s a%s WHERE a.id < %s + ? AND %s AND %s"
         .formatted(
             pick("a.id AS p, a.n AS q", "count(a.n) AS p, sum(a.id) AS q"),
             pick("items", "others", "days"),
@@ -143,11 +143,11 @@ final class RandomStars {
 
   private String branch(int number) {
     return pick(
-            "SELECT %d AS branch, p FROM (%s) j",
-            "SELECT %d AS branch, max(p) AS p FROM (%s) j",
-            "SELECT %d AS branch, max(p) AS p FROM (%s) j WHERE 1 = 0",
-            "SELECT %d AS branch, max(p) AS p FROM (%s) j WHERE 1 = 0 GROUP BY GROUPING SETS ((q), ())",
-            "SELECT %d AS branch, max(p) AS p FROM (%s) j GROUP BY q")
+            "SELECT %s AS branch, p FROM (%s) j",
+            "SELECT %s AS branch, max(p) AS p FROM (%s) j",
+            "SELECT %s AS branch, max(p) AS p FROM (%s) j WHERE 1 = 0",
+            "SELECT %s AS branch, max(p) AS p FROM (%s) j WHERE 1 = 0 GROUP BY GROUPING SETS ((q), ())",
+            "SELECT %s AS branch, max(p) AS p FROM (%s) j GROUP BY q")
         .formatted(number, joins());
   }
 

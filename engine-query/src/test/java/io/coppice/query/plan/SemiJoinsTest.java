@@ -180,7 +180,7 @@ class SemiJoinsTest {
 
   @Test
   void aPartitionThatExceedsItsHashTableIsJoinedInPieces() throws IOException {
-    String text = "leftPad(toString(number * %d), 2000, 'x')";
+    String text = "leftPad(toString(number * %s), 2000, 'x')";
     assertThat(
             tsv(
                 "SELECT count(), sum(number) FROM numbers(3000) WHERE %s IN (SELECT %s FROM numbers(15000))"

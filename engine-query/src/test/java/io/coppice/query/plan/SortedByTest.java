@@ -134,17 +134,17 @@ class SortedByTest {
     session = new Session(engine);
     for (int table = 0; table < KEYS.size(); table++) {
       session.update(
-          ("CREATE TABLE t%d (a UInt8, b Nullable(Int32), f Float64, s LowCardinality(String),"
+          ("CREATE TABLE t%s (a UInt8, b Nullable(Int32), f Float64, s LowCardinality(String),"
                   + " t DateTime('UTC'), id UInt64) ORDER BY (%s) SETTINGS allow_nullable_key = 1,"
                   + " allow_experimental_reverse_key = 1, index_granularity = 64")
               .formatted(table, KEYS.get(table)));
       int rows = table == KEYS.size() - 1 ? 7000 : 200;
       for (int part = 0; part < 3; part++) {
         session.update(
-            ("INSERT INTO t%d SELECT cityHash64(number, 1) %% 8, nullIf(cityHash64(number, 2) %% 6,"
+            ("INSERT INTO t%s SELECT cityHash64(number, 1) %% 8, nullIf(cityHash64(number, 2) %% 6,"
                     + " 1), [nan, -0., 0., -inf, 1.5, -2.][cityHash64(number, 3) %% 6 + 1],"
                     + " toString(cityHash64(number, 4) %% 12), 1e9 + cityHash64(number, 5) %% 300 *"
-                    + " 900, number FROM numbers(%d, %d)")
+                    + " 900, number FROM numbers(%s, %s)")
                 .formatted(table, part * rows, rows));
       }
     }
@@ -260,7 +260,7 @@ class SortedByTest {
       Random random = new Random(seed * 0x9E3779B97F4A7C15L);
       String query =
           query(random)
-              + " SETTINGS max_block_size = %d, max_bytes_before_external_sort = %d"
+              + " SETTINGS max_block_size = %s, max_bytes_before_external_sort = %s"
                   .formatted(
                       pick(random, List.of(37, 500, 65_536)), random.nextInt(4) == 0 ? 1 : 0);
       assertThat(tsv(query).lines().toList())
@@ -268,7 +268,7 @@ class SortedByTest {
           .isEqualTo(tsv(query + ", query_plan_enable_optimizations = 0").lines().toList());
       reused += tsv("EXPLAIN " + query).contains("Prefix sort") ? 1 : 0;
     }
-    System.out.printf("%d queries, %d with sorted inputs%n", count, reused);
+    System.out.printf("%s queries, %s with sorted inputs%n", count, reused);
     assertThat(reused).isGreaterThanOrEqualTo(count / 10);
   }
 

@@ -68,7 +68,7 @@ class StarsPropertyTest {
   private Session session(String mode, boolean optimizing) throws IOException {
     Session session = new Session(engine);
     session.update(
-        "SET query_plan_enable_optimizations = %d, use_statistics = %<d, coppice_use_plan_cache = %<d, %s"
+        "SET query_plan_enable_optimizations = %s, use_statistics = %<s, coppice_use_plan_cache = %<s, %s"
             .formatted(optimizing ? 1 : 0, mode));
     return session;
   }
@@ -96,12 +96,12 @@ class StarsPropertyTest {
                 .isEqualTo(expected);
           }
         } catch (RuntimeException | AssertionError e) {
-          wrong.add("seed %d, %s: %s%n%.400s".formatted(seed, mode, query, e));
+          wrong.add("seed %s, %s: %s%n%.400s".formatted(seed, mode, query, e));
           break;
         }
       }
     }
-    System.out.printf("%d shapes from seed %d%n", seed - Seeds.seed(), Seeds.seed());
+    System.out.printf("%s shapes from seed %s%n", seed - Seeds.seed(), Seeds.seed());
     assertThat(wrong).isEmpty();
     assertThat(engine.allocator().getAllocatedMemory()).isZero();
   }

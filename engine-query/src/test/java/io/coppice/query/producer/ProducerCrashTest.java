@@ -35,7 +35,7 @@ class ProducerCrashTest {
   private static void insert(Engine engine, long from, long to) throws IOException {
     sql(
         engine,
-        "INSERT INTO t SETTINGS coppice_producer = 'p', coppice_producer_sequence = %d SELECT number FROM numbers(%<d, %d)"
+        "INSERT INTO t SETTINGS coppice_producer = 'p', coppice_producer_sequence = %s SELECT number FROM numbers(%<s, %s)"
             .formatted(from, to - from));
   }
 

@@ -81,7 +81,7 @@ class ProducerPositionsTest {
   private String engine() {
     return " ENGINE = %s PARTITION BY n %% 2 ORDER BY n "
         .formatted(
-            replicated ? "ReplicatedMergeTree('/t%d', 'a')".formatted(tableCount++) : "MergeTree");
+            replicated ? "ReplicatedMergeTree('/t%s', 'a')".formatted(tableCount++) : "MergeTree");
   }
 
   private void tables(String... names) throws IOException {
@@ -102,7 +102,7 @@ class ProducerPositionsTest {
 
   /** The rows with some numbers of the producer p. Each is its number plus {@code shift}. */
   private static String send(String table, long from, long to, long shift) {
-    return "INSERT INTO %s SETTINGS coppice_producer = 'p', coppice_producer_sequence = %d SELECT number + %d FROM numbers(%d, %d)"
+    return "INSERT INTO %s SETTINGS coppice_producer = 'p', coppice_producer_sequence = %s SELECT number + %s FROM numbers(%s, %s)"
         .formatted(table, from, shift, from, to - from);
   }
 
@@ -786,9 +786,9 @@ class ProducerPositionsTest {
         "CREATE TABLE t (n Int64)"
             + engine().replace("n % 2", "n % 3").replace("MergeTree", "ReplacingMergeTree"));
     a.run(send("t", 0, 9), "BACKUP TABLE t TO" + file("b"), "TRUNCATE TABLE t");
-    String restore = "RESTORE TABLE t PARTITION %d FROM%s SETTINGS allow_non_empty_tables = 1";
+    String restore = "RESTORE TABLE t PARTITION %s FROM%s SETTINGS allow_non_empty_tables = 1";
     a.run(restore.formatted(1, file("b")));
-    a.run("INSERT INTO t SELECT 300 + number * 3 FROM numbers(%d)".formatted(inserted));
+    a.run("INSERT INTO t SELECT 300 + number * 3 FROM numbers(%s)".formatted(inserted));
     a.run(restore.formatted(2, file("b")));
     assertThat(position("t")).isEqualTo("unknown 9");
 

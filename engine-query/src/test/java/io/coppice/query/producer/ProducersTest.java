@@ -67,12 +67,12 @@ class ProducersTest {
   }
 
   private static String as(long epoch, long first) {
-    return " SETTINGS coppice_producer = 'p', coppice_producer_epoch = %d, coppice_producer_sequence = %d "
+    return " SETTINGS coppice_producer = 'p', coppice_producer_epoch = %s, coppice_producer_sequence = %s "
         .formatted(epoch, first);
   }
 
   private static String insert(String table, long epoch, long from, long to) {
-    return "INSERT INTO %s %s SELECT number FROM numbers(%d, %d)"
+    return "INSERT INTO %s %s SELECT number FROM numbers(%s, %s)"
         .formatted(table, as(epoch, from), from, to - from);
   }
 
@@ -86,7 +86,7 @@ class ProducersTest {
   private void hasEachOnce(String table, long from, long to) throws IOException {
     assertThat(a.tsv("SELECT count(), uniqExact(n), min(n), max(n) + 1 FROM " + table))
         .as(table)
-        .isEqualTo("%d\t%<d\t%d\t%d".formatted(to - from, from, to));
+        .isEqualTo("%s\t%<s\t%s\t%s".formatted(to - from, from, to));
   }
 
   @ParameterizedTest

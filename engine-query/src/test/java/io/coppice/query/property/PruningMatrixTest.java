@@ -181,14 +181,14 @@ class PruningMatrixTest {
     if (!accepted(
         """
         CREATE TABLE %s (id UInt8, x %s) ENGINE = MergeTree %s
-        SETTINGS index_granularity = %d, allow_nullable_key = 1, allow_floating_point_partition_key = 1,
+        SETTINGS index_granularity = %s, allow_nullable_key = 1, allow_floating_point_partition_key = 1,
           allow_experimental_reverse_key = 1"""
             .formatted(name, column.type(), key, granularity))) {
 
       return Optional.empty();
     }
     for (int i = 0; i < indexes.size(); i++) {
-      accepted("ALTER TABLE %s ADD INDEX i%d %s GRANULARITY 1".formatted(name, i, indexes.get(i)));
+      accepted("ALTER TABLE %s ADD INDEX i%s %s GRANULARITY 1".formatted(name, i, indexes.get(i)));
     }
     String rows =
         IntStream.range(0, column.values().size() + 2)

@@ -64,14 +64,14 @@ class PruningPropertyTest {
           run.all();
         } catch (AssertionError | RuntimeException e) {
           failures.add(
-              "-Dcoppice.seed=%d -Dcoppice.count=1\n%s;\n%s\n"
+              "-Dcoppice.seed=%s -Dcoppice.count=1\n%s;\n%s\n"
                   .formatted(seed, String.join(";\n", run.log), described(e)));
           System.out.println("failed: seed " + seed);
         }
         new Session(engine).execute("DROP TABLE IF EXISTS t").close();
       }
     }
-    System.out.printf("%d conditions compared, %d not valid for their types%n", compared, refused);
+    System.out.printf("%s conditions compared, %s not valid for their types%n", compared, refused);
     assertThat(String.join("\n", failures)).isEmpty();
     assertThat(compared).as("most conditions are valid").isGreaterThan(2 * refused);
   }

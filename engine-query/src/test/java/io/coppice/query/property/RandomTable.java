@@ -82,7 +82,7 @@ final class RandomTable {
     for (int i = random.nextInt(3); i > 0; i--) {
       key.add(indexedTerm() + (random.nextInt(5) == 0 ? " DESC" : ""));
     }
-    return "CREATE TABLE t (%s) ENGINE = MergeTree %s ORDER BY %s SETTINGS index_granularity = %d, min_bytes_for_wide_part = %d, allow_nullable_key = 1, allow_experimental_reverse_key = 1, allow_floating_point_partition_key = 1, enable_block_number_column = 1, enable_block_offset_column = 1"
+    return "CREATE TABLE t (%s) ENGINE = MergeTree %s ORDER BY %s SETTINGS index_granularity = %s, min_bytes_for_wide_part = %s, allow_nullable_key = 1, allow_experimental_reverse_key = 1, allow_floating_point_partition_key = 1, enable_block_number_column = 1, enable_block_offset_column = 1"
         .formatted(
             String.join(", ", elements),
             random.nextInt(4) == 0 ? "PARTITION BY " + indexedTerm() : "",
@@ -118,7 +118,7 @@ final class RandomTable {
                 "bloom_filter",
                 "tokenbf_v1(64, 2, 0)",
                 "ngrambf_v1(2, 64, 2, 0)"));
-    return "INDEX i%d %s TYPE %s GRANULARITY %d"
+    return "INDEX i%s %s TYPE %s GRANULARITY %s"
         .formatted(nextName++, of, type, 1 + random.nextInt(2));
   }
 
@@ -148,7 +148,7 @@ final class RandomTable {
                 "splitByString",
                 "ngrams(1)",
                 "ngrams(2), preprocessor = upper(" + of + ")"));
-    return "INDEX i%d %s TYPE text(tokenizer = %s)".formatted(nextName++, of, tokenizer);
+    return "INDEX i%s %s TYPE text(tokenizer = %s)".formatted(nextName++, of, tokenizer);
   }
 
   String insert() {

@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -86,7 +87,7 @@ class DdlScaleTest {
   }
 
   private static String name(int host) {
-    return "clickhouse-%04d.example.invalid".formatted(host);
+    return String.format(Locale.ROOT, "clickhouse-%04d.example.invalid", host);
   }
 
   private void runStatement() {
@@ -115,7 +116,7 @@ class DdlScaleTest {
       long bytesPerHost = (bytes.get() - bytesBefore) / hosts;
       long znodes = keeper.paths().size() - znodesBefore;
       System.out.printf(
-          "ON CLUSTER: %d hosts, %d znodes; for each host %d requests and %d bytes%n",
+          "ON CLUSTER: %s hosts, %s znodes; for each host %s requests and %s bytes%n",
           hosts, znodes, requestsPerHost, bytesPerHost);
       assertThat(requestsPerHost).isBetween(5L, 20L);
       assertThat(bytesPerHost).isBetween(500L, 3000L);
@@ -132,7 +133,7 @@ class DdlScaleTest {
       if (i % (statements / 4) == 0) {
         int znodes = keeper.paths().size();
         System.out.printf(
-            "ON CLUSTER: %d statements, %d znodes, %d watches%n", i, znodes, watches.get());
+            "ON CLUSTER: %s statements, %s znodes, %s watches%n", i, znodes, watches.get());
         // An entry has ten znodes. The cleaner runs beside the statements, so it may be behind.
         assertThat(znodes).isLessThan(2000);
         assertThat(watches.get()).isLessThan(300);

@@ -100,7 +100,7 @@ class GoldenReplayTest {
       case 8, 11 -> {
         for (int i = 0; i < 2; i++) {
           r1.run(
-              "INSERT INTO g.ev (d, id, s) VALUES ('2018-01-15', %d, 'more')"
+              "INSERT INTO g.ev (d, id, s) VALUES ('2018-01-15', %s, 'more')"
                   .formatted(100 * step + i));
         }
         r2.run("SYSTEM SYNC REPLICA g.ev");

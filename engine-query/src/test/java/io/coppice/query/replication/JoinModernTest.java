@@ -126,7 +126,7 @@ class JoinModernTest {
     append(7, "sync_pinned_part_uuids\n\n");
     append(
         7,
-        "alter\nalter_version\n1\nhave_mutation\n0\ncolumns_str_size:\n%d\n%s\nmetadata_str_size:\n%d\n%s\n"
+        "alter\nalter_version\n1\nhave_mutation\n0\ncolumns_str_size:\n%s\n%s\nmetadata_str_size:\n%s\n%s\n"
             .formatted(columns.length(), columns, metadata.length(), metadata),
         Op.set(ROOT + "/metadata", metadata),
         Op.set(ROOT + "/columns", columns));

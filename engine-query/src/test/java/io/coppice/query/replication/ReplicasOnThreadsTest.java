@@ -83,7 +83,7 @@ class ReplicasOnThreadsTest {
       sql(b, CREATE);
       List<Callable<String>> inserts = new ArrayList<>();
       for (int i = 0; i < 300; i++) {
-        String insert = "INSERT INTO t VALUES (0, %d, 1), (1, %d, 1)".formatted(i, i);
+        String insert = "INSERT INTO t VALUES (0, %s, 1), (1, %s, 1)".formatted(i, i);
         boolean expiring = i % 50 == 25;
         inserts.add(() -> sql(a, insert));
         inserts.add(
@@ -118,7 +118,7 @@ class ReplicasOnThreadsTest {
     try (QueryResult rows =
         new Session(engine)
             .execute(
-                "SELECT toUInt8(number) AS p, toInt32(%d) AS x FROM numbers(%d)"
+                "SELECT toUInt8(number) AS p, toInt32(%s) AS x FROM numbers(%s)"
                     .formatted(x, partitions))) {
       assertThat(rows.next()).isTrue();
       return engine
@@ -157,7 +157,7 @@ class ReplicasOnThreadsTest {
     try (Engine a = open("a", keeper.connect())) {
       sql(a, CREATE);
       String insert =
-          "INSERT INTO t SETTINGS async_insert = %d, async_insert_deduplicate = 1, async_insert_max_query_number = 1, insert_deduplication_token = '%s' VALUES (0, %d, %d), (1, 0, %3$d)";
+          "INSERT INTO t SETTINGS async_insert = %s, async_insert_deduplicate = 1, async_insert_max_query_number = 1, insert_deduplication_token = '%s' VALUES (0, %s, %s), (1, 0, %3$s)";
       for (int way = 0; way < 8; way++) {
         String token = way < 4 ? "" : "token" + way;
         sql(a, insert.formatted(way % 2, token, way, 0));

@@ -167,7 +167,7 @@ class FilterTest {
           db.run(
               "CREATE OR REPLACE TABLE t (id Int32, x DateTime('%s')) ENGINE = MergeTree ORDER BY x SETTINGS index_granularity = 1"
                   .formatted(name),
-              "INSERT INTO t SELECT number, %d + number * 1500 FROM numbers(%d)"
+              "INSERT INTO t SELECT number, %s + number * 1500 FROM numbers(%s)"
                   .formatted(start.getEpochSecond(), ROWS));
           List<LocalDateTime> stored =
               IntStream.range(0, ROWS)

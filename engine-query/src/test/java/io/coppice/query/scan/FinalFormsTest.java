@@ -127,7 +127,7 @@ class FinalFormsTest {
     db.run(
         ("CREATE OR REPLACE TABLE t (%s) ENGINE = %s ORDER BY %s SETTINGS allow_nullable_key = 1,"
                 + " allow_experimental_reverse_key = 1, allow_dimensions_outside_sorting_key = 1,"
-                + " index_granularity = %d, min_bytes_for_wide_part = %d")
+                + " index_granularity = %s, min_bytes_for_wide_part = %s")
             .formatted(
                 split.stream().map(c -> c[0] + " " + c[1]).collect(Collectors.joining(", ")),
                 engine,
@@ -137,8 +137,8 @@ class FinalFormsTest {
     int keyCount = 1 + random.nextInt(rows * parts);
     for (int part = 0; part < parts; part++) {
       db.run(
-          ("INSERT INTO t SELECT %s FROM (SELECT number, %d AS part, cityHash64(number, part, %d)"
-                  + " AS h, toUInt32(intHash64(h) %% %d) AS n FROM numbers(%d)) SETTINGS"
+          ("INSERT INTO t SELECT %s FROM (SELECT number, %s AS part, cityHash64(number, part, %s)"
+                  + " AS h, toUInt32(intHash64(h) %% %s) AS n FROM numbers(%s)) SETTINGS"
                   + " optimize_on_insert = 0")
               .formatted(
                   split.stream().map(c -> c[2]).collect(Collectors.joining(", ")),
@@ -155,7 +155,7 @@ class FinalFormsTest {
     for (String engine : ENGINES) {
       int parts = List.of(1, 2, 3, 6).get(random.nextInt(4));
       fill(engine, COLUMNS, "(Path, Time)", parts, Sweep.size(700, 10_000));
-      String what = "%s, %d parts, seed %d".formatted(engine, parts, seed);
+      String what = "%s, %s parts, seed %s".formatted(engine, parts, seed);
       List<String> scanned = db.rows(db.engine.table("t").newScan().finalRows(true));
       String few =
           "SELECT many, assumeNotNull(note), reinterpretAsInt8(assumeNotNull(choice)) FROM t";
@@ -205,7 +205,7 @@ class FinalFormsTest {
               "SELECT max(id) FROM t GROUP BY %s ORDER BY %s"
                   .formatted(
                       elements.replace(" DESC", ""), elements.replace("DESC", "DESC NULLS FIRST")));
-      String what = "%s, %d parts, seed %d".formatted(line, parts, seed);
+      String what = "%s, %s parts, seed %s".formatted(line, parts, seed);
 
       for (int read = 0; read < 3; read++) {
         assertThat(db.run("SELECT id FROM t FINAL")).as(what).isEqualTo(expected);

@@ -104,7 +104,7 @@ class RandomSplitsTest {
           e Enum8('z' = 1, 'a' = 2), f Float64, v Int32, old String, tags Array(UInt8), version UInt8,
           sign Int8, gone UInt8, twice Int64 ALIAS k * 2, INDEX by_v v TYPE minmax)
         ENGINE = %s %s
-        SETTINGS index_granularity = %d, min_bytes_for_wide_part = %d, old_parts_lifetime = 0,
+        SETTINGS index_granularity = %s, min_bytes_for_wide_part = %s, old_parts_lifetime = 0,
           allow_nullable_key = 1, allow_experimental_reverse_key = 1, allow_suspicious_primary_key = 1,
           enable_block_number_column = 1, enable_block_offset_column = 1"""
             .formatted(engine, any(random, KEYS), 1 + random.nextInt(30), random.nextInt(2) << 30);
@@ -132,10 +132,10 @@ class RandomSplitsTest {
   private static void insert(ScanFixture db, Random random, int keys) throws IOException {
     db.run(
         """
-        INSERT INTO t SELECT h %% %d - 2, toString(h %% 3), nullIf(h %% 4, 0), toDate('2026-01-29') + h %% 5,
+        INSERT INTO t SELECT h %% %s - 2, toString(h %% 3), nullIf(h %% 4, 0), toDate('2026-01-29') + h %% 5,
           if(h %% 7 > 3, 'a', 'z'), h %% 3 / 2, h %% 101, toString(number), range(h %% 3), h %% 13 %% 3,
           if(h %% 17 > 4, 1, -1), 1
-        FROM (SELECT number, toInt64(intHash32(number + %d)) AS h FROM numbers(%d))"""
+        FROM (SELECT number, toInt64(intHash32(number + %s)) AS h FROM numbers(%s))"""
             .formatted(keys, random.nextInt(1 << 30), 1 + random.nextInt(250)));
   }
 
@@ -224,7 +224,7 @@ class RandomSplitsTest {
       sql += " WHERE " + where.sql();
     }
     String what =
-        "%s; %s; sorted %s, splits of %d bytes".formatted(create, sql, inOrder, splitBytes);
+        "%s; %s; sorted %s, splits of %s bytes".formatted(create, sql, inOrder, splitBytes);
     return new Planned(scan.plan(), db.run(sql), what);
   }
 
@@ -241,7 +241,7 @@ class RandomSplitsTest {
               () -> {
                 for (int i = 0; i < inserts; i++) {
                   db.run(
-                      "INSERT INTO t SELECT number + %d, 0 FROM numbers(20)".formatted(20 * i),
+                      "INSERT INTO t SELECT number + %s, 0 FROM numbers(20)".formatted(20 * i),
                       i % 3 == 0
                           ? "OPTIMIZE TABLE t"
                           : "ALTER TABLE t UPDATE v = v + 1 WHERE k % 2");

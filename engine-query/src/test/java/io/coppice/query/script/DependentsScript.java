@@ -2,6 +2,7 @@ package io.coppice.query.script;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -40,7 +41,7 @@ final class DependentsScript {
 
   void write() throws RandomScript.Unlike {
     statements.add(
-        "CREATE TABLE %s (id UInt16, k Nullable(Int8), name Nullable(String), pos Tuple(x Int8, y Int8), box Tuple(w Int8, h Int8), n Nested(a Int8, b String), at DateTime, v Int32, twice Int64 ALIAS v * 2, area Int32 MATERIALIZED box.w * box.h, items UInt64 MATERIALIZED length(n.a), INDEX by_alias twice TYPE minmax GRANULARITY 1, INDEX by_name name TYPE %s GRANULARITY 1) ENGINE = MergeTree ORDER BY %s SETTINGS allow_nullable_key = 1, index_granularity = 3, min_bytes_for_wide_part = %d, max_bytes_to_merge_at_max_space_in_pool = 1"
+        "CREATE TABLE %s (id UInt16, k Nullable(Int8), name Nullable(String), pos Tuple(x Int8, y Int8), box Tuple(w Int8, h Int8), n Nested(a Int8, b String), at DateTime, v Int32, twice Int64 ALIAS v * 2, area Int32 MATERIALIZED box.w * box.h, items UInt64 MATERIALIZED length(n.a), INDEX by_alias twice TYPE minmax GRANULARITY 1, INDEX by_name name TYPE %s GRANULARITY 1) ENGINE = MergeTree ORDER BY %s SETTINGS allow_nullable_key = 1, index_granularity = 3, min_bytes_for_wide_part = %s, max_bytes_to_merge_at_max_space_in_pool = 1"
             .formatted(
                 table,
                 oneOf("minmax", "set(4)", "bloom_filter"),
@@ -90,7 +91,7 @@ final class DependentsScript {
     for (int i = 5 + random.nextInt(15); i > 0; i--) {
       int length = random.nextInt(3);
       rows.add(
-          "(%d, %s, %s, %s, %s, %s, %s, %d, %d)"
+          "(%s, %s, %s, %s, %s, %s, %s, %s, %s)"
               .formatted(
                   nextId++,
                   oneOf("NULL", "" + small(), "" + small()),
@@ -110,7 +111,10 @@ final class DependentsScript {
     return switch (random.nextInt(9)) {
       case 0 -> oneOf("k", "name") + oneOf(" IS NULL", " IS NOT NULL");
       case 1 -> "name" + comparison + name();
-      case 2, 3 -> "at" + comparison + "'2025-04-10 %02d:00:00'".formatted(random.nextInt(24));
+      case 2, 3 ->
+          "at"
+              + comparison
+              + String.format(Locale.ROOT, "'2025-04-10 %02d:00:00'", random.nextInt(24));
       case 4 -> "has(n.a, " + small() + ")";
       case 5 -> "(" + condition() + oneOf(" AND ", " OR ") + condition() + ")";
       default ->

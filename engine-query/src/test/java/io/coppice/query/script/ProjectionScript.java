@@ -137,7 +137,7 @@ final class ProjectionScript {
         ("INSERT INTO %s (k, p, s, l, v, n, f, d, arr, z) SELECT h %% 200, h %% 2, concat('s', toString(h %% 7)),"
                 + " concat('l', toString(h %% 3)), h %% 31, if(h %% 4 = 0, NULL, h %% 9), (h %% 13) / 2,"
                 + " toDateTime(1700000000 + h %% 11 * 86400, 'UTC'), range(h %% 3), h %% 50 = 0"
-                + " FROM (SELECT (number + %d) * 2654435761 %% 100003 AS h FROM numbers(%d))")
+                + " FROM (SELECT (number + %s) * 2654435761 %% 100003 AS h FROM numbers(%s))")
             .formatted(table, salt, 1 + random.nextInt(120)),
         true);
   }

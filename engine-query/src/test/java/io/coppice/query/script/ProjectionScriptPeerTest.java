@@ -82,7 +82,7 @@ class ProjectionScriptPeerTest {
       runAll(scripts, other, one, this::goOn);
     }
     System.out.printf(
-        "26.7: %d scripts; %d answers by projections here, %d by 26.7 from ours; %d equal projection parts%n",
+        "26.7: %s scripts; %s answers by projections here, %s by 26.7 from ours; %s equal projection parts%n",
         SCRIPTS, usedHere, usedByPeer, equalBytes);
     problems.stream().limit(Integer.getInteger("coppice.shown", 3)).forEach(System.out::println);
     assertThat(problems.size()).as("problems; the first are printed above").isZero();
@@ -239,7 +239,7 @@ class ProjectionScriptPeerTest {
     for (String line : theirs(sizes.formatted(script.table())).lines().toList()) {
       String[] part = line.split("\t", -1);
       String borderline =
-          "SELECT sum(%s) BETWEEN %d AND %d FROM %s WHERE _part = '%s'"
+          "SELECT sum(%s) BETWEEN %s AND %s FROM %s WHERE _part = '%s'"
               .formatted(
                   part[4], WIDE_BYTES - DICTIONARY_BYTES, WIDE_BYTES - 1, script.table(), part[3]);
       if (theirs(borderline + PLAIN).equals("1")) {

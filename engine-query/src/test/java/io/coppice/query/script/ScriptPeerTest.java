@@ -87,10 +87,10 @@ class ScriptPeerTest {
       runTogether(seed, Arrays.copyOfRange(numbers, from, to), directory.resolve("both"));
       new LocalDisk(directory).deleteRecursively("both");
       problems.stream().skip(before).forEach(System.out::println);
-      System.out.printf("%d scripts, %d problems%n", to, problems.size());
+      System.out.printf("%s scripts, %s problems%n", to, problems.size());
     }
     System.out.printf(
-        "26.7: seed %d, %d scripts, %d statements, %d of them errors; %d tables merged by the"
+        "26.7: seed %s, %s scripts, %s statements, %s of them errors; %s tables merged by the"
             + " other; kinds %s%n",
         seed, numbers.length, statements, errors, mergedByTheOther, kinds);
     assertThat(problems.stream().limit(MAX_SHOWN)).as("%d problems", problems.size()).isEmpty();
@@ -185,7 +185,7 @@ class ScriptPeerTest {
     kinds.merge(kind(step.sql()), 1, Integer::sum);
     if (!code(ours).equals(code(theirs))) {
       problems.add(
-          "script %d, statement %d:%n%s%n  theirs: %s%n  ours:   %s"
+          "script %s, statement %s:%n%s%n  theirs: %s%n  ours:   %s"
               .formatted(
                   number,
                   before.size() - 1,
@@ -267,7 +267,7 @@ class ScriptPeerTest {
   private void again(int number, String sql, String said, String who, String now) {
     if (!code(now).equals(code(said))) {
       problems.add(
-          "script %d, %s:%n%s%n  before: %s%n  now:    %s"
+          "script %s, %s:%n%s%n  before: %s%n  now:    %s"
               .formatted(
                   number, who, sql, few(without(said, now), 600), few(without(now, said), 600)));
     }

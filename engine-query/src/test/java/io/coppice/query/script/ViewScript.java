@@ -75,7 +75,7 @@ final class ViewScript {
       // An ALIAS in a Null table makes 26.7 lose _table for the other tables of a Merge table.
       String alias = engine.equals("Null") ? "" : ", a String ALIAS lower(g)";
       steps.add(
-          "CREATE TABLE t%d (k %s, g %s DEFAULT 'none', v Int64%s) ENGINE = %s"
+          "CREATE TABLE t%s (k %s, g %s DEFAULT 'none', v Int64%s) ENGINE = %s"
               .formatted(
                   i,
                   any(List.of("UInt32", "UInt64")),
@@ -137,7 +137,7 @@ final class ViewScript {
                   .formatted(tables.get(random.nextInt(2)), rows()));
       case 5 ->
           steps.add(
-              "INSERT INTO t0 (k, v) SELECT number %% 9, number + 1 FROM numbers(%d)"
+              "INSERT INTO t0 (k, v) SELECT number %% 9, number + 1 FROM numbers(%s)"
                   .formatted(random.nextInt(40)));
       case 6, 7 -> plain(steps);
       case 8 -> {
@@ -216,7 +216,7 @@ final class ViewScript {
     return IntStream.range(0, 1 + random.nextInt(8))
         .mapToObj(
             i ->
-                "(%d, '%s', %d)"
+                "(%s, '%s', %s)"
                     .formatted(
                         random.nextInt(10),
                         any(List.of("a", "b", "", "Cc")),

@@ -51,7 +51,7 @@ class ViewScriptPeerTest {
       runTogether(from, Math.min(SCRIPTS, from + TOGETHER), directory.resolve("from" + from));
       new LocalDisk(directory).deleteRecursively("from" + from);
     }
-    System.out.printf("%d statements, %d of them errors%n", statements, errors);
+    System.out.printf("%s statements, %s of them errors%n", statements, errors);
     problems.stream().limit(10).forEach(System.out::println);
     assertThat(problems.size()).as("problems, of which the first are printed").isZero();
     assertThat(errors).isLessThan(statements / 20);

@@ -113,7 +113,7 @@ class SettingSpellingsPeerTest {
   }
 
   private void report(int atLeast) {
-    System.out.printf("settings: %d spellings compared%n", compared);
+    System.out.printf("settings: %s spellings compared%n", compared);
     assertThat(differences).isEmpty();
     assertThat(compared).isGreaterThan(atLeast);
   }
@@ -133,7 +133,7 @@ class SettingSpellingsPeerTest {
     int theirs = answer.ok() ? 0 : answer.code();
     if (ours != theirs && !isIntended(key, spelling, answer, ours, ofTable)) {
       differences.add(
-          "%s = %s: code %d there, %d here %s"
+          "%s = %s: code %s there, %s here %s"
               .formatted(key, spelling, theirs, ours, answer.error()));
     }
   }

@@ -104,7 +104,7 @@ class AidsPropertyTest {
       }
     }
     System.out.printf(
-        "%d tables, %d comparisons, %d with rows%n", seed - first, compared, withRows);
+        "%s tables, %s comparisons, %s with rows%n", seed - first, compared, withRows);
     assertThat(wrong).isEmpty();
     assertThat(withRows).isGreaterThan(compared / 4);
   }
@@ -228,7 +228,7 @@ class AidsPropertyTest {
     withRows += expected.isEmpty() ? 0 : 1;
     if (!answer.equals(expected) && wrong.size() < 3) {
       wrong.add(
-          "%n-Dcoppice.seed=%d%nCREATE TABLE t %s%nSET %s%n%s%ngave     %s%nexpected %s%n"
+          "%n-Dcoppice.seed=%s%nCREATE TABLE t %s%nSET %s%n%s%ngave     %s%nexpected %s%n"
               .formatted(
                   seed,
                   table.definition(),

@@ -161,7 +161,7 @@ class ColumnsCacheTest {
       String limited =
           query
               + " SETTINGS max_threads = 1, max_bytes_ratio_before_external_group_by = 0,"
-              + " max_memory_usage = %d, use_columns_cache = %d";
+              + " max_memory_usage = %s, use_columns_cache = %s";
       long enough = 64 << 20;
       for (long lacking = 1024; enough > lacking * 1.1; ) {
         long middle = (long) Math.sqrt((double) enough * lacking);

@@ -76,7 +76,7 @@ class FilterShortcutsTest {
         session
             .execute(
                 ("CREATE TABLE %s %s ENGINE = MergeTree ORDER BY id SETTINGS index_granularity = 100,"
-                        + " min_bytes_for_wide_part = %d, ratio_of_defaults_for_sparse_serialization = %s")
+                        + " min_bytes_for_wide_part = %s, ratio_of_defaults_for_sparse_serialization = %s")
                     .formatted(table, COLUMNS, wideFromBytes, table.equals("dense") ? "1" : "0.9"))
             .close();
         session.execute("INSERT INTO " + table + " " + ROWS).close();

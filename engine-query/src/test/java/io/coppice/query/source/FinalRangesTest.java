@@ -90,8 +90,8 @@ class FinalRangesTest {
     for (int part = 0; part < PARTS; part++) {
       session.update(
           ("INSERT INTO t SELECT %s, intDiv(n %% 10, 4), h %% 5, if(h %% 3 = 0, -1, 1), if(h %% 4 = 0,"
-                  + " NULL, h %% 11) FROM (SELECT cityHash64(number, %d) AS h, toInt64(intDiv(h, 999)"
-                  + " %% 150000) AS n FROM numbers(%d)) SETTINGS optimize_on_insert = 0")
+                  + " NULL, h %% 11) FROM (SELECT cityHash64(number, %s) AS h, toInt64(intDiv(h, 999)"
+                  + " %% 150000) AS n FROM numbers(%s)) SETTINGS optimize_on_insert = 0")
               .formatted(table.value(), part, PART_ROWS));
     }
   }

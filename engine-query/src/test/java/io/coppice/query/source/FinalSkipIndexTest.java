@@ -107,7 +107,7 @@ class FinalSkipIndexTest {
                   pick("1", "3", "8")));
       for (int part = 0; part < 4; part++) {
         sql(
-            "INSERT INTO t SELECT intDiv(number, 2) AS k, toString(k %% 2), intHash32(number + %1$d) %% 200, intHash32(number * %1$d) %% 2, number %% 7 = 0, if(intHash32(number + 2 * %1$d) %% 4 = 0, -1, 1) FROM numbers(%2$d, %3$d) SETTINGS optimize_on_insert = 0"
+            "INSERT INTO t SELECT intDiv(number, 2) AS k, toString(k %% 2), intHash32(number + %1$s) %% 200, intHash32(number * %1$s) %% 2, number %% 7 = 0, if(intHash32(number + 2 * %1$s) %% 4 = 0, -1, 1) FROM numbers(%2$s, %3$s) SETTINGS optimize_on_insert = 0"
                 .formatted(random.nextInt(1000), random.nextInt(100), 1 + random.nextInt(150)));
       }
       sql(pick("SELECT 1", "DELETE FROM t WHERE v % 11 = 0"));
@@ -118,10 +118,10 @@ class FinalSkipIndexTest {
                 .formatted(
                     pick("*", "count(), sum(k), sum(v)"),
                     pick(
-                            "WHERE v = %d",
-                            "WHERE v IN (%d, 3, 150) AND k > 20",
-                            "WHERE v BETWEEN %1$d AND %1$d + 9",
-                            "PREWHERE version = 1 WHERE v = %d OR k = 40")
+                            "WHERE v = %s",
+                            "WHERE v IN (%s, 3, 150) AND k > 20",
+                            "WHERE v BETWEEN %1$s AND %1$s + 9",
+                            "PREWHERE version = 1 WHERE v = %s OR k = 40")
                         .formatted(v),
                     pick("0", "1"));
         assertThat(sql(query))

@@ -64,7 +64,7 @@ class FinalTest {
                     + " Nullable(Int64), y Float64, m SimpleAggregateFunction(max, UInt64), z ALIAS y"
                     + " * 2) ENGINE = %s PARTITION BY %s ORDER BY %s SETTINGS"
                     + " allow_experimental_reverse_key = 1, allow_dimensions_outside_sorting_key = 1,"
-                    + " index_granularity = %d")
+                    + " index_granularity = %s")
                 .formatted(
                     table,
                     kind,
@@ -75,10 +75,10 @@ class FinalTest {
           ask(
               session,
               engine,
-              ("INSERT INTO %s (k, g, v, s, x, y, m) SELECT cityHash64(number, %d) %% %d,"
-                      + " toString(number %% 3), cityHash64(number, 1, %d) %% 5, if(cityHash64(number,"
-                      + " %d) %% 3 = 0, -1, 1), if(number %% 4 = 0, NULL, number %% 10), number %% 8,"
-                      + " number FROM numbers(%d)")
+              ("INSERT INTO %s (k, g, v, s, x, y, m) SELECT cityHash64(number, %s) %% %s,"
+                      + " toString(number %% 3), cityHash64(number, 1, %s) %% 5, if(cityHash64(number,"
+                      + " %s) %% 3 = 0, -1, 1), if(number %% 4 = 0, NULL, number %% 10), number %% 8,"
+                      + " number FROM numbers(%s)")
                   .formatted(
                       table, part, 1 + random.nextInt(200), part, part, 1 + random.nextInt(900)));
         }

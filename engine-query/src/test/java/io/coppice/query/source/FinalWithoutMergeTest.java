@@ -43,7 +43,7 @@ class FinalWithoutMergeTest {
 
   private void insert(String table, int from, int count, String key) throws IOException {
     sql(
-        "INSERT INTO %s SELECT %s, toString(intDiv(number, 2) %% 7), intHash32(number + %d) %% 3, number %% 5 = 0, if(number %% 4 = 0, -1, 1) FROM numbers(%d, %d) SETTINGS optimize_on_insert = 0"
+        "INSERT INTO %s SELECT %s, toString(intDiv(number, 2) %% 7), intHash32(number + %s) %% 3, number %% 5 = 0, if(number %% 4 = 0, -1, 1) FROM numbers(%s, %s) SETTINGS optimize_on_insert = 0"
             .formatted(table, key, random.nextInt(100), from, count));
   }
 

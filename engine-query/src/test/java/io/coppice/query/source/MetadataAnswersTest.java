@@ -24,11 +24,11 @@ class MetadataAnswersTest {
           + " PARTITION BY %s ORDER BY (%s)"
           + " SETTINGS index_granularity = 16, allow_nullable_key = 1";
   private static final String INSERT =
-      "INSERT INTO t SELECT intDiv(number * 7919 %% 1000, 7) - 20 + %1$d, toString(number %% 13),"
+      "INSERT INTO t SELECT intDiv(number * 7919 %% 1000, 7) - 20 + %1$s, toString(number %% 13),"
           + " toDate('2024-01-20') + number %% 40,"
-          + " toDateTime64('2024-01-01 00:00:00.5', 3, 'UTC') + number * 1000 + %1$d,"
+          + " toDateTime64('2024-01-01 00:00:00.5', 3, 'UTC') + number * 1000 + %1$s,"
           + " toDecimal128(number, 4) / 7, if(number %% 5 = 0, nan, number %% 9 - 4),"
-          + " if(number %% 3 = 0, NULL, number %% 2), number * 1000003 FROM numbers(%2$d)";
+          + " if(number %% 3 = 0, NULL, number %% 2), number * 1000003 FROM numbers(%2$s)";
 
   /** Keeps a subquery between an aggregation and its table, so that the rows are read. */
   private static final String FROM_ROWS =
@@ -115,34 +115,34 @@ class MetadataAnswersTest {
             "a, b", "a DESC, d", "d, a", "b, a", "dec, dt", "dt DESC", "f, a", "n, a", "u % 50, a");
     List<String> conditions =
         List.of(
-            "a > %d",
-            "a < %d AND a != 3",
+            "a > %s",
+            "a < %s AND a != 3",
             "a NOT IN (1, 2)",
-            "a = %d",
-            "NOT (a > %d)",
+            "a = %s",
+            "NOT (a > %s)",
             "b >= '3'",
             "b LIKE '1%%'",
             "d >= '2024-02-01'",
-            "d != '2024-02-03' OR a < %d",
+            "d != '2024-02-03' OR a < %s",
             "dec > 12",
             "dt < '2024-01-02 03:00:00'",
-            "f > %d",
+            "f > %s",
             "f != 1",
             "NOT (f > 0)",
             "n > 0",
             "n != 0",
             "n IS NULL",
             "NOT (n = 1)",
-            "u %% 50 > %d",
-            "a + 1 > %d",
-            "a * 2 <= %d",
-            "-a > %d",
-            "a BETWEEN 3 AND %d",
+            "u %% 50 > %s",
+            "a + 1 > %s",
+            "a * 2 <= %s",
+            "-a > %s",
+            "a BETWEEN 3 AND %s",
             "toYYYYMM(d) = 202401",
             "n",
             "a",
             "_partition_id != 'x'",
-            "a > %d AND b > '2'");
+            "a > %s AND b > '2'");
     int partly = 0;
     for (String key : keys) {
       try (Engine engine =

@@ -87,7 +87,7 @@ class ProjectionsPeerTest {
             + wideBytes);
     for (int from : new int[] {0, 100}) {
       peer.run(
-          "INSERT INTO %s SELECT number, toString(number %% 7), number, 1 FROM numbers(%d, 100)"
+          "INSERT INTO %s SELECT number, toString(number %% 7), number, 1 FROM numbers(%s, 100)"
               .formatted(table, from));
     }
   }

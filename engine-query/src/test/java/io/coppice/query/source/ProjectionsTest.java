@@ -44,7 +44,7 @@ class ProjectionsTest {
   }
 
   private static String rows(int from, int count) {
-    return "INSERT INTO t SELECT number, number %% 2 FROM numbers(%d, %d)".formatted(from, count);
+    return "INSERT INTO t SELECT number, number %% 2 FROM numbers(%s, %s)".formatted(from, count);
   }
 
   @Test

@@ -70,7 +70,7 @@ final class RandomAidedTable {
           INDEXES.get(i).matches("[sa] TYPE.*") && texts.columns().contains("Nullable(");
       if (random.nextInt(3) == 0 && !refused) {
         aids.append(
-            ", INDEX x%d %s GRANULARITY %d".formatted(i, INDEXES.get(i), 1 + random.nextInt(2)));
+            ", INDEX x%s %s GRANULARITY %s".formatted(i, INDEXES.get(i), 1 + random.nextInt(2)));
       }
     }
     if (random.nextBoolean()) {
@@ -83,7 +83,7 @@ final class RandomAidedTable {
     }
     this.definition =
         ("(%s, %s%s) ENGINE = %sMergeTree PARTITION BY %s ORDER BY (%s, %s, %s)"
-                + " SETTINGS index_granularity = %d, min_bytes_for_wide_part = %d,"
+                + " SETTINGS index_granularity = %s, min_bytes_for_wide_part = %s,"
                 + " allow_nullable_key = 1, enable_block_number_column = 1,"
                 + " enable_block_offset_column = 1, deduplicate_merge_projection_mode = 'rebuild',"
                 + " lightweight_mutation_projection_mode = 'rebuild'")
@@ -136,7 +136,7 @@ final class RandomAidedTable {
   }
 
   private String row() {
-    return "(%s, %d, %s, %s, '%s', '{\"sent\": \"%s\"}')"
+    return "(%s, %s, %s, %s, '%s', '{\"sent\": \"%s\"}')"
         .formatted(
             texts.cells(),
             second(),
@@ -191,11 +191,11 @@ final class RandomAidedTable {
     return "("
         + pick(
             "ts %s %s".formatted(operator, time),
-            "ts %s '2024-10-27 0%d:00:00'".formatted(operator, random.nextInt(5)),
-            "toDate(ts) %s '2024-10-2%d'".formatted(operator, 6 + random.nextInt(2)),
-            "toHour(ts) %s %d".formatted(operator, random.nextInt(5)),
+            "ts %s '2024-10-27 0%s:00:00'".formatted(operator, random.nextInt(5)),
+            "toDate(ts) %s '2024-10-2%s'".formatted(operator, 6 + random.nextInt(2)),
+            "toHour(ts) %s %s".formatted(operator, random.nextInt(5)),
             "toStartOfHour(ts) %s %s".formatted(operator, time),
-            "toString(ts) = '2024-10-27 0%d:00:00'".formatted(random.nextInt(5)),
+            "toString(ts) = '2024-10-27 0%s:00:00'".formatted(random.nextInt(5)),
             "n %s %s".formatted(operator, pick("0", "1", "0.5", "300", "65535", "(SELECT 1)")),
             "n %s (%s)".formatted(pick("IN", "NOT IN"), pick("0, 1", "NULL, -1", "SELECT 300")),
             "n IS NULL",
@@ -204,8 +204,8 @@ final class RandomAidedTable {
             "tag = toString(%s)".formatted(time),
             "tag LIKE " + pick("'eu%'", "'%west'", "'%s'"),
             "doc.kind %s %s".formatted(operator, pick("'a'", "''")),
-            "doc.v %s %d".formatted(operator, random.nextInt(3)),
-            "doc.v::Int64 %s %d".formatted(operator, random.nextInt(3)),
+            "doc.v %s %s".formatted(operator, random.nextInt(3)),
+            "doc.v::Int64 %s %s".formatted(operator, random.nextInt(3)),
             "%s %s %s"
                 .formatted(
                     SENT,
@@ -214,7 +214,7 @@ final class RandomAidedTable {
                         "'2024-10-27T02:00:00+02:00'",
                         "'2024-10-27 00:00:00'",
                         "'2024-10-27 01:00:00'")),
-            "id %% 3 %s %d".formatted(operator, random.nextInt(3)))
+            "id %% 3 %s %s".formatted(operator, random.nextInt(3)))
         + ")";
   }
 }

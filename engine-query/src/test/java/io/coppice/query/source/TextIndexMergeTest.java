@@ -47,9 +47,9 @@ class TextIndexMergeTest {
   private static final String ID_COLUMNS =
       ", enable_block_number_column = 1, enable_block_offset_column = 1";
   private static final String ROWS =
-      "INSERT INTO %s (k, sign, version, at, s) SELECT number, if(number %% 5 = %d, -1, 1), 1,"
+      "INSERT INTO %s (k, sign, version, at, s) SELECT number, if(number %% 5 = %s, -1, 1), 1,"
           + " if(number %% 4 = 0, '2001-01-01', '2101-01-01'), concat('Word', toString(number %%"
-          + " 7), ' part%<d only', toString(number)) FROM numbers(%d, 300)";
+          + " 7), ' part%<s only', toString(number)) FROM numbers(%s, 300)";
 
   @TempDir Path directory;
   private FaultyDisk disk;
@@ -207,7 +207,7 @@ class TextIndexMergeTest {
       for (int rows = 0; rows < 140_000; ) {
         int count = random.nextBoolean() ? 4096 << random.nextInt(4) : 1 + random.nextInt(70_000);
         run(
-            "INSERT INTO t SELECT %s, number, concat('all r', toString(intDiv(number, 9000)), ' h', toString(intHash64(number) %% (1 + number %% 3000)), ' u', toString(intDiv(number, 1 + intDiv(number, 7000)))) FROM numbers(%d, %d)"
+            "INSERT INTO t SELECT %s, number, concat('all r', toString(intDiv(number, 9000)), ' h', toString(intHash64(number) %% (1 + number %% 3000)), ' u', toString(intDiv(number, 1 + intDiv(number, 7000)))) FROM numbers(%s, %s)"
                 .formatted(key, rows, count));
         rows += count;
       }

@@ -91,8 +91,8 @@ class UncompressedCacheTest {
           int count = 1 + random.nextInt(5000);
           assertThat(
                   sql(
-                      ("SELECT countIf(v = intHash64(toUInt64(k)) + %d AND s = toString(intHash64(toUInt64(k))) AND a[2] = k)"
-                              + " FROM t WHERE k >= %d AND k < %d")
+                      ("SELECT countIf(v = intHash64(toUInt64(k)) + %s AND s = toString(intHash64(toUInt64(k))) AND a[2] = k)"
+                              + " FROM t WHERE k >= %s AND k < %s")
                           .formatted(added, from, from + count)))
               .isEqualTo(Integer.toString(count));
         }
@@ -115,14 +115,14 @@ class UncompressedCacheTest {
             "index_granularity = 1000, string_serialization_version = 'single_stream'")) {
       sql(
           "CREATE OR REPLACE TABLE t ENGINE = MergeTree ORDER BY k SETTINGS"
-              + " min_bytes_for_wide_part = 0, %s AS SELECT number AS k, %s FROM numbers(%d)"
+              + " min_bytes_for_wide_part = 0, %s AS SELECT number AS k, %s FROM numbers(%s)"
                   .formatted(settings, values, ROWS));
       for (int query = 0; query < 40; query++) {
         int from = random.nextInt(ROWS / 8);
         int count = 1 + random.nextInt(random.nextBoolean() ? 3 : 2000);
-        assertThat(sql("SELECT * FROM t WHERE k >= %d AND k < %d".formatted(from, from + count)))
+        assertThat(sql("SELECT * FROM t WHERE k >= %s AND k < %s".formatted(from, from + count)))
             .isEqualTo(
-                sql("SELECT number AS k, %s FROM numbers(%d, %d)".formatted(values, from, count)));
+                sql("SELECT number AS k, %s FROM numbers(%s, %s)".formatted(values, from, count)));
       }
     }
   }

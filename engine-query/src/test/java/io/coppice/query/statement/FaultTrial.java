@@ -192,7 +192,7 @@ final class FaultTrial {
       boolean interrupted = Thread.interrupted();
       machine.sim.withCapacity(AMPLE_BYTES);
       String what =
-          "%s%n%s at operation %d (%s), seed %d: %s"
+          "%s%n%s at operation %s (%s), seed %s: %s"
               .formatted(
                   statement,
                   fault,

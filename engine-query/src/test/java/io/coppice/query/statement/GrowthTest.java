@@ -217,7 +217,7 @@ class GrowthTest {
       return Optional.empty();
     }
     return Optional.of(
-        "too much for %s: %d to %d steps, %d to %d file operations, %d to %d bytes; look at %s"
+        "too much for %s: %s to %s steps, %s to %s file operations, %s to %s bytes; look at %s"
             .formatted(
                 job,
                 small.steps(),

@@ -60,18 +60,18 @@ public final class GrowthTrials implements StepCounter.Trials {
 
   private static List<String> enlarging(GrowthTest.Dimension dimension, int size, String table) {
     String insert =
-        "INSERT INTO %s (k, p, v) SELECT number + 200, %s, number FROM numbers(%d) SETTINGS max_block_size = 1, max_insert_block_size = 1, min_insert_block_size_rows = 1";
+        "INSERT INTO %s (k, p, v) SELECT number + 200, %s, number FROM numbers(%s) SETTINGS max_block_size = 1, max_insert_block_size = 1, min_insert_block_size_rows = 1";
     return switch (dimension) {
       case TABLES ->
           IntStream.range(0, size)
               .mapToObj(
                   i ->
                       i % 4 < 2
-                          ? "CREATE TABLE more%d (k UInt8) ENGINE = MergeTree ORDER BY k"
+                          ? "CREATE TABLE more%s (k UInt8) ENGINE = MergeTree ORDER BY k"
                               .formatted(i)
                           : i % 4 == 2
-                              ? "CREATE VIEW more%d AS SELECT k FROM more%d".formatted(i, i - 1)
-                              : "CREATE MATERIALIZED VIEW more%d TO more%d AS SELECT k FROM more%d"
+                              ? "CREATE VIEW more%s AS SELECT k FROM more%s".formatted(i, i - 1)
+                              : "CREATE MATERIALIZED VIEW more%s TO more%s AS SELECT k FROM more%s"
                                   .formatted(i, i - 2, i - 3))
               .toList();
       case PARTITIONS -> List.of(insert.formatted(table, "number + 10", size));

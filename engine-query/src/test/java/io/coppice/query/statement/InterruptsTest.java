@@ -73,7 +73,7 @@ class InterruptsTest {
       case 4 -> new Change("SELECT sum(k) FROM t", keys -> {});
       default ->
           new Change(
-              "INSERT INTO t VALUES (%d), (%d), (%d)".formatted(k, k + 1, k + 2),
+              "INSERT INTO t VALUES (%s), (%s), (%s)".formatted(k, k + 1, k + 2),
               keys -> Collections.addAll(keys, k, k + 1, k + 2));
     };
   }

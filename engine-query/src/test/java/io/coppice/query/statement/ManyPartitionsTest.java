@@ -489,17 +489,17 @@ class ManyPartitionsTest {
     storage().state().resources().housekeeping().close();
     for (int step = 0; step < 80; step++) {
       String insert =
-          "INSERT INTO t SELECT number %% %d, 1, %d + number * 100 FROM numbers(8)"
+          "INSERT INTO t SELECT number %% %s, 1, %s + number * 100 FROM numbers(8)"
               .formatted(1 + random.nextInt(4), time.wallMillis() / 1000 + random.nextInt(9000));
       switch (random.nextInt(14)) {
         case 0 ->
             sql(
-                "ALTER TABLE t UPDATE v = v + 1 WHERE p = %d SETTINGS mutations_sync = 0"
+                "ALTER TABLE t UPDATE v = v + 1 WHERE p = %s SETTINGS mutations_sync = 0"
                     .formatted(random.nextInt(4)));
         case 1 -> sql("ALTER TABLE t DROP PARTITION " + random.nextInt(4));
         case 2 ->
             sql(
-                "ALTER TABLE t MODIFY SETTING min_age_to_force_merge_seconds = %d, min_age_to_force_merge_on_partition_only = %d"
+                "ALTER TABLE t MODIFY SETTING min_age_to_force_merge_seconds = %s, min_age_to_force_merge_on_partition_only = %s"
                     .formatted(random.nextInt(3) * 200, random.nextInt(2)));
         case 3 -> {
           Session session = new Session(engine);

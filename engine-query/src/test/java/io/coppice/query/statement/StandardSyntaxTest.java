@@ -167,7 +167,7 @@ class StandardSyntaxTest {
         IntStream.range(0, 30)
             .mapToObj(
                 id ->
-                    "(%d, %d, %s, %s, %s)"
+                    "(%s, %s, %s, %s, %s)"
                         .formatted(
                             id,
                             random.nextInt(3),
@@ -178,7 +178,7 @@ class StandardSyntaxTest {
     String others =
         IntStream.range(0, 8)
             .mapToObj(
-                id -> "(%d, %s, %d)".formatted(random.nextInt(4), small(random), random.nextInt(4)))
+                id -> "(%s, %s, %s)".formatted(random.nextInt(4), small(random), random.nextInt(4)))
             .collect(Collectors.joining(", "));
     return List.of(
         "CREATE TABLE p (id INT PRIMARY KEY, g INT, a INT NULL, b INT NULL, t VARCHAR(9) NULL)",

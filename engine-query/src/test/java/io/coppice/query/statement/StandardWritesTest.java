@@ -311,7 +311,7 @@ class StandardWritesTest {
               if (!altered) {
                 altered = true;
                 run(
-                    "ALTER TABLE t ADD CONSTRAINT c%d CHECK (a <> %d)"
+                    "ALTER TABLE t ADD CONSTRAINT c%s CHECK (a <> %s)"
                         .formatted(value + 1, value > 0 ? 7 : value));
               }
               return -1;

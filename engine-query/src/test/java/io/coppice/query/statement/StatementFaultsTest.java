@@ -427,7 +427,7 @@ class StatementFaultsTest {
     List<String> history =
         new ArrayList<>(
             schema(
-                "min_bytes_for_wide_part = %d, old_parts_lifetime = %d"
+                "min_bytes_for_wide_part = %s, old_parts_lifetime = %s"
                     .formatted(random.nextBoolean() ? 0 : 1 << 20, random.nextInt(2) * 480)));
     for (int i = random.nextInt(8); i > 0; i--) {
       history.addAll(List.of(scripts.get(random.nextInt(scripts.size())).split("; ")));

@@ -80,7 +80,7 @@ class TransactionHistoriesTest {
             "seed " + (Seeds.seed() + done) + ": " + e + "\n" + history.log, e);
       }
     }
-    System.out.printf("TransactionHistoriesTest: %d seeds from %d%n", done, Seeds.seed());
+    System.out.printf("TransactionHistoriesTest: %s seeds from %s%n", done, Seeds.seed());
     assertThat(outcomes).containsAll(OUTCOMES);
   }
 
@@ -150,7 +150,7 @@ class TransactionHistoriesTest {
         for (String table : TABLES) {
           sql(
               outside,
-              "CREATE TABLE %s (k Int32, v Int32, x Int32, INDEX i v TYPE minmax) ENGINE = %s PARTITION BY k %% 2 ORDER BY k TTL toDate(if(k %% %d = 0, '2001-01-01', '2100-01-01')) SETTINGS old_parts_lifetime = 0, min_age_to_force_merge_seconds = 1, %s"
+              "CREATE TABLE %s (k Int32, v Int32, x Int32, INDEX i v TYPE minmax) ENGINE = %s PARTITION BY k %% 2 ORDER BY k TTL toDate(if(k %% %s = 0, '2001-01-01', '2100-01-01')) SETTINGS old_parts_lifetime = 0, min_age_to_force_merge_seconds = 1, %s"
                   .formatted(table, pick("MergeTree", "ReplacingMergeTree"), EXPIRED, settings));
         }
         sql(

@@ -94,7 +94,7 @@ class TransactionsTest {
       session.update("BEGIN");
       for (int i = 0; i < count; i++) {
         session.update(
-            "INSERT INTO w SELECT number * 20 + %d, repeat('x', 1000000) FROM numbers(6) SETTINGS max_block_size = 1"
+            "INSERT INTO w SELECT number * 20 + %s, repeat('x', 1000000) FROM numbers(6) SETTINGS max_block_size = 1"
                 .formatted(i));
       }
       session.update("COMMIT");

@@ -362,7 +362,7 @@ class UniqueKeyTest {
         "SET async_insert = 1, wait_for_async_insert = 0, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_ms = 600000");
     for (String table : List.of("t", "source")) {
       for (int id : List.of(1, 2, 1, 3)) {
-        plain.update("INSERT INTO %s (id) VALUES (%d)".formatted(table, id));
+        plain.update("INSERT INTO %s (id) VALUES (%s)".formatted(table, id));
       }
       assertThat(engine.asyncInserts().waiting()).hasSize(1);
       engine.asyncInserts().flush(Optional.empty());

@@ -144,7 +144,7 @@ class UpdatesBesideMergesTest {
   }
 
   private static String delete(int value) {
-    return "DELETE FROM t WHERE x = %d SETTINGS lightweight_delete_mode = 'lightweight_update_force'"
+    return "DELETE FROM t WHERE x = %s SETTINGS lightweight_delete_mode = 'lightweight_update_force'"
         .formatted(value);
   }
 
@@ -242,7 +242,7 @@ class UpdatesBesideMergesTest {
 
   private void createWith(String columns, boolean wide, String rows) throws IOException {
     world.sql(
-        "CREATE TABLE t (k Int32, %s) PARTITION BY k %% 2 ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1, index_granularity = 1, min_bytes_for_wide_part = %d"
+        "CREATE TABLE t (k Int32, %s) PARTITION BY k %% 2 ORDER BY k SETTINGS enable_block_number_column = 1, enable_block_offset_column = 1, index_granularity = 1, min_bytes_for_wide_part = %s"
             .formatted(columns, wide ? 0 : 1_000_000),
         "INSERT INTO t VALUES " + rows);
   }

@@ -84,7 +84,7 @@ class ConcurrentMovesTest {
     while (writing.get()) {
       String disk = List.of("default", "slow", "far").get(own.nextInt(3));
       try {
-        sql(engine, "ALTER TABLE t MOVE PARTITION %d TO DISK '%s'".formatted(own.nextInt(2), disk));
+        sql(engine, "ALTER TABLE t MOVE PARTITION %s TO DISK '%s'".formatted(own.nextInt(2), disk));
         moved.incrementAndGet();
       } catch (EngineException e) {
         assertThat(e.code()).as(e.getMessage()).isIn(IDLE);
@@ -119,7 +119,7 @@ class ConcurrentMovesTest {
     for (int round = 0; round < rounds; round++) {
       sql(
           engine,
-          "INSERT INTO t SELECT number + %d, %d, 'a' FROM numbers(%d)"
+          "INSERT INTO t SELECT number + %s, %s, 'a' FROM numbers(%s)"
               .formatted(round * ROWS, round % 2, ROWS));
       assertThat(sql(engine, changes.get(own.nextInt(changes.size()))))
           .doesNotContain("\t0\t")

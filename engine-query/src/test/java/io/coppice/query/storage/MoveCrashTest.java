@@ -117,7 +117,7 @@ class MoveCrashTest {
         }
       }
     }
-    System.out.printf("MoveCrashTest: %d crashes from %s to %s, seed %d%n", tried, from, to, SEED);
+    System.out.printf("MoveCrashTest: %s crashes from %s to %s, seed %s%n", tried, from, to, SEED);
   }
 
   private static void crash(String from, String to, int disk, long at, boolean powerCut, long seed)
@@ -145,7 +145,7 @@ class MoveCrashTest {
         assertThat(check(world, done)).isEqualTo(found);
       } catch (AssertionError | EngineException e) {
         throw new AssertionError(
-            "%s at %s of disk %d, after %s"
+            "%s at %s of disk %s, after %s"
                 .formatted(
                     powerCut ? "power cut" : "kill", struck.operations().get((int) at), disk, done),
             e);

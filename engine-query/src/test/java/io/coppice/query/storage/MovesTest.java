@@ -142,7 +142,7 @@ class MovesTest {
       world.sql(TABLE.replace("tiers", "half"), "SYSTEM STOP MERGES");
       for (int kilobytes : List.of(500, 900, 700, 600)) {
         world.sql(
-            "INSERT INTO t SELECT 1, randomString(1000) FROM numbers(%d)".formatted(kilobytes));
+            "INSERT INTO t SELECT 1, randomString(1000) FROM numbers(%s)".formatted(kilobytes));
       }
       world.engine.runBackgroundWork();
       assertThat(world.parts("t"))

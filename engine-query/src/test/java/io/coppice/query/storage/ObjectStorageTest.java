@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 /** Tables in a simulated store whose requests run side by side, as those of S3 do. */
 class ObjectStorageTest {
   private static final String ROWS =
-      "SELECT number, cityHash64(number), toString(cityHash64(number) %% 9999), ['a', 'b'][number %% 3], range(number %% 3), concat('{\"a\":', toString(number), '}') FROM numbers(%d, %d)";
+      "SELECT number, cityHash64(number), toString(cityHash64(number) %% 9999), ['a', 'b'][number %% 3], range(number %% 3), concat('{\"a\":', toString(number), '}') FROM numbers(%s, %s)";
 
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final TieredWorld world = new TieredWorld(Seeds.seed());
@@ -64,7 +64,7 @@ class ObjectStorageTest {
   /** A Wide part of so many rows, and a Compact one of an eighth. */
   private void fill(String table, String disk, int rows) throws IOException {
     world.sql(
-        "CREATE TABLE %s (k UInt64, v UInt64, s String, c LowCardinality(String), a Array(UInt8), j JSON, INDEX i v TYPE minmax, PROJECTION p (SELECT c, count() GROUP BY c)) ENGINE = MergeTree ORDER BY k SETTINGS disk = '%s', min_bytes_for_wide_part = 0, min_rows_for_wide_part = %d, index_granularity = 1024, lightweight_mutation_projection_mode = 'drop'"
+        "CREATE TABLE %s (k UInt64, v UInt64, s String, c LowCardinality(String), a Array(UInt8), j JSON, INDEX i v TYPE minmax, PROJECTION p (SELECT c, count() GROUP BY c)) ENGINE = MergeTree ORDER BY k SETTINGS disk = '%s', min_bytes_for_wide_part = 0, min_rows_for_wide_part = %s, index_granularity = 1024, lightweight_mutation_projection_mode = 'drop'"
             .formatted(table, disk, rows / 2),
         "INSERT INTO " + table + " " + ROWS.formatted(0, rows),
         "INSERT INTO " + table + " " + ROWS.formatted(rows / 2, rows / 8));

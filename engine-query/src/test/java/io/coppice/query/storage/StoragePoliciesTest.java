@@ -133,7 +133,7 @@ class StoragePoliciesTest {
               + TABLE
               + "SETTINGS storage_policy = 'round', min_bytes_for_wide_part = 0");
       for (int i = 0; i < 4; i++) {
-        world.sql("INSERT INTO t VALUES (%d, 'a')".formatted(i));
+        world.sql("INSERT INTO t VALUES (%s, 'a')".formatted(i));
       }
       assertThat(world.parts("t"))
           .isEqualTo("all_1_1_0:slow all_2_2_0:far all_3_3_0:default all_4_4_0:slow");
@@ -164,7 +164,7 @@ class StoragePoliciesTest {
   }
 
   private static String noise(int kilobytes) {
-    return "INSERT INTO t SELECT number, randomString(1000) FROM numbers(%d)".formatted(kilobytes);
+    return "INSERT INTO t SELECT number, randomString(1000) FROM numbers(%s)".formatted(kilobytes);
   }
 
   @Test

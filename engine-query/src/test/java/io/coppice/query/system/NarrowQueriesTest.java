@@ -147,8 +147,8 @@ class NarrowQueriesTest {
     int others = 100;
     session.update("CREATE DATABASE other");
     for (int i = 0; i < others; i++) {
-      session.update("CREATE TABLE other.t%d AS t".formatted(i));
-      session.update("INSERT INTO other.t%d (d) VALUES ('2099-01-01')".formatted(i));
+      session.update("CREATE TABLE other.t%s AS t".formatted(i));
+      session.update("INSERT INTO other.t%s (d) VALUES ('2099-01-01')".formatted(i));
     }
     for (String query : queries) {
       assertThat((allocatedBytes(query) - before.get(query)) / others)

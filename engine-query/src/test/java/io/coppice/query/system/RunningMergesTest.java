@@ -25,7 +25,7 @@ class RunningMergesTest {
       session.update("CREATE TABLE t (k UInt64, v UInt64) ENGINE = ReplacingMergeTree ORDER BY k");
       for (int part = 0; part < 10; part++) {
         session.update(
-            "INSERT INTO t SELECT number * 5 + %d, 1 FROM numbers(30000)".formatted(part % 5));
+            "INSERT INTO t SELECT number * 5 + %s, 1 FROM numbers(30000)".formatted(part % 5));
       }
       String thread = "\t" + Thread.currentThread().getId();
       assertThat(steps(engine, session, BYTES)).contains("0\t1\t0.5" + thread);

@@ -76,7 +76,7 @@ final class ValueSweep implements AutoCloseable {
         done++;
       }
     } while (faults.size() < MAX_FAULTS && System.nanoTime() - end < 0);
-    System.out.printf("%d rounds; %d checks refused; answered: %s%n", done, refused, answered);
+    System.out.printf("%s rounds; %s checks refused; answered: %s%n", done, refused, answered);
     assertThat(faults).isEmpty();
     assertThat(answered).as("ways with an answer").containsKeys(Check.Way.values());
   }

@@ -67,7 +67,7 @@ class LargeInsertsTest {
             .withBackgroundThreads(0)
             .withDurability(Durability.FAST);
     String rows =
-        "SELECT intHash32(number + %d) %% 5000 AS k, toString(number) AS s, number %% 7 AS v FROM numbers(250000)"
+        "SELECT intHash32(number + %s) %% 5000 AS k, toString(number) AS s, number %% 7 AS v FROM numbers(250000)"
             .formatted(Math.floorMod(Seeds.seed(), 1_000_000));
     try (Engine engine = Engine.open(config)) {
       Session session = new Session(engine);

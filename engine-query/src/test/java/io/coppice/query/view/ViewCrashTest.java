@@ -112,7 +112,7 @@ class ViewCrashTest {
   }
 
   private static String counts(int inserts) {
-    return "%d\t%<d\t%<d".formatted(3 * inserts);
+    return "%s\t%<s\t%<s".formatted(3 * inserts);
   }
 
   @Test

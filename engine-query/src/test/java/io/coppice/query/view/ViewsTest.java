@@ -150,7 +150,7 @@ class ViewsTest {
         "CREATE TABLE d.strict AS d.t ENGINE = MergeTree ORDER BY k SETTINGS non_replicated_deduplication_window = 1000");
     sql("CREATE MATERIALIZED VIEW d.pass TO d.t AS SELECT k FROM d.strict");
     String insert =
-        "INSERT INTO d.strict SETTINGS max_block_size = 1000, min_insert_block_size_rows = 3000, insert_deduplication_token = '%d' SELECT 1 FROM numbers(20000)";
+        "INSERT INTO d.strict SETTINGS max_block_size = 1000, min_insert_block_size_rows = 3000, insert_deduplication_token = '%s' SELECT 1 FROM numbers(20000)";
     List<CompletableFuture<Void>> clients = new ArrayList<>();
     for (int client = 0; client < 6; client++) {
       String statement = insert.formatted(client / 2);

@@ -26,6 +26,7 @@ import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -290,14 +291,14 @@ public record Replica(
   @FormatMethod
   public void log(Level level, @FormatString String format, Object... values) {
     if (LOG.isLoggable(level)) {
-      LOG.log(level, this + ": " + String.format(format, values));
+      LOG.log(level, this + ": " + String.format(Locale.ROOT, format, values));
     }
   }
 
   /** An error that begins with who it is about. */
   @FormatMethod
   public EngineException error(ErrorCode code, @FormatString String format, Object... values) {
-    return new EngineException(code, this + ": " + String.format(format, values));
+    return new EngineException(code, this + ": " + String.format(Locale.ROOT, format, values));
   }
 
   /** Whatever went wrong, with a code. */

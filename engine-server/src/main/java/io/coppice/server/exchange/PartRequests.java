@@ -76,7 +76,7 @@ final class PartRequests extends Handler.Abstract {
         Content.Sink.write(
             response,
             true,
-            "Code: %d. DB::Exception: %s\n".formatted(known.code().number(), e.getMessage()),
+            "Code: %s. DB::Exception: %s\n".formatted(known.code().number(), e.getMessage()),
             callback);
       } else {
         callback.failed(e); // the connection is cut, so that nobody takes half a part for one

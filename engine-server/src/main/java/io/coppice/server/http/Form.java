@@ -87,7 +87,7 @@ final class Form {
     } catch (CompletionException | IllegalStateException | IllegalArgumentException e) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS,
-          "expected a form with fields of at most %d bytes together, and %d bytes with its files: %s"
+          "expected a form with fields of at most %s bytes together, and %s bytes with its files: %s"
               .formatted(MAX_FIELD_BYTES, MAX_BYTES, e.getMessage()),
           e);
     }

@@ -166,7 +166,7 @@ final class Health {
             (kind, found) -> {
               for (String severity : List.of("warning", "error")) {
                 out.append(
-                    "coppice_findings{kind=\"%s\",severity=\"%s\"} %d\n"
+                    "coppice_findings{kind=\"%s\",severity=\"%s\"} %s\n"
                         .formatted(
                             kind.label(),
                             severity,

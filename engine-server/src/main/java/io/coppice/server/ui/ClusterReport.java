@@ -183,7 +183,7 @@ public final class ClusterReport {
     if (waited >= DDL_WARNING_SECONDS && !running) {
       facts.add(
           Fact.warning(
-                  "The ON CLUSTER statement %s has waited for %d s."
+                  "The ON CLUSTER statement %s has waited for %s s."
                       .formatted(oldest.name(), waited),
                   "It runs when the server is back. SYSTEM WAIT DDL '%s' tells why it waits."
                       .formatted(oldest.name()))

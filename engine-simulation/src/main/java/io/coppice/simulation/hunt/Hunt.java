@@ -97,7 +97,7 @@ public final class Hunt {
       }
     }
     System.out.printf(
-        "%d seeds from %d, %d failed, %d events, %d ms%nseeds by probe: %s%n",
+        "%s seeds from %s, %s failed, %s events, %s ms%nseeds by probe: %s%n",
         count,
         first,
         failed.size(),

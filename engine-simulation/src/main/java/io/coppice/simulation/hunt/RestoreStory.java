@@ -101,7 +101,7 @@ final class RestoreStory {
 
   private String insert() {
     lastId++;
-    return "INSERT INTO t VALUES (%d, %d, 0, 0)"
+    return "INSERT INTO t VALUES (%s, %s, 0, 0)"
         .formatted(cast.random.nextInt(plot.partitions()), lastId);
   }
 

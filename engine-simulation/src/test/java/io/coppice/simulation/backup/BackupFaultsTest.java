@@ -107,7 +107,7 @@ class BackupFaultsTest {
       for (int point = mishap.ordinal() % STRIDE; ; point += STRIDE) {
         try (BackupWorld cluster = new BackupWorld(SEED + point).filled()) {
           String when =
-              "%s of %s at %d".formatted(mishap, ofInitiator ? "the initiator" : "a host", point);
+              "%s of %s at %s".formatted(mishap, ofInitiator ? "the initiator" : "a host", point);
           BooleanSupplier reached =
               arm(ofInitiator ? cluster.first() : cluster.last(), mishap, point, BackupWorld.ROOT);
           boolean acknowledged = backUp(cluster, cluster.first(), () -> {}, when);
@@ -169,7 +169,7 @@ class BackupFaultsTest {
                       + " UPDATE v = v + 1 WHERE 1 SETTINGS mutations_sync = 0");
           case 2 ->
               machine.sql(
-                  "ALTER TABLE d.%s ADD COLUMN c%d Int8 SETTINGS alter_sync = 0"
+                  "ALTER TABLE d.%s ADD COLUMN c%s Int8 SETTINGS alter_sync = 0"
                       .formatted(table, random.nextInt(1000)));
           case 3 -> {
             machine.sql("RENAME TABLE d.%s TO d.%<s2".formatted(table));

@@ -147,7 +147,7 @@ final class BackupWorld implements AutoCloseable {
 
   void insert(SimReplica machine, String table) {
     long row = ++lastRow;
-    machine.sql("INSERT INTO d.%s (k) VALUES (%d)".formatted(table, row));
+    machine.sql("INSERT INTO d.%s (k) VALUES (%s)".formatted(table, row));
     rows.computeIfAbsent(place(machine, table), key -> new TreeSet<>()).add(row);
   }
 

@@ -319,7 +319,7 @@ class ClusterBackupTest {
   void aLargeFileListTravelsThroughTheDestination() throws IOException {
     String columns =
         IntStream.range(0, 200)
-            .mapToObj(i -> ", column_%d Int8".formatted(i))
+            .mapToObj(i -> ", column_%s Int8".formatted(i))
             .collect(Collectors.joining());
     last.sql(
         "CREATE TABLE d.wide (k Int64"

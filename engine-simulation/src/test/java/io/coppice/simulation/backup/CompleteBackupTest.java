@@ -221,9 +221,9 @@ class CompleteBackupTest {
                 int row = 0;
                 for (; !done.get() && row < 150; row++) {
                   if (!viewIsKnown) {
-                    machine.sql("INSERT INTO d.copy VALUES (%d)".formatted(3 * row + client));
+                    machine.sql("INSERT INTO d.copy VALUES (%s)".formatted(3 * row + client));
                   }
-                  machine.sql("INSERT INTO d.t VALUES (%d)".formatted(3 * row + client));
+                  machine.sql("INSERT INTO d.t VALUES (%s)".formatted(3 * row + client));
                 }
                 return row;
               }));

@@ -79,7 +79,7 @@ class LaggingTransactionsTest {
   void aRowWhoseIdARestoreHasForgottenIsNotReadTwice(int backedUp, boolean lags) {
     String insert = "INSERT INTO t SETTINGS insert_deduplication_token = 'a' VALUES (7)";
     lagging.sql("SYSTEM START FETCHES");
-    ahead.sql("INSERT INTO t SELECT * FROM numbers(%d)".formatted(backedUp));
+    ahead.sql("INSERT INTO t SELECT * FROM numbers(%s)".formatted(backedUp));
     ahead.sql("BACKUP TABLE t TO Disk('b', 't')");
     ahead.sql(insert);
     lagging.sql("SYSTEM SYNC REPLICA t");
@@ -112,7 +112,7 @@ class LaggingTransactionsTest {
     String fresh = "INSERT INTO t SETTINGS insert_deduplication_token = 'b' VALUES (8)";
     SimReplica machine = elsewhere ? lagging : ahead;
     lagging.sql("SYSTEM START FETCHES");
-    ahead.sql("INSERT INTO t SELECT * FROM numbers(%d)".formatted(backedUp));
+    ahead.sql("INSERT INTO t SELECT * FROM numbers(%s)".formatted(backedUp));
     ahead.sql("BACKUP TABLE t TO Disk('b', 't')");
     ahead.sql(repeat);
     try (SimClient client = machine.connect()) {
@@ -130,9 +130,9 @@ class LaggingTransactionsTest {
   private static String named(boolean produced, int k) {
     String name =
         produced
-            ? "coppice_producer = 'p%d', coppice_producer_sequence = 0"
-            : "insert_deduplication_token = '%d'";
-    return "INSERT INTO t SETTINGS %s VALUES (%d)".formatted(name.formatted(k), k);
+            ? "coppice_producer = 'p%s', coppice_producer_sequence = 0"
+            : "insert_deduplication_token = '%s'";
+    return "INSERT INTO t SETTINGS %s VALUES (%s)".formatted(name.formatted(k), k);
   }
 
   /** Regression: the commit had checked its repeats already, and stored only the other insert. */

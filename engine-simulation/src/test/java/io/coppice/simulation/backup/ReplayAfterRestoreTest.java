@@ -306,7 +306,7 @@ class ReplayAfterRestoreTest {
   void aMergeThatLeavesNoStaleIdsStopsNoRestore(String engine, int window, boolean otherPart) {
     try (BackupWorld world = new BackupWorld(1, new SimDisk(1), session -> session, 2)) {
       world.world.everywhere(
-          "CREATE TABLE t (k Int32, d DateTime MATERIALIZED now()) ENGINE = Replicated%s ORDER BY k SETTINGS replicated_deduplication_window = %d"
+          "CREATE TABLE t (k Int32, d DateTime MATERIALIZED now()) ENGINE = Replicated%s ORDER BY k SETTINGS replicated_deduplication_window = %s"
               .formatted(engine.formatted("'/t', '{replica}'"), window));
       world.last().sql("SYSTEM STOP MERGES t");
       List.of(insert(1), BACKUP, LATER).forEach(world.first()::sql);
@@ -344,7 +344,7 @@ class ReplayAfterRestoreTest {
   }
 
   private static String insert(int k) {
-    return "INSERT INTO t VALUES (%d)".formatted(k);
+    return "INSERT INTO t VALUES (%s)".formatted(k);
   }
 
   /** Regression: the replay was dropped in silence. */

@@ -19,6 +19,7 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -77,7 +78,7 @@ class ResumedBackupTest {
                 + PARTS
                 + " ORDER BY k");
     String insert =
-        "INSERT INTO d.big SELECT number FROM numbers(%d, " + PARTS * PART_BYTES / 8 + ")";
+        "INSERT INTO d.big SELECT number FROM numbers(%s, " + PARTS * PART_BYTES / 8 + ")";
     cluster.first().sql(insert.formatted(0));
     cluster.last().sql(insert.formatted(1_000_000));
     cluster.world.settle();
@@ -194,7 +195,7 @@ class ResumedBackupTest {
 
       cluster.first().sql(BackupWorld.BACKUP + SLOW + settings);
 
-      System.out.printf("copied twice: %.1f %%%n", 100 * shareCopiedTwice());
+      System.out.printf(Locale.ROOT, "copied twice: %.1f %%%n", 100 * shareCopiedTwice());
       assertThat(shareCopiedTwice()).as("seed %d", seed).isLessThan(0.1);
       requireRestorable();
     }

@@ -38,7 +38,7 @@ class DatabaseJobsTest {
   }
 
   private static String send(String table, int from, int to) {
-    return "INSERT INTO %s SETTINGS coppice_producer = 'p', coppice_producer_sequence = %d SELECT number FROM numbers(%2$d, %d)"
+    return "INSERT INTO %s SETTINGS coppice_producer = 'p', coppice_producer_sequence = %s SELECT number FROM numbers(%2$s, %s)"
         .formatted(table, from, to - from);
   }
 
@@ -137,7 +137,7 @@ class DatabaseJobsTest {
   @Test
   void aShardIsEmptiedAndRemovedUnderInserts() {
     String insert =
-        "INSERT INTO every SETTINGS distributed_foreground_insert = 1 SELECT 0, number + %d FROM numbers(100)";
+        "INSERT INTO every SETTINGS distributed_foreground_insert = 1 SELECT 0, number + %s FROM numbers(100)";
     db.sql(
         db.a,
         "CREATE TABLE t " + COLUMNS + " ENGINE = ReplicatedMergeTree" + KEYS,

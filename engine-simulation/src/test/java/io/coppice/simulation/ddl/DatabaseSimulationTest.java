@@ -133,7 +133,7 @@ class DatabaseSimulationTest {
   private static boolean trial(
       Case what, Variant variant, Mishap mishap, boolean initiates, long seed, int point) {
     String trial =
-        "%s, %s at %d, %s, seed %d"
+        "%s, %s at %s, %s, seed %s"
             .formatted(what, mishap, point, initiates ? "initiator" : "follower", seed);
     try (DatabaseWorld db = prepared(what, variant, mishap.seedAt(seed, point))) {
       List<String> before = db.tables(db.a);
@@ -256,7 +256,7 @@ class DatabaseSimulationTest {
   }
 
   private static boolean recovery(Mishap mishap, int point) {
-    String trial = "%s at %d, seed %d".formatted(mishap, point, SEED);
+    String trial = "%s at %s, seed %s".formatted(mishap, point, SEED);
     try (DatabaseWorld db = new DatabaseWorld(mishap.seedAt(SEED, point), "logs_to_keep = 2")) {
       for (String table : List.of("dropped", "altered", "x", "y", "shared")) {
         db.sql(
@@ -324,7 +324,7 @@ class DatabaseSimulationTest {
   }
 
   private static boolean comesAndGoes(Mishap mishap, int point, long seed) {
-    String trial = "%s at %d, seed %d".formatted(mishap, point, seed);
+    String trial = "%s at %s, seed %s".formatted(mishap, point, seed);
     try (DatabaseWorld db = prepared(Case.DROP, Variant.SOUND, mishap.seedAt(seed, point))) {
       SimReplica d = db.add("d", 2);
       BooleanSupplier reached = mishap.arm(db, d, point);
@@ -361,7 +361,7 @@ class DatabaseSimulationTest {
                   .distinct()
                   .toList();
           throw new AssertionError(
-              "seed %d, after the warnings%n%s".formatted(seed, String.join("\n", warnings)), e);
+              "seed %s, after the warnings%n%s".formatted(seed, String.join("\n", warnings)), e);
         }
       }
     }
@@ -448,14 +448,14 @@ class DatabaseSimulationTest {
       case 4 -> "RENAME TABLE %s TO %s".formatted(one, other);
       case 5 -> "EXCHANGE TABLES %s AND %s".formatted(one, other);
       case 6 ->
-          "ALTER TABLE %s ADD COLUMN c%d UInt8"
+          "ALTER TABLE %s ADD COLUMN c%s UInt8"
               .formatted(random.nextBoolean() ? one : "counter", number);
       case 7 ->
-          "ALTER TABLE %s MODIFY SETTING parts_to_throw_insert = %d".formatted(one, 1000 + number);
+          "ALTER TABLE %s MODIFY SETTING parts_to_throw_insert = %s".formatted(one, 1000 + number);
       case 8 ->
           "CREATE MATERIALIZED VIEW m ENGINE = ReplicatedMergeTree ORDER BY k AS SELECT k FROM "
               + one;
-      default -> "INSERT INTO %s (k) VALUES (%d)".formatted(one, number);
+      default -> "INSERT INTO %s (k) VALUES (%s)".formatted(one, number);
     };
   }
 }

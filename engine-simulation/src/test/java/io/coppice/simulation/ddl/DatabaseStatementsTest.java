@@ -14,6 +14,7 @@ import io.coppice.query.ClusterDdl;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -382,7 +383,8 @@ class DatabaseStatementsTest {
         .contains("active", "digest", "log_ptr", "max_log_ptr_at_creation", "replica_group");
     assertThat(text.apply("/metadata/t"))
         .matches("ATTACH TABLE _ UUID '[-0-9a-f]{36}'\n\\(\n    `k` UInt8\n\\)\nENGINE = Memory\n");
-    String entry = "/log/query-%010d".formatted(Long.parseLong(text.apply("/max_log_ptr")));
+    String entry =
+        String.format(Locale.ROOT, "/log/query-%010d", Long.parseLong(text.apply("/max_log_ptr")));
     assertThat(text.apply(entry))
         .startsWith("version: 5\nquery: CREATE TABLE t UUID ")
         .contains("\nhosts: []\ninitiator: a:9000\n");

@@ -64,7 +64,7 @@ class RandomRefusedAltersTest {
       }
       rows.forEach(this::assertKept);
     } catch (AssertionError | RuntimeException e) {
-      throw new AssertionError("-Dcoppice.seed=%d: %s after %s".formatted(seed, e, history), e);
+      throw new AssertionError("-Dcoppice.seed=%s: %s after %s".formatted(seed, e, history), e);
     }
   }
 

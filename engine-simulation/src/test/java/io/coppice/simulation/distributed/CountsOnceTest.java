@@ -97,10 +97,10 @@ class CountsOnceTest {
     return "INSERT INTO d SETTINGS distributed_foreground_insert = "
         + (way == Way.FOREGROUND)
         + switch (id) {
-          case "token" -> ", insert_deduplication_token = 'row %d' VALUES (%<d)".formatted(key);
-          case "none" -> ", insert_deduplicate = 0 VALUES (%d)".formatted(key);
+          case "token" -> ", insert_deduplication_token = 'row %s' VALUES (%<s)".formatted(key);
+          case "none" -> ", insert_deduplicate = 0 VALUES (%s)".formatted(key);
           case "select" -> " SELECT " + key;
-          default -> " VALUES (%d)".formatted(key);
+          default -> " VALUES (%s)".formatted(key);
         };
   }
 }

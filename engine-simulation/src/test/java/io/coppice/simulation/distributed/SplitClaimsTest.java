@@ -30,9 +30,9 @@ import org.junit.jupiter.api.Test;
 @Tag("sweep")
 class SplitClaimsTest {
   private static final String INSERT =
-      "INSERT INTO d SETTINGS insert_deduplication_token = 'a', max_block_size = 4, min_insert_block_size_rows = 4, distributed_foreground_insert = %d SELECT number FROM numbers(12) ORDER BY number %s";
+      "INSERT INTO d SETTINGS insert_deduplication_token = 'a', max_block_size = 4, min_insert_block_size_rows = 4, distributed_foreground_insert = %s SELECT number FROM numbers(12) ORDER BY number %s";
   private static final String SIZED =
-      "INSERT INTO t SETTINGS insert_deduplication_token = 'a', max_block_size = %d, min_insert_block_size_rows = %<d SELECT number FROM numbers(12)";
+      "INSERT INTO t SETTINGS insert_deduplication_token = 'a', max_block_size = %s, min_insert_block_size_rows = %<s SELECT number FROM numbers(12)";
   private static final String COUNTS = "SELECT toInt64(count()), toInt64(uniqExact(k)) FROM t";
 
   @Test
@@ -90,7 +90,7 @@ class SplitClaimsTest {
       Set<String> claims = new HashSet<>();
       for (int i = 0; i < 10; i++) {
         machine.sql(
-            "INSERT INTO d SETTINGS distributed_foreground_insert = 1, insert_deduplication_token = '%d' VALUES (1)"
+            "INSERT INTO d SETTINGS distributed_foreground_insert = 1, insert_deduplication_token = '%s' VALUES (1)"
                 .formatted(i));
         claims.addAll(world.keeper().children("/t/temp/coppice_claims"));
       }
@@ -207,7 +207,7 @@ class SplitClaimsTest {
       world.check();
       assertThat(a.sql(COUNTS))
           .as("rows of the shard, seed %d", seed)
-          .containsExactly("%d\t%<d".formatted(stored.get(0) ? 12 : otherRows));
+          .containsExactly("%s\t%<s".formatted(stored.get(0) ? 12 : otherRows));
       if (otherRows == 12 || !stored.get(0)) { // fewer rows are dropped once their ids are there
         assertThat(stored).as("seed %d", seed).containsExactlyInAnyOrder(true, false);
       }

@@ -120,7 +120,7 @@ final class MoveRun {
     int quorum = key >= FIRST_ROWS && key % 5 == 0 ? 2 : 0;
     for (int times = 1 + random.nextInt(2); times > 0; ) {
       String statement =
-          "INSERT INTO t SETTINGS insert_quorum = %d VALUES (%d, %d, 0)"
+          "INSERT INTO t SETTINGS insert_quorum = %s VALUES (%s, %s, 0)"
               .formatted(quorum, key, key % PARTITIONS);
       SimReplica machine = grid.machine(shard.get(random.nextInt(shard.size())));
       times -= unlessAway(() -> machine.sql(statement)) ? 1 : 0;
@@ -209,7 +209,7 @@ final class MoveRun {
         () ->
             anyMachine()
                 .sql(
-                    "ALTER TABLE t ON CLUSTER grid UPDATE v = v + 1 WHERE k < %d SETTINGS distributed_ddl_task_timeout = 0"
+                    "ALTER TABLE t ON CLUSTER grid UPDATE v = v + 1 WHERE k < %s SETTINGS distributed_ddl_task_timeout = 0"
                         .formatted(FIRST_ROWS)));
   }
 

@@ -41,11 +41,11 @@ class MovedIdsStoriesTest {
   }
 
   private static long stored(SimReplica into, int k, int partition) {
-    return into.insert("INSERT INTO t VALUES (%d, %d, 0)".formatted(k, partition)).rows();
+    return into.insert("INSERT INTO t VALUES (%s, %s, 0)".formatted(k, partition)).rows();
   }
 
   private static void move(SimReplica from, int partition, int shard) {
-    from.sql("ALTER TABLE t MOVE PARTITION %d TO SHARD '/t/%d'".formatted(partition, shard));
+    from.sql("ALTER TABLE t MOVE PARTITION %s TO SHARD '/t/%s'".formatted(partition, shard));
   }
 
   @ParameterizedTest
@@ -258,7 +258,7 @@ class MovedIdsStoriesTest {
 
   private static void produce(SimReplica shard, String producer, int k) {
     shard.sql(
-        "INSERT INTO t SETTINGS coppice_producer = '%s', coppice_producer_sequence = %d VALUES (%d, %d, 0)"
+        "INSERT INTO t SETTINGS coppice_producer = '%s', coppice_producer_sequence = %s VALUES (%s, %s, 0)"
             .formatted(producer, k, k, k));
   }
 
@@ -344,7 +344,7 @@ class MovedIdsStoriesTest {
     world.everywhere("TRUNCATE TABLE t");
     for (int shard : emptyFirst ? List.of(1, 2) : List.of(2, 1)) {
       e.sql(
-          "RESTORE TABLE t FROM %s SETTINGS shard_num_in_backup = %d, allow_non_empty_tables = 1"
+          "RESTORE TABLE t FROM %s SETTINGS shard_num_in_backup = %s, allow_non_empty_tables = 1"
               .formatted(place, shard));
     }
     Throwable refusal = catchThrowable(() -> produce(e, "p", 0));
@@ -552,7 +552,7 @@ class MovedIdsStoriesTest {
 
   @Test
   void theRecordOfAMoveStaysAsLongAsItsIds() {
-    String window = "ALTER TABLE t MODIFY SETTING replicated_deduplication_window_seconds%s = %d";
+    String window = "ALTER TABLE t MODIFY SETTING replicated_deduplication_window_seconds%s = %s";
     world.everywhere(window.formatted("", 300));
     e.sql(window.formatted("", 10));
     e.sql(window.formatted("_for_async_inserts", 10));

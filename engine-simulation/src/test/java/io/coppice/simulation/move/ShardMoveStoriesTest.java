@@ -77,7 +77,7 @@ class ShardMoveStoriesTest {
   @Test
   void theProducersOfAnEmptiedShardResumeOnAnyOther() {
     String send =
-        "INSERT INTO t SETTINGS coppice_producer = '%s', coppice_producer_sequence = 0 SELECT number + %d, number %% 3, 0 FROM numbers(%d)";
+        "INSERT INTO t SETTINGS coppice_producer = '%s', coppice_producer_sequence = 0 SELECT number + %s, number %% 3, 0 FROM numbers(%s)";
     String mine = "SELECT count() FROM t WHERE k >= 1000";
     grid.machine("c").sql(send.formatted("moved", 1000, 12));
     grid.machine("c").sql(send.formatted("twin", 2000, 3));

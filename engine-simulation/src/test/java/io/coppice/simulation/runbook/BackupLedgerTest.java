@@ -50,7 +50,7 @@ class BackupLedgerTest {
         failures.add(e);
       }
     }
-    System.out.printf("seeds from %d: %d runs, %d failed%n", Seeds.seed(), runs, failures.size());
+    System.out.printf("seeds from %s: %s runs, %s failed%n", Seeds.seed(), runs, failures.size());
     if (!failures.isEmpty()) {
       throw failures.get(0);
     }

@@ -126,7 +126,7 @@ final class BackupRun {
                   table,
                   replicated ? "ReplicatedMergeTree('/" + table + "', '{replica}')" : "MergeTree"));
       String insert =
-          "INSERT INTO %s (%%s) SETTINGS insert_deduplication_version = '%s', async_insert = %d, async_insert_deduplicate = 1 VALUES %%s"
+          "INSERT INTO %s (%%s) SETTINGS insert_deduplication_version = '%s', async_insert = %s, async_insert_deduplicate = 1 VALUES %%s"
               .formatted(table, version, cluster.random.nextInt(2));
       for (String statement :
           List.of(

@@ -413,7 +413,7 @@ final class Operator {
     SimReplica machine = cluster.any(cluster.shard(writer.shard()));
     cluster.must(
         () -> machine,
-        "SYSTEM SET PRODUCER '%s' TO %d IN TABLE r.%s"
+        "SYSTEM SET PRODUCER '%s' TO %s IN TABLE r.%s"
             .formatted(writer.producer, next, writer.table));
   }
 }

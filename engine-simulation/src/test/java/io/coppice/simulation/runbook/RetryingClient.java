@@ -32,7 +32,7 @@ final class RetryingClient {
     SimReplica machine = cluster.any(cluster.machines);
     for (String table : tables) {
       machine.sql(
-          "CREATE TABLE %s ON CLUSTER grid (who Int32, n Int32, at DateTime64(6) DEFAULT now64(6)) ENGINE = %s PARTITION BY n %% %d ORDER BY n %s"
+          "CREATE TABLE %s ON CLUSTER grid (who Int32, n Int32, at DateTime64(6) DEFAULT now64(6)) ENGINE = %s PARTITION BY n %% %s ORDER BY n %s"
               .formatted(
                   table,
                   replicated
@@ -114,17 +114,17 @@ final class RetryingClient {
           case 1 ->
               List.of(
                   values(machine, x, y),
-                  insert(machine, "(n, who) VALUES (%d, %d)".formatted(x, y), y, x));
+                  insert(machine, "(n, who) VALUES (%s, %s)".formatted(x, y), y, x));
           case 2 ->
               List.of(
                   values(machine, x, y),
-                  insert(machine, "(n) VALUES (%d), (%d)".formatted(x, y), 0, x, y));
+                  insert(machine, "(n) VALUES (%s), (%s)".formatted(x, y), 0, x, y));
           case 3 ->
               List.of(
                   insert(
-                      machine, "FORMAT JSONEachRow {\"who\":%d,\"n\":%d}".formatted(x, y), x, y));
+                      machine, "FORMAT JSONEachRow {\"who\":%s,\"n\":%s}".formatted(x, y), x, y));
           case 4 ->
-              List.of(insert(machine, "FORMAT CSVWithNames\nwho,n\n%d,%d\n".formatted(x, y), x, y));
+              List.of(insert(machine, "FORMAT CSVWithNames\nwho,n\n%s,%s\n".formatted(x, y), x, y));
           default ->
               List.of(timed(machine, x, x, y), timed(machine, x, y, x), timed(machine, x, x, y, 1));
         };
@@ -147,10 +147,10 @@ final class RetryingClient {
   void retryWithOmittedFields() {
     for (String format :
         List.of(
-            "JSONEachRow {\"who\":%d,\"n\":1} {\"who\":%<d,\"n\":4}",
-            "JSONEachRow {\"who\":%d,\"n\":1} {\"who\":%<d,\"n\":4,\"at\":\"2020-01-01 00:00:00\"}",
-            "CSVWithNames\nwho,n\n%d,1\n%<d,4\n",
-            "Values (%d, 1, NULL), (%<d, 4, 0)")) {
+            "JSONEachRow {\"who\":%s,\"n\":1} {\"who\":%<s,\"n\":4}",
+            "JSONEachRow {\"who\":%s,\"n\":1} {\"who\":%<s,\"n\":4,\"at\":\"2020-01-01 00:00:00\"}",
+            "CSVWithNames\nwho,n\n%s,1\n%<s,4\n",
+            "Values (%s, 1, NULL), (%<s, 4, 0)")) {
       for (String settings :
           List.of("", "SETTINGS async_insert = 1, async_insert_deduplicate = 1")) {
         int who = fresh();

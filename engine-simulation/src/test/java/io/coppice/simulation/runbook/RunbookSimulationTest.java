@@ -50,7 +50,7 @@ class RunbookSimulationTest {
       }
     }
     System.out.printf(
-        "seeds from %d: %d runs, %d jobs, %d acknowledged rows, %d losses that the status reported%n",
+        "seeds from %s: %s runs, %s jobs, %s acknowledged rows, %s losses that the status reported%n",
         Seeds.seed(),
         outcomes.size(),
         outcomes.stream().mapToInt(one -> one.jobs().size()).sum(),

@@ -100,7 +100,7 @@ final class Writer {
   private boolean produce(SimReplica machine) {
     long from = Math.max(0, next - cluster.random.nextInt(3));
     String settings =
-        " SETTINGS coppice_producer = '%s', coppice_producer_sequence = %d"
+        " SETTINGS coppice_producer = '%s', coppice_producer_sequence = %s"
             .formatted(producer, from);
     return send(machine, settings, from, Math.max(sent, next + 1 + cluster.random.nextInt(3)));
   }

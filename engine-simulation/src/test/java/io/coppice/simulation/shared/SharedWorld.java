@@ -88,7 +88,7 @@ final class SharedWorld implements AutoCloseable {
   }
 
   static String insert(String table, int id, int partition) {
-    return "INSERT INTO %s VALUES (%d, %d, %s, %4$s)".formatted(table, id, partition, LARGE);
+    return "INSERT INTO %s VALUES (%s, %s, %s, %4$s)".formatted(table, id, partition, LARGE);
   }
 
   SimReplica add(String name) {

@@ -62,7 +62,7 @@ class ReplicaGrowthTest {
               Meter.Cost few = step.cost();
               Meter.Cost more = walks.get(2).get(name).cost();
               System.out.printf(
-                  "%d and %d %s, %s: %s, %s%n", size, 10 * size, many, name, few, more);
+                  "%s and %s %s, %s: %s, %s%n", size, 10 * size, many, name, few, more);
               long listing = step.job() == Job.SAME ? 1 : 10;
               long requests =
                   step.job() == Job.NONE

@@ -65,7 +65,7 @@ final class ReplicaWalk implements AutoCloseable {
         () -> {
           for (int i = 0; i < partCount(); i++) {
             a.sql(
-                "INSERT INTO t SELECT %d, cityHash64(number, %d), 0 FROM numbers(400)"
+                "INSERT INTO t SELECT %s, cityHash64(number, %s), 0 FROM numbers(400)"
                     .formatted(many == Many.PARTS ? 10 : 10 + i, i));
           }
         });

@@ -158,9 +158,9 @@ class AccessStoriesTest {
           world.run(Duration.ofSeconds(1));
           return List.of(requestsOfA.get(), requestsOfB.get());
         };
-    String foreign = "ATTACH USER x0;\nATTACH GRANT SELECT ON d.t%d TO x0;\n".formatted(round);
+    String foreign = "ATTACH USER x0;\nATTACH GRANT SELECT ON d.t%s TO x0;\n".formatted(round);
     return List.of(
-        cost.apply(() -> a.sql("GRANT INSERT ON d.t%d TO u".formatted(round))),
+        cost.apply(() -> a.sql("GRANT INSERT ON d.t%s TO u".formatted(round))),
         cost.apply(() -> a.sql("CREATE USER passing")),
         cost.apply(() -> a.sql("DROP USER passing")),
         cost.apply(() -> world.keeper().apply(Op.set(ROOT + "/uuid/" + new UUID(0, 0), foreign))));

@@ -178,7 +178,7 @@ class ColumnOrderTest {
   private static boolean accepts(SimReplica on, String command, int sync) {
     try {
       on.sql(
-          "ALTER TABLE t %s SETTINGS mutations_sync = %d, alter_sync = %d"
+          "ALTER TABLE t %s SETTINGS mutations_sync = %s, alter_sync = %s"
               .formatted(command, sync, sync));
       return true;
     } catch (EngineException e) {

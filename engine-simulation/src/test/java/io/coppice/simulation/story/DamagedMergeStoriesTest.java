@@ -133,7 +133,7 @@ class DamagedMergeStoriesTest {
     Runnable insert =
         () -> {
           SeededRuns.any(world, machines)
-              .sql("INSERT INTO t VALUES (%d, 0)".formatted(rows.size()));
+              .sql("INSERT INTO t VALUES (%s, 0)".formatted(rows.size()));
           rows.add(Integer.toString(rows.size()));
         };
     for (int round = 0; round < 2; round++) {

@@ -110,9 +110,9 @@ class DetachSimulationTest {
               SeededRuns.any(
                       world,
                       List.of(
-                          "DELETE WHERE x = %d",
-                          "UPDATE v = v + 1 WHERE x > %d",
-                          "MODIFY TTL toDateTime(v + 1) DELETE WHERE x = %d"))
+                          "DELETE WHERE x = %s",
+                          "UPDATE v = v + 1 WHERE x > %s",
+                          "MODIFY TTL toDateTime(v + 1) DELETE WHERE x = %s"))
                   .formatted(x));
         }
         case 7 ->
@@ -135,7 +135,7 @@ class DetachSimulationTest {
           int x = next;
           next += 2;
           if (attempt(
-              machine, "INSERT INTO t VALUES (%d, %d, 0), (%d, %d, 0)".formatted(p, x, p, x + 1))) {
+              machine, "INSERT INTO t VALUES (%s, %s, 0), (%s, %s, 0)".formatted(p, x, p, x + 1))) {
             ledger.addAll(List.of(x, x + 1));
           }
         }

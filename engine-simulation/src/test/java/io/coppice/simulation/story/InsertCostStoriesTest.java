@@ -196,7 +196,7 @@ class InsertCostStoriesTest extends TwoReplicas {
     insert(a, 0);
     b.sql("SYSTEM SYNC REPLICA t");
     b.stop();
-    IntStream.range(1, 120).forEach(x -> a.insert("INSERT INTO t VALUES (1, %d, 0)".formatted(x)));
+    IntStream.range(1, 120).forEach(x -> a.insert("INSERT INTO t VALUES (1, %s, 0)".formatted(x)));
     insert(a, 120);
     a.sql("OPTIMIZE TABLE t FINAL");
     record();
@@ -245,7 +245,7 @@ class InsertCostStoriesTest extends TwoReplicas {
     world.everywhere("CREATE TABLE front " + COLUMNS + " ENGINE = Null");
     world.everywhere("CREATE MATERIALIZED VIEW v TO t AS SELECT * FROM front");
     String insert =
-        "INSERT INTO front SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0 SELECT 0, number, 0 FROM numbers(%d)";
+        "INSERT INTO front SETTINGS coppice_producer = 'p', coppice_producer_sequence = 0 SELECT 0, number, 0 FROM numbers(%s)";
     a.sql(insert.formatted(2));
     a.sql("RENAME TABLE v TO w");
     a.sql(insert.formatted(3));
@@ -260,7 +260,7 @@ class InsertCostStoriesTest extends TwoReplicas {
     return world.begin(
         () -> {
           for (int x = 0; x < count; x++) {
-            a.insert("INSERT INTO t VALUES (1, %d, 0)".formatted(x));
+            a.insert("INSERT INTO t VALUES (1, %s, 0)".formatted(x));
             world.run(Duration.ofMillis(60));
           }
           return count;

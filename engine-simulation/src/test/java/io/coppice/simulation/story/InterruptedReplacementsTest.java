@@ -37,7 +37,7 @@ class InterruptedReplacementsTest extends TwoReplicas {
   void fill() {
     create(NO_MERGES);
     a.sql(table("s", NO_MERGES));
-    NEW.forEach(x -> a.sql("INSERT INTO s VALUES (0, %d, 0)".formatted(x)));
+    NEW.forEach(x -> a.sql("INSERT INTO s VALUES (0, %s, 0)".formatted(x)));
     OLD.forEach(x -> insert(a, x));
     world.settle();
   }

@@ -96,7 +96,7 @@ class InterruptedTransactionRestoresTest extends TwoTables {
           reached = play(loss, second, step, trouble);
         } catch (AssertionError | EngineException e) {
           throw new AssertionError(
-              "step %d of %s: %s".formatted(step, second ? b : a, e.getMessage()), e);
+              "step %s of %s: %s".formatted(step, second ? b : a, e.getMessage()), e);
         }
         assertThat(reached || step > 10).isTrue();
       }

@@ -113,7 +113,7 @@ class LargeDropsSimulationTest {
   }
 
   private static String insert(boolean inTransaction) {
-    return "INSERT INTO t SETTINGS implicit_transaction = %b, insert_deduplication_token = 'a', max_block_size = 1, min_insert_block_size_rows = 1 SELECT 0, number, 0 FROM numbers(%d)"
+    return "INSERT INTO t SETTINGS implicit_transaction = %b, insert_deduplication_token = 'a', max_block_size = 1, min_insert_block_size_rows = 1 SELECT 0, number, 0 FROM numbers(%s)"
         .formatted(inTransaction, ROWS);
   }
 }

@@ -21,7 +21,7 @@ class LookupStoriesTest {
       world.everywhere(
           "CREATE TABLE t (k UInt64, n Int64) ENGINE = ReplicatedMergeTree('/t', '{replica}') PARTITION BY k ORDER BY k");
       String dictionary =
-          "CREATE DICTIONARY d (k UInt64, n Int64) PRIMARY KEY k SOURCE(CLICKHOUSE(QUERY 'SELECT number AS k, %d AS n FROM numbers(9)')) LAYOUT(HASHED()) LIFETIME(0)";
+          "CREATE DICTIONARY d (k UInt64, n Int64) PRIMARY KEY k SOURCE(CLICKHOUSE(QUERY 'SELECT number AS k, %s AS n FROM numbers(9)')) LAYOUT(HASHED()) LIFETIME(0)";
       a.sql(dictionary.formatted(1));
       b.sql(dictionary.formatted(2));
       a.sql("INSERT INTO t VALUES (1, 0)");

@@ -53,7 +53,7 @@ class OldLeaderTest {
   private void create(boolean candidates) {
     for (String table : List.of("t", "u")) {
       world.everywhere(
-          "CREATE TABLE %s (id Int32) ENGINE = ReplicatedMergeTree('/%1$s', '{replica}') ORDER BY id SETTINGS index_granularity_bytes = 0, replicated_format_version = 4, replicated_can_become_leader = %d"
+          "CREATE TABLE %s (id Int32) ENGINE = ReplicatedMergeTree('/%1$s', '{replica}') ORDER BY id SETTINGS index_granularity_bytes = 0, replicated_format_version = 4, replicated_can_become_leader = %s"
               .formatted(table, candidates ? 1 : 0));
       a.sql("INSERT INTO " + table + " VALUES (1)");
     }

@@ -520,7 +520,7 @@ class OlderKeeperStoriesTest extends TwoReplicas {
           case 1 -> "ALTER TABLE t UPDATE v = v + 1 WHERE 1";
           case 2 -> "ALTER TABLE t ADD COLUMN c" + x + " UInt8";
           case 3 -> "ALTER TABLE t DROP PARTITION " + random.nextInt(3);
-          default -> "INSERT INTO t (p, x, v) VALUES (%d, %d, 0)".formatted(random.nextInt(3), x);
+          default -> "INSERT INTO t (p, x, v) VALUES (%s, %s, 0)".formatted(random.nextInt(3), x);
         });
     world.settle();
     seconds(random.nextInt(3) * 20L);
@@ -585,7 +585,7 @@ class OlderKeeperStoriesTest extends TwoReplicas {
     for (int left = random.nextInt(4); left > 0; left--) {
       change(random, next);
     }
-    String insert = "INSERT INTO t (p, x, v) VALUES (0, %d, 0)";
+    String insert = "INSERT INTO t (p, x, v) VALUES (0, %s, 0)";
     b.sql(insert.formatted(1));
     mergeFirstOnB();
     ZnodeTree copy = world.keeper().copy();

@@ -162,7 +162,7 @@ class OperatorStoriesTest extends TwoReplicas {
   void truncateKeepsTheIdsOfRowsThatItHasNotDroppedYet() {
     create();
     world.everywhere("SYSTEM STOP MERGES t");
-    String insert = "INSERT INTO t VALUES (0, %1$d, 0), (1, %1$d, 0), (2, %1$d, 0)";
+    String insert = "INSERT INTO t VALUES (0, %1$s, 0), (1, %1$s, 0), (2, %1$s, 0)";
     for (int x = 0; x < 50; x++) {
       a.sql(insert.formatted(x));
     }

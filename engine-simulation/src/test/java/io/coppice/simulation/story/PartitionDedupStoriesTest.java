@@ -83,7 +83,7 @@ class PartitionDedupStoriesTest extends TwoReplicas {
                 i ->
                     world.begin(
                         () ->
-                            stored(a, "VALUES (1, %d, 0), (1, %d, 0)".formatted(2 * i + 1, 2 * i))))
+                            stored(a, "VALUES (1, %s, 0), (1, %s, 0)".formatted(2 * i + 1, 2 * i))))
             .toList()
             .stream()
             .map(SimWorld.Task::join)
@@ -92,7 +92,7 @@ class PartitionDedupStoriesTest extends TwoReplicas {
     assertThat(rows.get(7) + rows.get(10)).isEqualTo(2);
     assertThat(a.parts("t")).hasSizeLessThan(11);
     for (int i = 0; i < 10; i++) {
-      assertThat(stored(b, "VALUES (2, 99, 0), (1, %d, 0), (1, %d, 0)".formatted(2 * i, 2 * i + 1)))
+      assertThat(stored(b, "VALUES (2, 99, 0), (1, %s, 0), (1, %s, 0)".formatted(2 * i, 2 * i + 1)))
           .isZero();
     }
     assertThat(idCount()).isEqualTo(11);

@@ -105,7 +105,7 @@ class PartitionsSimulationTest {
       }
       int p = world.random().nextBoolean() ? 0 : world.random().nextInt(PARTITIONS);
       int x = clock;
-      inserts.put(x, change(machine, p, p, "INSERT INTO t VALUES (%d, %d, 0)".formatted(p, x)));
+      inserts.put(x, change(machine, p, p, "INSERT INTO t VALUES (%s, %s, 0)".formatted(p, x)));
     }
 
     private void remove() {
@@ -119,7 +119,7 @@ class PartitionsSimulationTest {
                   a,
                   p,
                   p + 2,
-                  "ALTER TABLE t DELETE WHERE p >= %d AND p <= %d".formatted(p, p + 2)));
+                  "ALTER TABLE t DELETE WHERE p >= %s AND p <= %s".formatted(p, p + 2)));
     }
 
     private Change change(SimReplica machine, int first, int last, String statement) {

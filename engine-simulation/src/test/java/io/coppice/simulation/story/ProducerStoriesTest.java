@@ -25,7 +25,7 @@ class ProducerStoriesTest extends TwoReplicas {
 
   private static void send(SimReplica on, String table, int from, int to, int shift) {
     on.sql(
-        "INSERT INTO %s SETTINGS coppice_producer = 'p', coppice_producer_sequence = %d SELECT number %% 2, number + %d, 0 FROM numbers(%d, %d)"
+        "INSERT INTO %s SETTINGS coppice_producer = 'p', coppice_producer_sequence = %s SELECT number %% 2, number + %s, 0 FROM numbers(%s, %s)"
             .formatted(table, from, shift, from, to - from));
   }
 

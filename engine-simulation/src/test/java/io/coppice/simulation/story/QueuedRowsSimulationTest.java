@@ -103,7 +103,7 @@ class QueuedRowsSimulationTest {
       String key = Integer.toString(nextKey++);
       if (!SeededRuns.succeeds(
           machine,
-          "INSERT INTO %s SETTINGS async_insert = 1, wait_for_async_insert = 0, async_insert_deduplicate = %d, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_max_ms = %d VALUES (%s)"
+          "INSERT INTO %s SETTINGS async_insert = 1, wait_for_async_insert = 0, async_insert_deduplicate = %s, async_insert_use_adaptive_busy_timeout = 0, async_insert_busy_timeout_max_ms = %s VALUES (%s)"
               .formatted(
                   SeededRuns.any(world, List.of("t", "source")),
                   world.random().nextInt(2),

@@ -145,7 +145,7 @@ final class RestoreRun {
                         "PULLING REPLICATION LOG")));
       }
       if (below(5) == 0) {
-        attempt(any(machines), "INSERT INTO %s VALUES (0, %d)".formatted(any(TABLES), -step));
+        attempt(any(machines), "INSERT INTO %s VALUES (0, %s)".formatted(any(TABLES), -step));
       }
       transact(below(3) == 0 ? any(machines) : machines.get(0));
       world.run(Duration.ofMillis(below(1 << below(11))));
@@ -272,7 +272,7 @@ final class RestoreRun {
     try (SimClient client = machine.connect()) {
       List<String> inserts = new ArrayList<>();
       for (int i = 0; i < shape.length(); i++) {
-        inserts.add("INSERT INTO %s VALUES (%d, %d)".formatted(shape.charAt(i), i % 2, key));
+        inserts.add("INSERT INTO %s VALUES (%s, %s)".formatted(shape.charAt(i), i % 2, key));
       }
       client.transaction(inserts);
       committed.add(key);

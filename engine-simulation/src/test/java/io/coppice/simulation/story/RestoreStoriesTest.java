@@ -128,7 +128,7 @@ class RestoreStoriesTest extends TwoReplicas {
     seconds(2);
     b.sql("SYSTEM START FETCHES");
     b.sql(RESTORE);
-    b.sql("INSERT INTO t VALUES (%d, 3, 3)".formatted(nameIsReused ? 0 : 1));
+    b.sql("INSERT INTO t VALUES (%s, 3, 3)".formatted(nameIsReused ? 0 : 1));
     a.sql(RESTORE);
     assertThat(refused(unknownStatus(inTransaction), writing::join))
         .contains("unless SYSTEM RESTORE REPLICA");
@@ -254,7 +254,7 @@ class RestoreStoriesTest extends TwoReplicas {
     a.sql("CREATE MATERIALIZED VIEW copy TO u AS SELECT * FROM t");
     b.sql("SYSTEM STOP FETCHES");
     String insert =
-        "INSERT INTO t SETTINGS insert_quorum = %d, coppice_producer = 'p', coppice_producer_sequence = 0 VALUES (0, 2, 2)";
+        "INSERT INTO t SETTINGS insert_quorum = %s, coppice_producer = 'p', coppice_producer_sequence = 0 VALUES (0, 2, 2)";
     a.sql(insert.formatted(0));
     SimWorld.Task<Boolean> retry = beginWriting(insert.formatted(2), false);
     seconds(2);
@@ -324,7 +324,7 @@ class RestoreStoriesTest extends TwoReplicas {
     Predicate<List<Op>> numbering = SimEnsemble.touching("/block_numbers/");
     a.ensemble().failNext(Fault.LOSE_REPLY, numbering);
     a.ensemble().afterNext(numbering, () -> wipe("/t"));
-    String insert = "INSERT INTO t SETTINGS insert_quorum = %d VALUES (0, 2, 2)".formatted(quorum);
+    String insert = "INSERT INTO t SETTINGS insert_quorum = %s VALUES (0, 2, 2)".formatted(quorum);
     SimWorld.Task<Boolean> writing = beginWriting(insert, inTransaction);
     seconds(2);
     b.sql(RESTORE);
@@ -335,7 +335,7 @@ class RestoreStoriesTest extends TwoReplicas {
   }
 
   private static String ofProducer(int sequence, int quorum, String rows) {
-    return "INSERT INTO t SETTINGS insert_quorum = %d, insert_quorum_timeout = 60000, coppice_producer = 'p', coppice_producer_sequence = %d VALUES %s"
+    return "INSERT INTO t SETTINGS insert_quorum = %s, insert_quorum_timeout = 60000, coppice_producer = 'p', coppice_producer_sequence = %s VALUES %s"
         .formatted(quorum, sequence, rows);
   }
 
@@ -612,7 +612,7 @@ class RestoreStoriesTest extends TwoReplicas {
     c.sql("SYSTEM STOP FETCHES");
     List<String> inserts =
         IntStream.range(0, 4)
-            .mapToObj(x -> ofProducer(x, 2, "(%d, %d, 0)".formatted(x / 2, x)))
+            .mapToObj(x -> ofProducer(x, 2, "(%s, %s, 0)".formatted(x / 2, x)))
             .toList();
     inserts.forEach(a::sql);
     a.sql("OPTIMIZE TABLE t FINAL");
@@ -666,7 +666,7 @@ class RestoreStoriesTest extends TwoReplicas {
     world.everywhere(
         "CREATE TABLE s (x Int32) ENGINE = ReplicatedMergeTree('/s', '{replica}') ORDER BY x");
     a.sql(
-        "CREATE MATERIALIZED VIEW copy TO t AS SELECT x %% 2 * (now() < %d) AS p, x, x AS v FROM s"
+        "CREATE MATERIALIZED VIEW copy TO t AS SELECT x %% 2 * (now() < %s) AS p, x, x AS v FROM s"
             .formatted(world.time().wallMillis() / 1000 + 100));
     b.sql("SYSTEM STOP FETCHES t");
     String insert = "INSERT INTO s VALUES (2), (3)";
@@ -707,7 +707,7 @@ class RestoreStoriesTest extends TwoReplicas {
     String inTwo =
         insert + ", max_block_size = 1, max_insert_block_size = 1, min_insert_block_size_rows = 1";
     assertThat(beginWriting(inTwo, inTransaction).join()).isTrue();
-    ruin(a, "0_%d_%d_0".formatted(lost, lost));
+    ruin(a, "0_%s_%s_0".formatted(lost, lost));
     b.sql("SYSTEM START FETCHES t");
     seconds(240);
     assertThat(rows(a)).containsExactly(1 - lost);
@@ -759,7 +759,7 @@ class RestoreStoriesTest extends TwoReplicas {
     world.everywhere(
         "CREATE TABLE s (x Int32) ENGINE = ReplicatedMergeTree('/s', '{replica}') ORDER BY x");
     a.sql(
-        "CREATE MATERIALIZED VIEW copy TO t AS SELECT x %% 2 * (now() < %d) AS p, x, x AS v FROM s"
+        "CREATE MATERIALIZED VIEW copy TO t AS SELECT x %% 2 * (now() < %s) AS p, x, x AS v FROM s"
             .formatted(world.time().wallMillis() / 1000 + secondsOfTwo));
     b.sql("SYSTEM STOP FETCHES t");
     String insert = "INSERT INTO s VALUES (2), (3)";
@@ -808,7 +808,7 @@ class RestoreStoriesTest extends TwoReplicas {
         IntStream.range(0, 6)
             .mapToObj(
                 i ->
-                    "INSERT INTO s SETTINGS insert_quorum = 2 VALUES (%d), (%d)"
+                    "INSERT INTO s SETTINGS insert_quorum = 2 VALUES (%s), (%s)"
                         .formatted(2 * i, 2 * i + 1))
             .toList();
     for (String insert : inserts) {

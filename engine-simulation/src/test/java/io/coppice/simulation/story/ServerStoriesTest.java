@@ -93,7 +93,7 @@ class ServerStoriesTest extends TwoReplicas {
   }
 
   private void insertNow(SimReplica into, int x, long ageSeconds) {
-    into.sql("INSERT INTO t VALUES (0, %d, 0, %d)".formatted(x, now() - ageSeconds));
+    into.sql("INSERT INTO t VALUES (0, %s, 0, %s)".formatted(x, now() - ageSeconds));
   }
 
   @Test

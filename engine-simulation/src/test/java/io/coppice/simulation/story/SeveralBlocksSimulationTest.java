@@ -99,7 +99,7 @@ class SeveralBlocksSimulationTest {
   private static void insert(SimWorld world, List<SimReplica> machines) {
     for (int done = 0; done < INSERTS; ) {
       String insert =
-          "INSERT INTO t (k) SETTINGS insert_deduplication_token = 't%d', max_block_size = 3, min_insert_block_size_rows = 3 SELECT number FROM numbers(%d, %d) ORDER BY cityHash64(number, %d)"
+          "INSERT INTO t (k) SETTINGS insert_deduplication_token = 't%s', max_block_size = 3, min_insert_block_size_rows = 3 SELECT number FROM numbers(%s, %s) ORDER BY cityHash64(number, %s)"
               .formatted(done, done * ROWS, ROWS, world.random().nextInt(1000));
       done += SeededRuns.succeeds(SeededRuns.any(world, machines), insert) ? 1 : 0;
       world.run(Duration.ofMillis(world.random().nextInt(1000)));

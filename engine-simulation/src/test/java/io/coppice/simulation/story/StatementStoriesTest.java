@@ -218,7 +218,7 @@ class StatementStoriesTest extends TwoReplicas {
     create();
     long now = world.time().wallMillis() / 1000;
     a.sql("ALTER TABLE t MODIFY TTL toDateTime(v) SETTINGS alter_sync = 2");
-    a.sql("INSERT INTO t VALUES (0, 1, %d), (0, 2, %d)".formatted(now + 100, now + 300));
+    a.sql("INSERT INTO t VALUES (0, 1, %s), (0, 2, %s)".formatted(now + 100, now + 300));
     b.sql("SYSTEM STOP MERGES t");
     seconds(200);
     assertThat(rows(a)).containsExactly(2);
@@ -360,7 +360,7 @@ class StatementStoriesTest extends TwoReplicas {
     create("replicated_deduplication_window_seconds = 60");
     int empty = world.keeper().paths().size();
     for (int i = 0; i < 3; i++) {
-      a.sql("INSERT INTO t SELECT number, %d, 0 FROM numbers(20)".formatted(i));
+      a.sql("INSERT INTO t SELECT number, %s, 0 FROM numbers(20)".formatted(i));
     }
     a.sql("OPTIMIZE TABLE t FINAL");
     seconds(600);

@@ -28,7 +28,7 @@ class TransactionGapsTest extends TwoTables {
   }
 
   private void insertAndMerge(String table, int x) {
-    b.sql("INSERT INTO %s VALUES (0, %d, 0)".formatted(table, x));
+    b.sql("INSERT INTO %s VALUES (0, %s, 0)".formatted(table, x));
     b.sql("OPTIMIZE TABLE %s PARTITION 0".formatted(table));
   }
 
@@ -54,11 +54,11 @@ class TransactionGapsTest extends TwoTables {
     world.everywhere("ALTER TABLE t MODIFY SETTING max_replicated_merges_in_queue = 0");
     commit(b, 1);
     // With most of the blocks, a merges by itself and fetches no result.
-    IntStream.range(0, 10).forEach(v -> b.sql("INSERT INTO t VALUES (0, 0, %d)".formatted(v)));
+    IntStream.range(0, 10).forEach(v -> b.sql("INSERT INTO t VALUES (0, 0, %s)".formatted(v)));
     b.sql("OPTIMIZE TABLE t PARTITION 0");
     List<String> statements = new ArrayList<>(List.of("INSERT INTO u VALUES (0, 5, 0)"));
     for (int x = 1; x <= 40; x++) {
-      statements.add("INSERT INTO t VALUES (0, %d, 1)".formatted(x));
+      statements.add("INSERT INTO t VALUES (0, %s, 1)".formatted(x));
       statements.add("SELECT count() FROM t");
     }
     loseTheCommit(statements);
@@ -74,7 +74,7 @@ class TransactionGapsTest extends TwoTables {
     b.sql("SYSTEM STOP PULLING REPLICATION LOG u");
     b.sql("SYSTEM STOP FETCHES u");
     commit(a, 1000);
-    IntStream.range(0, 100).forEach(v -> a.sql("INSERT INTO u VALUES (0, 0, %d)".formatted(v)));
+    IntStream.range(0, 100).forEach(v -> a.sql("INSERT INTO u VALUES (0, 0, %s)".formatted(v)));
     a.sql("OPTIMIZE TABLE u FINAL");
     b.sql("SYSTEM START PULLING REPLICATION LOG u");
     seconds(5);

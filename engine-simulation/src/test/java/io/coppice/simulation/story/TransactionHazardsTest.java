@@ -186,7 +186,7 @@ class TransactionHazardsTest extends TwoTables {
     world.everywhere("CREATE MATERIALIZED VIEW mv TO sums AS SELECT * FROM t");
     List<String> inserts =
         IntStream.of(5, -5, 7, -7)
-            .mapToObj(v -> "INSERT INTO %s VALUES (0, 1, %d)".formatted(into, v))
+            .mapToObj(v -> "INSERT INTO %s VALUES (0, 1, %s)".formatted(into, v))
             .toList();
     commit(a, inserts);
     seconds(1000);
@@ -245,7 +245,7 @@ class TransactionHazardsTest extends TwoTables {
   }
 
   private static String inBlocksOf(int rows) {
-    return "INSERT INTO t SETTINGS insert_deduplication_token = 'k', max_insert_block_size = %1$d, min_insert_block_size_rows = %1$d VALUES (0, 1, 0), (0, 2, 0), (0, 4, 0)"
+    return "INSERT INTO t SETTINGS insert_deduplication_token = 'k', max_insert_block_size = %1$s, min_insert_block_size_rows = %1$s VALUES (0, 1, 0), (0, 2, 0), (0, 4, 0)"
         .formatted(rows);
   }
 
@@ -309,7 +309,7 @@ class TransactionHazardsTest extends TwoTables {
     commit(
         a,
         Stream.of("t", staging)
-            .map(table -> "INSERT INTO %s VALUES (0, %d, 0)".formatted(table, x))
+            .map(table -> "INSERT INTO %s VALUES (0, %s, 0)".formatted(table, x))
             .toList());
     a.sql("DROP TABLE %s SYNC".formatted(staging));
   }
@@ -385,7 +385,7 @@ class TransactionHazardsTest extends TwoTables {
       String staging = "staging" + x;
       List<SimReplica> owners = how.equals("detached") ? List.of(a) : List.of(a, b);
       owners.forEach(one -> one.sql(table(staging)));
-      String row = " VALUES (0, %d, 0)".formatted(x);
+      String row = " VALUES (0, %s, 0)".formatted(x);
       commit(a, Stream.of("t", "u", staging).map(name -> "INSERT INTO " + name + row).toList());
       String drop = "DROP TABLE " + staging + (how.equals("lazily") ? "" : " SYNC");
       owners.forEach(one -> one.sql(drop));
@@ -670,7 +670,7 @@ class TransactionHazardsTest extends TwoTables {
             + " ENGINE = ReplicatedReplacingMergeTree('/r', 'a')"
             + order
             + ", deduplicate_merge_projection_mode = 'rebuild'");
-    String insert = "INSERT INTO r SELECT number * %1$d, number %% 5 + %1$d FROM numbers(20)";
+    String insert = "INSERT INTO r SELECT number * %1$s, number %% 5 + %1$s FROM numbers(20)";
     a.sql("SYSTEM STOP MERGES r");
     a.sql(insert.formatted(1));
     a.sql("ALTER TABLE r ADD COLUMN w Int32 DEFAULT v + 1");

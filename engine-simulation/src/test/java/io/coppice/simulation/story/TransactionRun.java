@@ -57,7 +57,7 @@ final class TransactionRun {
     machines =
         Stream.of("a", "b", "c").map(name -> world.add(name, this::starting, sessions)).toList();
     settings =
-        "old_parts_lifetime = %d, cleanup_delay_period = 1, min_replicated_logs_to_keep = 1, max_replicated_logs_to_keep = %d"
+        "old_parts_lifetime = %s, cleanup_delay_period = 1, min_replicated_logs_to_keep = 1, max_replicated_logs_to_keep = %s"
             .formatted(any(List.of(1, 480)), any(List.of(3, 1000)));
     TABLES.forEach(table -> world.everywhere(create(table)));
     world.everywhere("CREATE MATERIALIZED VIEW v TO w AS SELECT * FROM t");
@@ -196,9 +196,9 @@ final class TransactionRun {
       int way = world.random().nextInt(3);
       List<String> statements =
           List.of(
-              "INSERT INTO t %s VALUES (0, %d, 0), (1, %2$d, 0)"
+              "INSERT INTO t %s VALUES (0, %s, 0), (1, %2$s, 0)"
                   .formatted(identity(way, key, 2), key),
-              "INSERT INTO u %s VALUES (%d, %d, 0)".formatted(identity(way, key, 1), key % 2, key));
+              "INSERT INTO u %s VALUES (%s, %s, 0)".formatted(identity(way, key, 1), key % 2, key));
       if (world.random().nextInt(6) == 0) {
         run(any(machines), statements, "ROLLBACK");
         return;
@@ -231,9 +231,9 @@ final class TransactionRun {
     private String identity(int way, int key, int rows) {
       return switch (way) {
         case 0 -> "";
-        case 1 -> "SETTINGS insert_deduplication_token = 'k%d'".formatted(key);
+        case 1 -> "SETTINGS insert_deduplication_token = 'k%s'".formatted(key);
         default ->
-            "SETTINGS coppice_producer = '%s', coppice_producer_sequence = %d"
+            "SETTINGS coppice_producer = '%s', coppice_producer_sequence = %s"
                 .formatted(name, rows * sequence);
       };
     }
@@ -264,7 +264,7 @@ final class TransactionRun {
             List.of(
                 "OPTIMIZE TABLE %s FINAL SETTINGS alter_sync = 0".formatted(table),
                 "ALTER TABLE %s UPDATE v = v + 1 WHERE k > 0".formatted(table),
-                "INSERT INTO u VALUES (0, %d, 0)".formatted(-key))));
+                "INSERT INTO u VALUES (0, %s, 0)".formatted(-key))));
   }
 
   private void disturb() {

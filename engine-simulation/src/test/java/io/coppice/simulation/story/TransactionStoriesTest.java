@@ -38,8 +38,8 @@ class TransactionStoriesTest extends TwoReplicas {
 
   private static String[] both(int x) {
     return new String[] {
-      "INSERT INTO t VALUES (0, %1$d, 0), (1, 0, %1$d)".formatted(x),
-      "INSERT INTO u VALUES (0, %d, 0)".formatted(x)
+      "INSERT INTO t VALUES (0, %1$s, 0), (1, 0, %1$s)".formatted(x),
+      "INSERT INTO u VALUES (0, %s, 0)".formatted(x)
     };
   }
 
@@ -98,7 +98,7 @@ class TransactionStoriesTest extends TwoReplicas {
   }
 
   private static String named(String table, int x, boolean producer) {
-    return "INSERT INTO %s SETTINGS %s VALUES (0, %d, 0)"
+    return "INSERT INTO %s SETTINGS %s VALUES (0, %s, 0)"
         .formatted(
             table,
             producer
@@ -267,7 +267,7 @@ class TransactionStoriesTest extends TwoReplicas {
       int partition, String removal, int left) {
     sumInT();
     b.sql("INSERT INTO t VALUES (0, 1, 1), (1, 1, 1), (1, 2, 1)");
-    String insert = produce("t", 0, "(%d, 1, -1)".formatted(partition));
+    String insert = produce("t", 0, "(%s, 1, -1)".formatted(partition));
     try (SimClient client = b.connect()) {
       client.sql("BEGIN");
       b.sql(insert);
@@ -952,7 +952,7 @@ class TransactionStoriesTest extends TwoReplicas {
   void smallInsertsBecomeOnePartThatHasAllTheirIds() {
     String[] inserts =
         IntStream.rangeClosed(1, 100)
-            .mapToObj("INSERT INTO t VALUES (0, %d, 0)"::formatted)
+            .mapToObj("INSERT INTO t VALUES (0, %s, 0)"::formatted)
             .toArray(String[]::new);
     commit(a, inserts);
     assertThat(a.parts("t")).hasSize(1);
@@ -967,7 +967,7 @@ class TransactionStoriesTest extends TwoReplicas {
   void aTransactionThatFitsNoMultiStoresNothing() {
     String[] inserts =
         IntStream.range(0, 4000)
-            .mapToObj("INSERT INTO t VALUES (0, %d, 0)"::formatted)
+            .mapToObj("INSERT INTO t VALUES (0, %s, 0)"::formatted)
             .toArray(String[]::new);
     assertThat(refused(ErrorCode.LIMIT_EXCEEDED, () -> commit(a, inserts)))
         .contains("deduplicate_insert = 'disable'");
@@ -980,7 +980,7 @@ class TransactionStoriesTest extends TwoReplicas {
   }
 
   private static String produce(String table, int first, String rows) {
-    return "INSERT INTO %s SETTINGS coppice_producer = 'p', coppice_producer_sequence = %d VALUES %s"
+    return "INSERT INTO %s SETTINGS coppice_producer = 'p', coppice_producer_sequence = %s VALUES %s"
         .formatted(table, first, rows);
   }
 
@@ -1032,7 +1032,7 @@ class TransactionStoriesTest extends TwoReplicas {
     try (SimClient client = a.connect()) {
       client.sql("BEGIN");
       for (int x = 1; x <= 10; x++) {
-        client.sql("INSERT INTO t VALUES (0, %d, 1, 2)".formatted(x));
+        client.sql("INSERT INTO t VALUES (0, %s, 1, 2)".formatted(x));
         assertThat(client.sql("SELECT sum(w), sum(v) FROM t")).containsExactly(x + "\t" + 2 * x);
       }
       client.sql("COMMIT");

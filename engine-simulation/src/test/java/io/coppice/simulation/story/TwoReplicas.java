@@ -87,7 +87,7 @@ abstract class TwoReplicas {
   /** The row (0, x, x). */
   static InsertResult insert(SimReplica into, int x, String... settings) {
     return into.insert(
-        "INSERT INTO t %s VALUES (0, %d, %d)"
+        "INSERT INTO t %s VALUES (0, %s, %s)"
             .formatted(
                 settings.length == 0 ? "" : "SETTINGS " + String.join(", ", settings), x, x));
   }

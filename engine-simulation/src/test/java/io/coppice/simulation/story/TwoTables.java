@@ -28,8 +28,8 @@ abstract class TwoTables extends TwoReplicas {
     commit(
         on,
         List.of(
-            "INSERT INTO t VALUES (0, %1$d, 0), (1, 0, %1$d)".formatted(x),
-            "INSERT INTO u VALUES (0, %d, 0)".formatted(x)));
+            "INSERT INTO t VALUES (0, %1$s, 0), (1, 0, %1$s)".formatted(x),
+            "INSERT INTO u VALUES (0, %s, 0)".formatted(x)));
   }
 
   void allShow(int t, int u) {

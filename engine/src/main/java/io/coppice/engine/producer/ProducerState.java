@@ -70,7 +70,7 @@ public final class ProducerState {
   private EngineException unknown(String why, Position position) {
     return error(
         ErrorCode.UNKNOWN_STATUS_OF_TRANSACTION,
-        "%s. The last known position is %d. After a RESTORE or a loss the right one may be lower. Find it, and state it with %s"
+        "%s. The last known position is %s. After a RESTORE or a loss the right one may be lower. Find it, and state it with %s"
             .formatted(
                 why,
                 position.sequence(),
@@ -137,14 +137,14 @@ public final class ProducerState {
     if (epoch() > sequence.epoch()) {
       throw error(
           ErrorCode.INVALID_TRANSACTION,
-          "the epoch %d is fenced by the epoch %d; this writer must stop"
+          "the epoch %s is fenced by the epoch %s; this writer must stop"
               .formatted(sequence.epoch(), epoch()));
     }
     requireNoRowsSkipped();
     if (sequence.first() > from()) {
       throw error(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "the insert continues at %d, and %s lacks the rows from %d on; send those first"
+          "the insert continues at %s, and %s lacks the rows from %s on; send those first"
               .formatted(sequence.first(), last().table().name().text(), from()));
     }
   }
@@ -156,7 +156,7 @@ public final class ProducerState {
     if (started().isEmpty() && sequence.first() > latest) {
       throw error(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "the insert continues at %d, and %s no longer has the rows from %d on; send those first"
+          "the insert continues at %s, and %s no longer has the rows from %s on; send those first"
               .formatted(sequence.first(), last().table().name().text(), latest));
     }
   }
@@ -172,7 +172,7 @@ public final class ProducerState {
     if (number < first()) {
       throw error(
           ErrorCode.ARGUMENT_OUT_OF_BOUND,
-          "the row %d comes before %d, where this producer began; send it under another name"
+          "the row %s comes before %s, where this producer began; send it under another name"
               .formatted(number, first()));
     }
   }

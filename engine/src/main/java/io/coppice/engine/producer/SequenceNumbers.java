@@ -80,7 +80,7 @@ final class SequenceNumbers {
       listed[row] = vector.isNull(row) ? -1 : integers.getValueAsLong(row);
       if (listed[row] < next || listed[row] == Long.MAX_VALUE) {
         throw wrong(
-            "column %s has %s, expected a rising number from %d to 2^63 - 2"
+            "column %s has %s, expected a rising number from %s to 2^63 - 2"
                 .formatted(column, text(vector, row, listed[row]), next));
       }
       next = listed[row] + 1;

@@ -58,6 +58,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -787,8 +788,12 @@ public final class TableMerges {
         return "no merge is running: " + reason;
       }
       MergeRun first = running.iterator().next();
-      return "%d merges are running, the first of %d parts is at %.0f %%"
-          .formatted(running.size(), first.sources().size(), first.task().progress().share() * 100);
+      return String.format(
+          Locale.ROOT,
+          "%d merges are running, the first of %d parts is at %.0f %%",
+          running.size(),
+          first.sources().size(),
+          first.task().progress().share() * 100);
     } finally {
       lock.unlock();
     }

@@ -12,6 +12,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.apache.arrow.vector.BigIntVector;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -71,9 +72,15 @@ final class ManyMerged {
         throw new AssertionError(found + " rows with sum " + sum + " in " + table.parts());
       }
       System.out.printf(
+          Locale.ROOT,
           "memory: %d parts of %d columns and %d rows merged in %.1f s with a budget of %d MiB and"
               + " a heap of %d MiB%n",
-          before, columns, all, seconds, budget >> 20, Runtime.getRuntime().maxMemory() >> 20);
+          before,
+          columns,
+          all,
+          seconds,
+          budget >> 20,
+          Runtime.getRuntime().maxMemory() >> 20);
     }
   }
 

@@ -159,7 +159,7 @@ class RowIdsTest {
 
   private void enable(int numbers, int offsets) throws IOException {
     engine.alterTable(
-        "ALTER TABLE t MODIFY SETTING enable_block_number_column = %d, enable_block_offset_column = %d"
+        "ALTER TABLE t MODIFY SETTING enable_block_number_column = %s, enable_block_offset_column = %s"
             .formatted(numbers, offsets));
   }
 
