@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -357,6 +358,7 @@ public final class InfoCommand implements Callable<Integer> {
               StringBuilder line = new StringBuilder();
               line.append(
                   String.format(
+                      Locale.ROOT,
                       "    %-" + widest + "s  %s",
                       column.get("name").asText(),
                       column.get("type").asText()));

@@ -134,7 +134,7 @@ class MutationPeerTest {
         peer.run("DROP TABLE d.t SYNC");
       }
     }
-    assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(problems).as("%s problems".formatted(problems.size())).isEmpty();
   }
 
   @Test
@@ -183,7 +183,7 @@ class MutationPeerTest {
         }
       }
     }
-    assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(problems).as("%s problems".formatted(problems.size())).isEmpty();
   }
 
   /**
@@ -340,7 +340,7 @@ class MutationPeerTest {
     System.out.printf(
         "%s tables: %s mutations with equal bytes; 26.7 damaged %s tables, and ordered the virtual columns of %s otherwise%n",
         seeds.length, equal, damagedByTheEngine, orderedOtherwise);
-    assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(problems).as("%s problems".formatted(problems.size())).isEmpty();
   }
 
   /**

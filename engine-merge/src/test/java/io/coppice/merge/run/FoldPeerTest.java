@@ -168,7 +168,7 @@ class FoldPeerTest {
     System.out.printf(
         "seed %s, %s: of %s tables %s merged with equal bytes%n",
         firstSeed, engine, tables, merged);
-    assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(problems).as("%s problems".formatted(problems.size())).isEmpty();
     assertThat(merged).isEqualTo(tables);
   }
 
@@ -215,7 +215,7 @@ class FoldPeerTest {
         }
       }
     }
-    assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(problems).as("%s problems".formatted(problems.size())).isEmpty();
   }
 
   @Test
@@ -286,7 +286,7 @@ class FoldPeerTest {
         peer.run("DROP TABLE d.t SYNC");
       }
     }
-    assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(problems).as("%s problems".formatted(problems.size())).isEmpty();
     assertThat(merged).isEqualTo(SETTINGS.size());
   }
 
@@ -310,7 +310,7 @@ class FoldPeerTest {
     System.out.printf(
         "seed %s, %s: of %s tables of states %s merged with equal bytes%n",
         SEED, engine, TABLES, merged);
-    assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(problems).as("%s problems".formatted(problems.size())).isEmpty();
     assertThat(merged).isEqualTo(TABLES);
   }
 

@@ -142,7 +142,7 @@ class MergePeerTest {
     System.out.printf(
         "seed %s, %s tables: %s merges with equal bytes, %s of them vertical, %s to Compact; %s packed otherwise%n",
         firstSeed, tables, merged, vertical, compact, packedByTheEngine);
-    assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(problems).as("%s problems".formatted(problems.size())).isEmpty();
   }
 
   @ParameterizedTest

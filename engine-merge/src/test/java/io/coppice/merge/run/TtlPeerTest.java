@@ -84,7 +84,7 @@ class TtlPeerTest {
       }
     }
     System.out.printf("seed %s: of %s tables %s merged with equal bytes%n", seed, tables, merged);
-    assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(problems).as("%s problems".formatted(problems.size())).isEmpty();
   }
 
   @Test
@@ -113,7 +113,7 @@ class TtlPeerTest {
         peer.run("DROP TABLE d.t SYNC");
       }
     }
-    assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(problems).as("%s problems".formatted(problems.size())).isEmpty();
     assertThat(withoutRollUpTimes)
         .as("if this is empty, remove lacksRollUpTimes")
         .containsExactly("d GROUP BY k SET v = sum(v)");

@@ -17,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
@@ -440,7 +441,10 @@ public final class PrettyWriter implements BatchWriter {
     for (int line = 0; line < height; line++) {
       int before = 0;
       if (numbered) {
-        String text = line == 0 ? String.format("%" + digits + "d. ", number) : blanks(digits + 2);
+        String text =
+            line == 0
+                ? String.format(Locale.ROOT, "%" + digits + "d. ", number)
+                : blanks(digits + 2);
         put(color && line == 0 ? "\u001b[90m" + text + "\u001b[0m" : text);
       }
       for (int i = 0; i < values.length; i++) {

@@ -234,7 +234,7 @@ class PruningPeerTest {
         "pruning: seed %s, %s conditions on %s tables, granules as 26.7 reads them in %s, fewer in %s,"
             + " in %s it loses rows itself; something left out in %s; 0 skipped%n",
         SEED, CONDITIONS, TABLES.size(), equal, fewer, lost, pruned);
-    assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(problems).as("%s problems".formatted(problems.size())).isEmpty();
     assertThat(equal + fewer + lost).isEqualTo(CONDITIONS);
     assertThat(lost).isLessThanOrEqualTo(CONDITIONS / 20);
   }

@@ -166,7 +166,7 @@ class RandomSchemaPeerTest {
         "%s: %s tables, %s rows; ours attached and read %s, checked %s, merged %s; theirs"
             + " read %s; equal bytes in %s of %s, other order of equal keys in %s; 0 skipped%n",
         engine, tables, rows, attached, checked, merged, theirs, equalBytes, tables, reordered);
-    assertThat(problems).as("%d problems".formatted(problems.size())).isEmpty();
+    assertThat(problems).as("%s problems".formatted(problems.size())).isEmpty();
     assertThat(attached).isEqualTo(tables);
     assertThat(theirs).isEqualTo(tables);
     assertThat(merged).isEqualTo(tables);

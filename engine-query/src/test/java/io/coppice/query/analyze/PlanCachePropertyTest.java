@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
  * syntax trees and plans as without them, whatever changes between their runs.
  */
 @Tag("sweep")
+@Tag("extended")
 class PlanCachePropertyTest {
 
   private static final int STEPS = 400;
@@ -245,7 +246,7 @@ class PlanCachePropertyTest {
                   answer(() -> asText ? twins.cached().execute(query) : prepared.execute(values)))
               .as(
                   () ->
-                      "seed %d, session %d: %s with %s after%n%s"
+                      "seed %s, session %s: %s with %s after%n%s"
                           .formatted(
                               seed,
                               all.indexOf(twins),

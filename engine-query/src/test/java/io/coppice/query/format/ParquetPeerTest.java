@@ -26,6 +26,7 @@ import java.sql.Statement;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -279,7 +280,7 @@ class ParquetPeerTest {
         Path file = directory.resolve("duck.parquet");
         Files.deleteIfExists(file);
         statement.execute(
-            String.format(query.replace("SELECT", "COPY (SELECT"))
+            String.format(Locale.ROOT, query.replace("SELECT", "COPY (SELECT"))
                 + ") TO '"
                 + file
                 + "' (FORMAT parquet, "
