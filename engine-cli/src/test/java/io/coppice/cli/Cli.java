@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.TimeZone;
 
 /** Runs commands in this process. */
 final class Cli {
@@ -54,6 +55,9 @@ final class Cli {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-Djava.io.tmpdir=" + temporary,
+                "-Duser.timezone=" + TimeZone.getDefault().getID(),
+                "-Duser.language=en", // as the launcher sets them
+                "-Duser.country=US",
                 "-cp",
                 System.getProperty("java.class.path"),
                 Main.class.getName()));

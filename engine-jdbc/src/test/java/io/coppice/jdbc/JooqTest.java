@@ -2,6 +2,7 @@ package io.coppice.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.FixedLocale;
 import io.coppice.engine.Engine;
 import java.io.IOException;
 import java.net.URL;
@@ -27,6 +28,7 @@ import org.jooq.meta.jaxb.Generator;
 import org.jooq.meta.jaxb.Jdbc;
 import org.jooq.meta.jaxb.Logging;
 import org.jooq.meta.jaxb.Target;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,6 +37,8 @@ class JooqTest {
   @TempDir Path directory;
 
   @Test
+  @Tag("extended")
+  @FixedLocale(reason = "in Turkish, jOOQ's generator knows no type with an I in its name")
   void theGeneratorWritesClassesWithWhichStatementsRun() throws Exception {
     String url = "jdbc:coppice:" + directory.resolve("data");
     try (Connection connection = DriverManager.getConnection(url)) {

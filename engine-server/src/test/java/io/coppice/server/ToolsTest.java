@@ -31,6 +31,7 @@ import java.util.function.Supplier;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -140,6 +141,7 @@ class ToolsTest {
 
   /** The sink's steps, through the client library and the encoders that it uses. */
   @Test
+  @Tag("extended")
   @SuppressWarnings("deprecation") // the encoders that the sink uses
   void theKafkaSinkWritesEveryTypeThatItMapsIntoAReplicatedTable() throws Exception {
     replicated(
@@ -169,8 +171,8 @@ class ToolsTest {
     BinaryStreamUtils.writeUuid(next.get(), new UUID(1, 2));
     BinaryStreamUtils.writeEnum8(next.get(), (byte) 1);
     BinaryStreamUtils.writeDecimal(next.get(), new BigDecimal("12.34"), 14, 2);
-    BinaryStreamUtils.writeDate(next.get(), time.toLocalDate(), utc);
-    BinaryStreamUtils.writeDate32(next.get(), LocalDate.of(1950, 1, 2), utc);
+    BinaryStreamUtils.writeDate(next.get(), time.toLocalDate());
+    BinaryStreamUtils.writeDate32(next.get(), LocalDate.of(1950, 1, 2));
     BinaryStreamUtils.writeDateTime32(next.get(), time, utc);
     BinaryStreamUtils.writeDateTime64(next.get(), time, 3, utc);
     BinaryStreamUtils.writeNull(next.get());
@@ -297,6 +299,7 @@ class ToolsTest {
   }
 
   @Test
+  @Tag("extended")
   void aFileOfAFormIsATableOfItsStatement() {
     assertThat(
             Client.text(
@@ -324,6 +327,7 @@ class ToolsTest {
   }
 
   @Test
+  @Tag("extended")
   void theLogsOfMetricsFollowWhatHappens() {
     replicated("counted", "x UInt64");
     client.sql("INSERT INTO counted SELECT number FROM numbers(7000)");

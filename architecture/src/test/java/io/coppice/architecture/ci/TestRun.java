@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -125,7 +126,7 @@ final class TestRun {
   private List<String> options(Job job) {
     Path module = job.test().module();
     Path architecture = checkout.root().resolve("architecture");
-    // engine-base brings JUnit's launcher and ReplayListener.
+    // engine-base brings JUnit's launcher and the listeners.
     List<Path> modules =
         hasOwnJvm(module) ? List.of(module, checkout.root().resolve("engine-base")) : sharedModules;
     List<String> classPath =
@@ -150,6 +151,7 @@ final class TestRun {
       onPass.accept(job);
     }
     System.out.printf(
+        Locale.ROOT,
         "%s%s %s: %d tests in %.1f s%n",
         result.output(),
         result.failed() > 0 ? "FAILED" : "Finished",
@@ -176,7 +178,7 @@ final class TestRun {
     int passed = results.values().stream().mapToInt(TestJvm.Result::passed).sum();
     int failed = results.values().stream().mapToInt(TestJvm.Result::failed).sum();
     int skipped = results.values().stream().mapToInt(TestJvm.Result::skipped).sum();
-    System.out.printf("%d passed, %d failed, %d skipped%n", passed, failed, skipped);
+    System.out.printf("%s passed, %s failed, %s skipped%n", passed, failed, skipped);
     return passed > 0 && failed == 0;
   }
 }

@@ -29,6 +29,9 @@ public final class ReplayListener implements TestExecutionListener {
   public void testPlanExecutionStarted(TestPlan plan) {
     this.plan = plan;
     properties = (Properties) System.getProperties().clone();
+    ZoneAndLocale drawn = ZoneAndLocale.drawn();
+    properties.setProperty("coppice.zone", drawn.zone().getID());
+    properties.setProperty("coppice.locale", drawn.locale().toLanguageTag());
     Optional.ofNullable(Long.getLong("coppice.draw")).ifPresent(SmallThresholds::draw);
   }
 

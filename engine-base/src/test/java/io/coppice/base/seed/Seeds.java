@@ -7,8 +7,9 @@ import java.util.stream.LongStream;
 
 /**
  * The seed of a randomized test, and the number of cases that it tries. The round chooses the seed,
- * and {@code .ci/run} derives the round from the commit. A test must therefore hold for every seed.
- * Without these system properties a test always runs the same cases:
+ * and {@code .ci/run} derives the round from the commit. The seed also chooses the JVM's default
+ * zone and locale. A test must therefore hold for every seed. Without these system properties a
+ * test always runs the same cases:
  *
  * <ul>
  *   <li>{@code coppice.round=N}: the seed of this round
@@ -81,7 +82,7 @@ public final class Seeds {
         .takeWhile(seed -> seed < first + count || !reached.getAsBoolean());
   }
 
-  private static Optional<String> property(String name) {
+  static Optional<String> property(String name) {
     return Optional.ofNullable(System.getProperty("coppice." + name)).filter(v -> !v.isEmpty());
   }
 }

@@ -89,6 +89,7 @@ class SeedsTest {
     assertThat(printed.toString(StandardCharsets.UTF_8).strip())
         .isEqualTo(
             "Replay: .ci/run test engine-base 'io.coppice.base.seed.SeedsTest$Planted#fails'"
-                + " -Dcoppice.seed=70000 '-Dcoppice.case=it'\\''s'");
+                + " -Dcoppice.seed=70000 '-Dcoppice.case=it'\\''s'"
+                + " -Dcoppice.locale=ar-EG -Dcoppice.zone=Pacific/Pago_Pago");
   }
 }

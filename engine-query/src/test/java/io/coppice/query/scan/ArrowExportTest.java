@@ -2,6 +2,7 @@ package io.coppice.query.scan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.FixedLocale;
 import io.coppice.engine.scan.ArrowExport;
 import io.coppice.engine.scan.ScanPlan;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ class ArrowExportTest {
   @TempDir Path directory;
 
   @Test
+  @FixedLocale(reason = "Arrow's C interface writes the widths of types in the locale's digits")
   void duckDbGetsTimesNamesAndUuidsAtAnyDepthOverManyBatches() throws Exception {
     try (ScanFixture db = new ScanFixture(directory, 0)) {
       db.run(
