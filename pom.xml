@@ -79,10 +79,9 @@
     <test.pages/>
     <test.flags/>
     <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
-    <test.options>${jvm.flags} -ea:io.coppice... ${test.heap} -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.pages} ${test.flags} "-Djava.io.tmpdir=${test.tmpdir}" -Duser.language=en -Duser.country=US -Dfile.encoding=UTF-8</test.options>
+    <test.options>${jvm.flags} -ea:io.coppice... ${test.heap} -XX:+UseSerialGC -XX:ReservedCodeCacheSize=240m ${test.pages} ${test.flags} "-Djava.io.tmpdir=${test.tmpdir}" -Dfile.encoding=UTF-8</test.options>
     <test.groups/>
-    <test.excludedGroups>slow,peer,hunt</test.excludedGroups>
-    <forkCount>2</forkCount>
+    <test.excludedGroups>extended,slow,peer,hunt</test.excludedGroups>
     <coppice.sweep>quick</coppice.sweep>
     <!-- A module that is not installed sets it to none, because install-file cannot be skipped. -->
     <former-version.phase>install</former-version.phase>
@@ -656,7 +655,7 @@
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>false</redirectTestOutputToFile>
             <additionalClasspathElements>
-              <!-- ReplayListener, which prints the command that replays a failed test. -->
+              <!-- The listeners that set the zone and the locale, and print the command that replays a failed test. -->
               <element>${maven.multiModuleProjectDirectory}/engine-base/target/test-classes</element>
             </additionalClasspathElements>
             <systemPropertyVariables>
@@ -758,6 +757,34 @@
                   <message>org.lz4 has the same packages as at.yawk.lz4 but other bytes; see docs/ARCHITECTURE.md.</message>
                 </bannedDependencies>
               </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>build-helper-maven-plugin</artifactId>
+        <version>3.6.1</version>
+        <executions>
+          <execution>
+            <!-- Tests get a JVM for each core, up to 8, if each has 3 GB beside 2 GB for Maven. -DforkCount=N overrides it. -->
+            <id>fork-count</id>
+            <phase>process-test-classes</phase>
+            <goals>
+              <goal>bsh-property</goal>
+            </goals>
+            <configuration>
+              <source>
+                system = java.lang.management.ManagementFactory.getOperatingSystemMXBean();
+                getter = com.sun.management.OperatingSystemMXBean.class.getMethod("getTotalMemorySize", new Class[0]);
+                gigabytes = Math.round(getter.invoke(system, new Object[0]).doubleValue() / 1e9);
+                cores = Math.min(8L, (long) Runtime.getRuntime().availableProcessors());
+                jvms = Math.max(1L, Math.min(cores, (gigabytes - 2) / 3));
+                forkCount = project.getProperties().getProperty("forkCount", "" + jvms);
+              </source>
+              <properties>
+                <property>forkCount</property>
+              </properties>
             </configuration>
           </execution>
         </executions>
@@ -963,6 +990,13 @@
       </activation>
       <properties>
         <test.pages>-XX:+UseTransparentHugePages</test.pages>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The quick tests and the extended ones, as .ci/run runs them for every change: mvn -B -ntp verify -Pextended -->
+      <id>extended</id>
+      <properties>
+        <test.excludedGroups>slow,peer,hunt</test.excludedGroups>
       </properties>
     </profile>
     <profile>

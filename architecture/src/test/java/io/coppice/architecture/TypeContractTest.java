@@ -22,6 +22,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -167,6 +168,7 @@ class TypeContractTest {
   }
 
   @Test
+  @Tag("extended")
   void javaValuesComeBackFromWideParts() {
     check(samples -> routes.stored(samples, "Wide"));
   }
@@ -184,6 +186,7 @@ class TypeContractTest {
   }
 
   @Test
+  @Tag("extended")
   void aJavaFunctionTakesAndReturnsTheValues() {
     check(routes::called);
   }
@@ -199,6 +202,7 @@ class TypeContractTest {
   }
 
   @Test
+  @Tag("extended")
   void windowsKeepTheValuesAndFindTheEqualOnes() {
     check(routes::lagged);
     check(
@@ -207,6 +211,7 @@ class TypeContractTest {
   }
 
   @Test
+  @Tag("extended")
   void aJoinOnDiskFindsAndKeepsTheValues() {
     check(
         routes::joined,
@@ -222,6 +227,7 @@ class TypeContractTest {
   }
 
   @Test
+  @Tag("extended")
   void aSortingKeyFollowsTheOrderOfTheValues() {
 
     // Each sample needs a table of its own, so most of those in a Tuple or Map are left out.
@@ -261,6 +267,7 @@ class TypeContractTest {
   }
 
   @Test
+  @Tag("extended")
   void calciteCopiesTheValues() {
     check(routes::calcite);
   }
@@ -270,6 +277,7 @@ class TypeContractTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @MethodSource("inputFormats")
   void aFormatReadsWhatItWrote(DataFormat format) {
     check(samples -> routes.formatted(samples, format), exemptions(format));

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,6 +51,7 @@ class InsertAndSchemaTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void theEngineComputesTheColumnsThatAnInsertLeavesOut(Way way) throws Exception {
     try (Connection calcite =
@@ -99,6 +101,7 @@ class InsertAndSchemaTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void eachStatementSeesTheTablesAndColumnsOfItsMoment(Way way) throws Exception {
     try (Connection calcite = db.connect(way);
@@ -115,6 +118,7 @@ class InsertAndSchemaTest {
   }
 
   @Test
+  @Tag("extended")
   void theFactoryReadsALockedDirectoryAndABackup() throws Exception {
     db.coppice(
         "INSERT INTO t (k, name) VALUES (1, 'old')",

@@ -14,6 +14,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,6 +46,7 @@ class NumbersTest {
 
   /** Regression: the sum was cast to a type with only the column's digits. */
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void averagesAndVariancesOfLargeSumsAreRight(Way way) throws SQLException {
     try (Connection calcite = db.connect(way)) {
@@ -66,6 +68,7 @@ class NumbersTest {
 
   /** Regression: Calcite wrapped a parameter to the type of its column. */
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void aParameterThatItsTypeCannotHoldIsRefused(Way way) throws SQLException {
     try (Connection calcite = db.connect(way);

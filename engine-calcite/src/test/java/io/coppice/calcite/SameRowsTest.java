@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Conditions on awkward values pass the same rows with and without pushdown. */
 @Tag("sweep")
+@Tag("extended")
 class SameRowsTest {
   private static final List<String> OPERATORS = List.of("=", "<>", "<", "<=", ">", ">=");
 

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ class BackupCommandsTest {
   }
 
   @Test
+  @Tag("extended")
   void aDataDirectoryIsBackedUpListedAndRestored() {
     Path data = directory.resolve("data");
     Path full = directory.resolve("backups/full");
@@ -61,6 +63,7 @@ class BackupCommandsTest {
   }
 
   @Test
+  @Tag("extended")
   void pruneRemovesWhatNothingBuildsOnOrLinksTo() throws IOException {
     Path data = directory.resolve("data");
     Path backups = directory.resolve("backups");
@@ -119,6 +122,7 @@ class BackupCommandsTest {
   }
 
   @Test
+  @Tag("extended")
   void aRunningServerIsBackedUpAndRestored() {
     try (CoppiceServer server =
         new CoppiceServer(

@@ -471,6 +471,7 @@ class CommandsTest {
   }
 
   @Test
+  @Tag("extended")
   void theDemoLoadsAsksAndDraws() throws Exception {
     Path picture = directory.resolve("flights.svg");
     Cli.Result result = Cli.run("demo", "--rows", "120000", "--picture", picture);

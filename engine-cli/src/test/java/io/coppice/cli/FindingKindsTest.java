@@ -162,6 +162,7 @@ class FindingKindsTest {
 
   /** Regression: every insert into the source failed, and nothing was reported. */
   @Test
+  @Tag("extended")
   void aViewThatLacksATableOrARight() throws IOException {
     try (CoppiceServer server = server()) {
       sql(

@@ -15,6 +15,7 @@ import java.util.zip.GZIPOutputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -175,6 +176,7 @@ class FindingPartsTest {
   }
 
   @Test
+  @Tag("extended")
   void aPipeInAPartIsAFaultAndNobodyWaitsForIt() throws Exception {
     for (String file : List.of("data.bin", "columns.txt", "checksums.txt", "count.txt", "new")) {
       Path part = directory.resolve("pipe-" + file + "/all_1_1_0");
@@ -208,6 +210,7 @@ class FindingPartsTest {
   }
 
   @Test
+  @Tag("extended")
   void anArchiveCutAnywhereIsRefused() throws IOException {
     Path part = directory.resolve("cut/all_1_1_0");
     copy(table.resolve("all_1_1_0"), part);

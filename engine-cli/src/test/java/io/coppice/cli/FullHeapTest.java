@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A server process with a small heap, and statements that need more. */
 @Timeout(600)
+@Tag("extended")
 class FullHeapTest {
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();

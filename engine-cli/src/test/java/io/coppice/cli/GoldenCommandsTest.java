@@ -235,6 +235,7 @@ class GoldenCommandsTest {
   }
 
   @Test
+  @Tag("extended")
   void verifyPassesOnEveryReadableGoldenStraightFromItsArchive() throws Exception {
     int goldens = 0;
     int parts = 0;

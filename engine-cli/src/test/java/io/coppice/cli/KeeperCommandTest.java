@@ -10,6 +10,7 @@ import io.coppice.keeper.Keeper;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +20,7 @@ class KeeperCommandTest {
   @TempDir Path directory;
 
   @Test
+  @Tag("extended")
   void twoImportsAreEqualUntilOneIsWrittenTo() throws IOException {
     Path source = directory.resolve("zookeeper");
     try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(source);

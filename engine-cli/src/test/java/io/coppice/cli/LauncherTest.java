@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -154,6 +155,7 @@ class LauncherTest {
   }
 
   @Test
+  @Tag("extended")
   void aServerStartsWithTheUsersOptionsForTheCollector() throws Exception {
     Files.writeString(directory.resolve("options"), "-XX:+UseParallelGC\n");
     for (Map<String, String> environment :
@@ -200,6 +202,7 @@ class LauncherTest {
   }
 
   @Test
+  @Tag("extended")
   void theExitStatusIsHandedOn() throws Exception {
     for (int status : new int[] {0, 1, 2, 7}) {
       assertThat(run(launcher, directory, Map.of(), "exit" + status).status()).isEqualTo(status);
@@ -207,6 +210,7 @@ class LauncherTest {
   }
 
   @Test
+  @Tag("extended")
   void itIsCalledThroughLinksAndFromAnywhere() throws Exception {
     Path bin = Files.createDirectories(directory.resolve("bin"));
     Path first = Files.createSymbolicLink(bin.resolve("first"), launcher);
@@ -231,6 +235,7 @@ class LauncherTest {
    * The shell makes the letters, byte for byte, whatever this JVM's own locale would make of them.
    */
   @Test
+  @Tag("extended")
   void lettersBeyondAsciiArriveInEveryLocale() throws Exception {
     int locales = 0;
     for (Map<String, String> locale :
@@ -256,6 +261,7 @@ class LauncherTest {
 
   /** Called past the launcher, the program refuses what the locale has lost. */
   @Test
+  @Tag("extended")
   @EnabledOnOs(
       value = OS.LINUX,
       disabledReason = "elsewhere the system does not tell what was lost")
@@ -282,6 +288,7 @@ class LauncherTest {
   }
 
   @Test
+  @Tag("extended")
   void aFailedTrainingLeavesNoArchiveAndIsTriedAgainLater() throws Exception {
     Path unpacked = Files.createDirectories(directory.resolve("unpacked/bin")).resolve("coppice");
     Files.copy(launcher, unpacked, StandardCopyOption.COPY_ATTRIBUTES);
@@ -317,6 +324,7 @@ class LauncherTest {
   }
 
   @Test
+  @Tag("extended")
   void itDoesWithoutTheToolsThatMacOsLacks() throws Exception {
     Path bin = Files.createDirectories(directory.resolve("bin"));
     for (String tool : List.of("bash", "dirname", "find", "locale", "mkdir", "mv", "rm", "touch")) {

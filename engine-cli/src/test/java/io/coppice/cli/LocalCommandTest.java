@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -205,6 +206,7 @@ class LocalCommandTest {
   }
 
   @Test
+  @Tag("extended")
   void aReplicatedTableKnowsItsRowsAgainInTheNextRun(@TempDir Path place) throws Exception {
     try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(place.resolve("zookeeper"))) {
       for (int run = 0; run < 2; run++) {

@@ -24,6 +24,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.dictionary.DictionaryProvider;
 import org.apache.arrow.vector.ipc.ArrowFileWriter;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,6 +60,7 @@ class MessagesTest {
   }
 
   @Test
+  @Tag("extended")
   void aFullDiskUnderTheOutputIsAnErrorOfEveryCommandAndAClosedPipeIsNone() throws IOException {
     Path part =
         Golden.of(Golden.Engine.V26_7, "a_scalars_compact")
@@ -268,6 +270,7 @@ class MessagesTest {
   }
 
   @Test
+  @Tag("extended")
   void aPipeThatIsNamedAsInputOrSchemaIsRead() throws Exception {
     Path input = directory.resolve("rows.tsv.gz");
     Path schema = directory.resolve("schema.sql");

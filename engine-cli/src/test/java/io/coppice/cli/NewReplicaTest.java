@@ -11,12 +11,14 @@ import io.coppice.server.ui.ClusterReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A replica that was added with the table's own CREATE statement became a separate, empty table.
  */
+@Tag("extended")
 class NewReplicaTest {
   private static final String BODY = " (k UInt64) ENGINE = ReplicatedMergeTree ORDER BY k";
 

@@ -8,6 +8,7 @@ import io.coppice.cli.server.LocalCluster;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * {@code make.sql} on {@code coppice cluster} to write {@code cluster.tar.gz}, which is never made
  * again by later code.
  */
+@Tag("extended")
 class ReleasedClusterTest {
   private static final String ROWS =
       "SELECT arraySort(groupArray(k)) FROM cluster(local, %s) SETTINGS prefer_localhost_replica = 1, load_balancing = 'in_order'";

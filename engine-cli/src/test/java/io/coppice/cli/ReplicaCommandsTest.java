@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands that are replicas, beside a server that they reach by its ports. */
+@Tag("extended")
 class ReplicaCommandsTest {
   @TempDir Path place;
 

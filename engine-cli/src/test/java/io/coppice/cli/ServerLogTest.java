@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ class ServerLogTest {
   }
 
   @Test
+  @Tag("extended")
   void aServerWarmsUpByDefaultAndAStopLeavesNothingOfThat() throws Exception {
     Path log = directory.resolve("log");
     ProcessBuilder command =

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -116,6 +117,7 @@ class SpoolCommandTest {
   }
 
   @Test
+  @Tag("extended")
   void refusedFileKeepsItsReasonAndCanBeRetried() throws IOException {
     Path table = golden("spool-26.7/with_settings.tar.gz");
     onShard("ALTER TABLE d.t ADD CONSTRAINT big CHECK k > 100");

@@ -44,6 +44,7 @@ class StatusCommandTest {
   }
 
   @Test
+  @Tag("extended")
   void partsThatPileUpAndMutationsThatFail() throws IOException {
     try (CoppiceServer server = new CoppiceServer(config())) {
       assertThat(status(server).status()).isZero();

@@ -260,6 +260,7 @@ class ZooKeeperEnsembleTest extends CoordinatorContract {
   }
 
   @Test
+  @Tag("extended")
   void tlsConnectsToATrustedServerAndToNoOther(@TempDir Path directory) throws Exception {
     Path keys = directory.resolve("keys.p12");
     List<String> keytool =

@@ -19,6 +19,7 @@ import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.dao.DataIntegrityViolationException;
@@ -116,6 +117,7 @@ class ClientsTest {
   }
 
   @Test
+  @Tag("extended")
   void sqllineRunsAScript() throws IOException {
     Path script =
         Files.writeString(

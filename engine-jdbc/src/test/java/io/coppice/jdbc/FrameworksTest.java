@@ -28,6 +28,7 @@ import org.apache.ibatis.session.SqlSessionFactoryBuilder;
 import org.apache.ibatis.transaction.jdbc.JdbcTransactionFactory;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.FlywayException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -105,6 +106,7 @@ class FrameworksTest {
   }
 
   @Test
+  @Tag("extended")
   void aSpringApplicationMigratesWritesAndReadsAndLearnsThatWritesStay() {
     try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
       context.registerBean(HikariDataSource.class, this::pool);
@@ -122,6 +124,7 @@ class FrameworksTest {
   }
 
   @Test
+  @Tag("extended")
   void myBatisWritesAndReadsInASessionWithoutAutoCommit() {
     try (HikariDataSource pool = pool()) {
       Flyway.configure().dataSource(pool).load().migrate();
@@ -207,6 +210,7 @@ class FrameworksTest {
   }
 
   @Test
+  @Tag("extended")
   void flywayRecordsAFailureRepairsBaselinesAndCleans(@TempDir Path scripts) throws IOException {
     Flyway flyway =
         Flyway.configure()
@@ -234,6 +238,7 @@ class FrameworksTest {
   }
 
   @Test
+  @Tag("extended")
   void twoMigrationsAtOnceApplyEachScriptOnce() {
     try (HikariDataSource pool = pool()) {
       Supplier<Integer> migrate =

@@ -171,11 +171,13 @@ class GuestTest {
   }
 
   @Test
+  @Tag("extended")
   void aClosedResultKeepsNoOperatorAlive() throws Exception {
     fork(KeptResults.class);
   }
 
   @Test
+  @Tag("extended")
   void periodicWorkOutlivesAnyError() throws Exception {
     AtomicLong rounds = new AtomicLong();
     AtomicLong runs = new AtomicLong();
@@ -251,6 +253,7 @@ class GuestTest {
   }
 
   @Test
+  @Tag("extended")
   void theNamesOfOtherDriversYieldToADirectoryWithData() throws Exception {
     fork(Names.class);
     assertThat(root.resolve("home/db/metadata")).isDirectory();

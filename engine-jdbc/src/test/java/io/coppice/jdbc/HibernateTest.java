@@ -39,6 +39,7 @@ import org.hibernate.cfg.Configuration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A small application of Hibernate. It names no dialect. */
@@ -150,6 +151,7 @@ class HibernateTest {
   }
 
   @Test
+  @Tag("extended")
   void anEntityIsStoredFoundChangedAndRemoved() {
     Book book = book("it's a \\ tale", 10, null);
     book.lent = true;
@@ -195,6 +197,7 @@ class HibernateTest {
   }
 
   @Test
+  @Tag("extended")
   void theSecondOfTwoChangesOfOneVersionIsRefused() {
     Book book = book("a", 1, null);
     persist(book);
@@ -220,6 +223,7 @@ class HibernateTest {
   }
 
   @Test
+  @Tag("extended")
   void queriesMatchJoinGroupAndPage() {
     Author ann = author("Ann");
     Author bob = author("Bob");
@@ -293,6 +297,7 @@ class HibernateTest {
   }
 
   @Test
+  @Tag("extended")
   void aSchemaIsValidatedAndGetsTheColumnsThatItLacks() throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute("ALTER TABLE Book DROP COLUMN rating");
@@ -321,6 +326,7 @@ class HibernateTest {
 
   /** Regression: these functions counted bytes, and cut characters apart. */
   @Test
+  @Tag("extended")
   void functionsOfTextsTakeWholeCharacters() {
     persist(book("ÄÄÖ.Ä", 1, null));
     assertThat(

@@ -24,6 +24,7 @@ import java.util.Random;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -148,6 +149,7 @@ class JdbcReplicatedTransactionsTest {
 
   /** Regression: it had the ids of a synchronous insert, or none, so a retry doubled its rows. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "insert_deduplicate = 0",
@@ -187,6 +189,7 @@ class JdbcReplicatedTransactionsTest {
 
   /** Regression: only the queue counted that partition, so a retry doubled the rows of another. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"async_insert = 1, true", "async_insert = 0, true", "async_insert = 0, false"})
   void soIsOneWithAPartitionThatIsFoldedToNothing(String settings, boolean inTransaction)
       throws SQLException {
@@ -202,6 +205,7 @@ class JdbcReplicatedTransactionsTest {
 
   /** Regression: they left no part and so no ids. A retry counted again, or took new rows along. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "SummingMergeTree, true",
     "SummingMergeTree, false",
@@ -242,6 +246,7 @@ class JdbcReplicatedTransactionsTest {
 
   /** Regression: it was known by the sorted rows of each partition, so new rows were dropped. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"true, false", "false, true", "true, true"})
   void anAsynchronousInsertIsKnownByItsWholeBlock(boolean first, boolean later)
       throws SQLException {

@@ -28,6 +28,7 @@ import org.hibernate.SessionFactory;
 import org.hibernate.cfg.Configuration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -126,6 +127,7 @@ class JdbcTransactionsTest {
   }
 
   @Test
+  @Tag("extended")
   void hibernateCreatesUpdatesAndValidatesThroughAPoolWithoutAutoCommit() {
     pool.setAutoCommit(false);
     try (SessionFactory factory = hibernate(Sale.class, "create")) {

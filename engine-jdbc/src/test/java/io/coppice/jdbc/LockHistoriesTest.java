@@ -42,6 +42,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("sweep")
 @EnabledOnOs(OS.LINUX)
 @Timeout(600)
+@Tag("extended")
 class LockHistoriesTest {
   private static final int STEPS = 150;
   private static final int MAX_DIRECTORIES = 4;

@@ -25,6 +25,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -107,6 +108,7 @@ class OneWriterTest {
   }
 
   @Test
+  @Tag("extended")
   void aReusedProcessIdOrRubbishLocksNobodyOut() throws Exception {
     String left;
     try (Connection first = connect()) {
@@ -170,6 +172,7 @@ class OneWriterTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"deleted", "replaced", "written"})
   void aWriterThatHasLostTheLockCommitsNothing(String how) throws Exception {
     try (Connection first = connect();

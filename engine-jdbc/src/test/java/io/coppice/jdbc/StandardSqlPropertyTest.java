@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Random standard statements have the answers and the failures on which DuckDB and H2 agree. */
 @Tag("sweep")
+@Tag("extended")
 class StandardSqlPropertyTest {
 
   private static final int FIRST_INSERTS = 14;

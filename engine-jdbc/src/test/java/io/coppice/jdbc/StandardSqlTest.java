@@ -33,6 +33,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The setting {@code standard_sql}. DuckDB gives the right results. */
@@ -85,6 +86,7 @@ class StandardSqlTest {
   }
 
   @Test
+  @Tag("extended")
   void statementsHaveTheirStandardMeaning() throws IOException {
     try (InputStream in = getClass().getResourceAsStream("standard-sql.txt")) {
       new String(in.readAllBytes(), StandardCharsets.UTF_8)
@@ -108,6 +110,7 @@ class StandardSqlTest {
   }
 
   @Test
+  @Tag("extended")
   void operatorsTakeEachPairOfNumberTypes() throws SQLException {
     createNumbers();
     for (int left = 0; left < NUMBERS.size(); left++) {
@@ -158,6 +161,7 @@ class StandardSqlTest {
   }
 
   @Test
+  @Tag("extended")
   void aggregatesOfNoRowsAreNull() throws SQLException {
     createNumbers();
     List<String> functions =
@@ -194,6 +198,7 @@ class StandardSqlTest {
   }
 
   @Test
+  @Tag("extended")
   void slidingFramesSkipNulls() {
     compare("CREATE TABLE w (id INT, n INT, d DECIMAL(9, 2), f DOUBLE, big BIGINT)");
     Random random = new Random(Seeds.seed());
@@ -361,6 +366,7 @@ class StandardSqlTest {
   }
 
   @Test
+  @Tag("extended")
   void translatedConditionsUseThePrimaryIndex() throws SQLException {
     coppice.run("CREATE TABLE t (d DATE PRIMARY KEY) SETTINGS index_granularity = 10");
     coppice.run("INSERT INTO t SELECT DATE '1960-01-01' + CAST(number AS INT) FROM numbers(100)");
@@ -410,6 +416,7 @@ class StandardSqlTest {
   }
 
   @Test
+  @Tag("extended")
   void quotedTextsKeepTheirValues() throws SQLException {
     String odd = "a\\' \"`\\";
     try (Statement sql = coppice.connection.createStatement();

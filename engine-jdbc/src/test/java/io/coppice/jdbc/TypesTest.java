@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.TimeZone;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -81,6 +82,7 @@ class TypesTest {
 
   /** Sao Paulo has days without a midnight, and Lord Howe moves its clocks by half an hour. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"Europe/Berlin", "America/Sao_Paulo", "Australia/Lord_Howe"})
   void everyTypeKeepsItsEdgeValuesAlsoThroughTheClassesOfJdbc(String zone) throws SQLException {
     TimeZone.setDefault(TimeZone.getTimeZone(zone));

@@ -22,6 +22,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TimeZone;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,6 +63,7 @@ class ZonesTest {
 
   /** 2018-11-04 has no midnight in Sao Paulo. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "America/Los_Angeles, , 2024-03-09",
     "Asia/Tokyo, , 2024-03-04",

@@ -13,6 +13,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -69,6 +70,7 @@ class LifecycleTest {
   }
 
   @Test
+  @Tag("extended")
   void noThreadPortOrFileIsLeft() throws Exception {
     Set<Thread> before = Thread.getAllStackTraces().keySet();
     List<TestServer> servers;

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,6 +55,7 @@ class OneServerTest {
 
   /** The defaults of inserts once took the machine's time. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"MergeTree ORDER BY k", "Memory", "Log", "Null"})
   void defaultsAndViewsFollowTheClock(String engine, TestServer server, TestClock clock) {
     clock.set(Instant.parse("2040-06-01T00:00:00Z"));

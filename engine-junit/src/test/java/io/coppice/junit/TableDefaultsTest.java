@@ -3,6 +3,7 @@ package io.coppice.junit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -16,6 +17,7 @@ class TableDefaultsTest {
           .withConfig("merge_tree/index_granularity", 1024);
 
   @Test
+  @Tag("extended")
   void everyHostGetsTheDefaultsAndItsAddressIsKnown() {
     cluster
         .replica(1, 1)

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The same random requests to the keeper and to ZooKeeper, through ZooKeeper's client. */
 @Tag("sweep")
 @Timeout(600)
+@Tag("extended")
 class DifferentialTest {
   static final String TTL_PROPERTY = "zookeeper.extendedTypesEnabled";
 

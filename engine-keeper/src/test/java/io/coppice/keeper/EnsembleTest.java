@@ -91,6 +91,7 @@ class EnsembleTest {
   }
 
   @Test
+  @Tag("extended")
   void aMemberIsReplacedOverTlsAndGetsASnapshotOfSeveralPieces() throws Exception {
     Path store = Ensembles.keyStore(directory);
     try (Ensembles ensemble =
@@ -142,6 +143,7 @@ class EnsembleTest {
   }
 
   @Test
+  @Tag("extended")
   void anEmbeddedKeeperThatDivergesClosesTellsItsOwnerAndRejoins() throws Exception {
     try (Ensembles ensemble =
         new Ensembles(directory, settings -> settings.with("snapshot_distance", 1000))) {

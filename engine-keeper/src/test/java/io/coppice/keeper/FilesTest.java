@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -124,6 +125,7 @@ class FilesTest {
   }
 
   @Test
+  @Tag("extended")
   void theSettingsDecideWhichFilesStay() throws Exception {
     KeeperSettings rotating =
         settings()
@@ -297,6 +299,7 @@ class FilesTest {
 
   /** Release c3a5bef4 went on writing changes to damaged files, and deleted the log behind them. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {true, false})
   void aFullSnapshotThatIsCutWhileTheKeeperRunsIsReplaced(boolean zstd) throws Exception {
     KeeperSettings settings =

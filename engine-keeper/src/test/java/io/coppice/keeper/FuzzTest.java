@@ -113,6 +113,7 @@ class FuzzTest {
   }
 
   @Test
+  @Tag("extended")
   void everyDamagedRequestIsAnsweredAndTheLogStillReplays() throws Exception {
     int[] opCodes = {
       1, 1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 13, 14, 14, 15, 16, 17, 18, 19, 20, 21, 22, 102, 103, 104,
@@ -206,6 +207,7 @@ class FuzzTest {
   }
 
   @Test
+  @Tag("extended")
   void thePeerPortRefusesStrangersAndSurvivesDamagedMessages() throws Exception {
     try (Ensembles ensemble = new Ensembles(directory, UnaryOperator.identity())) {
       ensemble.start(1, 2);

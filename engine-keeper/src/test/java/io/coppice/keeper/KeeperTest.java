@@ -42,6 +42,7 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -147,6 +148,7 @@ class KeeperTest {
   }
 
   @Test
+  @Tag("extended")
   void theLeaderEndsSilentSessionsEmptyContainersAndZnodesPastTheirTime() throws Exception {
     try (Keeper keeper =
             Keeper.start(
@@ -358,6 +360,7 @@ class KeeperTest {
   }
 
   @Test
+  @Tag("extended")
   void clientsConnectWithTls() throws Exception {
     Path store = Ensembles.keyStore(directory);
     Path trusted = directory.resolve("trusted.p12");
@@ -464,6 +467,7 @@ class KeeperTest {
 
   /** Regression: no certificate was asked for, and a store with a key could not be trusted. */
   @Test
+  @Tag("extended")
   void theSecurePortCanRequireATrustedCertificate() throws Exception {
     Path store = Ensembles.keyStore(directory);
     Path foreign = Ensembles.keyStore(Files.createDirectory(directory.resolve("foreign")));
@@ -488,6 +492,7 @@ class KeeperTest {
   }
 
   @Test
+  @Tag("extended")
   void aStoreThatCannotBeUsedIsRefusedWithItsNameAndTheCause() throws Exception {
     Path store = Ensembles.keyStore(directory);
     Path empty = Files.writeString(directory.resolve("empty.pem"), "");

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -35,6 +36,7 @@ class RebuildTest {
   }
 
   @Test
+  @Tag("extended")
   void theTreeOfTheOneSoundMemberGetsTheWritesThatItHasMissed() throws Exception {
     UnaryOperator<KeeperSettings> small =
         settings ->

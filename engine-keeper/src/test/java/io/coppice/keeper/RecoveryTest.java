@@ -71,6 +71,7 @@ class RecoveryTest {
   }
 
   @Test
+  @Tag("extended")
   void anOutvotedMemberRejoinsUnlessThatHappensAgainSoon() throws IOException {
     for (long seed = Seeds.seed(); seed < Seeds.seed() + Seeds.count(Sweep.size(4, 40)); seed++) {
       Simulation world = started(seed, seed % 3 == 0 ? 5 : 3);
@@ -166,6 +167,7 @@ class RecoveryTest {
   }
 
   @Test
+  @Tag("extended")
   void aSnapshotWhoseBaseIsWrongOrMissingGivesWayToTheOneBefore() throws IOException {
     for (FileChange change : List.<FileChange>of(RecoveryTest::rewrite, Disk::delete)) {
       Simulation world = started(1, 3);
@@ -228,6 +230,7 @@ class RecoveryTest {
   }
 
   @Test
+  @Tag("extended")
   void aLaggingMemberTakesDifferencesOrWithAFormerMemberOrDamagedAnswersTheWholeFile() {
     for (int kind = 0; kind < 4; kind++) {
       Simulation world = started(1, 3);

@@ -43,6 +43,7 @@ class SimulationTest {
   }
 
   @Test
+  @Tag("extended")
   void writesAreLinearizableAndNoneIsLostWhateverFails() {
     Map<String, Long> counts = new TreeMap<>();
     SortedMap<Long, Throwable> failures = new TreeMap<>();
@@ -128,6 +129,7 @@ class SimulationTest {
    * Covers ClickHouse's issues 111339 (a snapshot lost with the power) and 112101 (a truncation).
    */
   @Test
+  @Tag("extended")
   void thePowerMayFailAtEveryDiskOperation() {
     for (int[] victim : new int[][] {{1, 1}, {3, 1}, {3, 2}, {3, 3}}) {
       int stride =

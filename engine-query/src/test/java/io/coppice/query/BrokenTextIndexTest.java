@@ -11,11 +11,13 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** No index hides a row whose text is not UTF-8. */
+@Tag("extended")
 class BrokenTextIndexTest {
   private static final List<String> BYTES =
       List.of("61", "62", "41", "20", "20", "E9", "C3", "F0", "A9", "C3A9", "E4B8AD");

@@ -7,11 +7,13 @@ import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A NULL stands for its column's default in every format that can carry one. */
+@Tag("extended")
 class NullAsDefaultTest {
   private static final String COLUMNS =
       "k UInt8, rate UInt8 DEFAULT 19, twice UInt16 DEFAULT rate * 2 + k, s LowCardinality(String) DEFAULT 'none', plain Int32";

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -92,6 +93,7 @@ class ParametersTest {
   }
 
   @Test
+  @Tag("extended")
   void aQuestionMarkFindsExactlyTheRowsWithItsValue() throws IOException {
     session.update(EdgeValues.createTable("t"));
     session.update("SET session_timezone = 'America/Sao_Paulo'");
@@ -191,6 +193,7 @@ class ParametersTest {
   }
 
   @Test
+  @Tag("extended")
   void parametersPruneByThePrimaryKey() throws IOException {
     Instant at = Instant.ofEpochSecond(500);
     Map<String, List<?>> keys =

@@ -64,6 +64,7 @@ class SqlCasesTest {
   }
 
   @TestFactory
+  @Tag("extended")
   Stream<DynamicTest> smallThresholdsChangeNoOutput() throws IOException, URISyntaxException {
     List<Case> cases = selected();
     int oneIn = cases.size() < 200 ? 1 : Sweep.size(8, 1);

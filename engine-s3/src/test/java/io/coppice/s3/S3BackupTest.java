@@ -75,6 +75,7 @@ class S3BackupTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"", ".tar"})
   void anIncrementIsRestoredAndNoKeyIsKept(String ending) throws IOException {
     try (Engine engine = Engine.open(directory)) {
@@ -148,6 +149,7 @@ class S3BackupTest {
   }
 
   @Test
+  @Tag("extended")
   void aLostReplyAndABrokenDownloadAreRetried() throws Exception {
     byte[] bytes = new byte[3 * S3Upload.PART_BYTES];
     new Random(1).nextBytes(bytes);

@@ -33,6 +33,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,6 +86,7 @@ class S3FaultsTest {
 
   /** Regression: the location counted as free, and the cleanup deleted the older backup. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"token", "no token", "not truncated", "not truncated, no HEAD"})
   void anEmptyPageOfAListingDoesNotCostAnExistingBackup(String page) throws IOException {
     backUp("mon", "");
@@ -147,6 +149,7 @@ class S3FaultsTest {
   }
 
   @Test
+  @Tag("extended")
   void anOldBackupIsRemovedFromABucket() throws IOException {
     backUp("days/1", "");
     backUp("days/2", "");
@@ -171,6 +174,7 @@ class S3FaultsTest {
 
   /** Regression: eight failures ended a backup, and a conflict was not retried at all. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"500, InternalError", "503, SlowDown", "409, ConditionalRequestConflict"})
   void aBackupOutlastsAnOutage(int status, String code) throws IOException {
     AtomicInteger left = new AtomicInteger(20);
@@ -215,6 +219,7 @@ class S3FaultsTest {
 
   /** Regression: the 403 for a guessed location ended the restore. */
   @Test
+  @Tag("extended")
   void anIncrementIsRestoredWithKeysThatCannotList() throws IOException {
     backUp("full/a", "");
     sql("INSERT INTO t VALUES (100)");
@@ -234,6 +239,7 @@ class S3FaultsTest {
 
   /** Regression: a write to a socket had no timeout. */
   @Test
+  @Tag("extended")
   void aStalledUploadIsRepeated() throws IOException {
     insertParts();
     AtomicInteger parts = new AtomicInteger();
@@ -248,6 +254,7 @@ class S3FaultsTest {
 
   /** Regression: KILL QUERY did not end a backup that waited for the store. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"stalled part", "outage"})
   void aCancelledBackupEndsAndIsDeleted(String trouble) throws IOException {
     insertParts();
@@ -293,6 +300,7 @@ class S3FaultsTest {
 
   /** Regression: as many enlarged parts were held as parts of the usual size. */
   @Test
+  @Tag("extended")
   void enlargedPartsAreHeldOnlyAsFarAsTheHeapAllows() throws IOException {
     int partBytes = 17 << 20;
     S3Endpoint endpoint = new S3Endpoint(store.url("large"), "", "", "");
@@ -309,6 +317,7 @@ class S3FaultsTest {
 
   /** Only the text is parsed; no such host is contacted. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "b.s3.eu-west-1.amazonaws.com/d/e, s3.eu-west-1.amazonaws.com false b d/e eu-west-1",
     "s3-us-west-2.amazonaws.com/b/d, s3-us-west-2.amazonaws.com true b d us-west-2",

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +58,7 @@ class S3FunctionTest {
   }
 
   @Test
+  @Tag("extended")
   void whatIsWrittenIsReadBack() throws IOException {
     try (S3Server server = new S3Server(directory)) {
       String rows = " SELECT number AS n, 2020 + n % 2 AS y, 'a b' AS s FROM numbers(4)";
@@ -147,6 +149,7 @@ class S3FunctionTest {
   }
 
   @Test
+  @Tag("extended")
   void anObjectThatIsReplacedDuringItsReadIsAnError() throws IOException {
     Path object = Files.createDirectories(directory.resolve("bucket")).resolve("a.csv");
     Files.writeString(object, "1\n".repeat(1 << 20));
@@ -198,6 +201,7 @@ class S3FunctionTest {
   }
 
   @Test
+  @Tag("extended")
   void onlyTheFoldersThatPassAreListed() throws IOException {
     for (int i = 0; i < 100; i++) {
       put("flat/day=%s/%s.csv".formatted(i / 10, i), i + "\n");
@@ -249,6 +253,7 @@ class S3FunctionTest {
 
   /** With a hosts file, the JVM looks no name up. */
   @Test
+  @Tag("extended")
   void aHostMayHaveAnUnderscore() throws IOException, InterruptedException {
     Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost file_store\n");
     put("a.csv", "text\n".repeat(100_000));

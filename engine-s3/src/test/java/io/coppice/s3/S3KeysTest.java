@@ -28,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -205,6 +206,7 @@ class S3KeysTest {
   }
 
   @Test
+  @Tag("extended")
   void keysThatExpireDuringAnUploadInPartsAreRenewed() throws IOException {
     byte[] bytes = new byte[26 << 20];
     bytes[bytes.length - 1] = 1;
@@ -225,6 +227,7 @@ class S3KeysTest {
   }
 
   @Test
+  @Tag("extended")
   void aProviderThatFailsIsNamedAndAskedAgain() throws IOException {
     refusing = true;
     try (ObjectStore objects = open(instanceRole())) {

@@ -109,6 +109,7 @@ class StoreDialectsTest {
 
   /** Regression: a store without conditional writes took no byte. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"501, NotImplemented", "400, InvalidArgument"})
   void aStoreNeedsNoConditionsCopiesOrBatches(int status, String code) throws IOException {
     store.fault =
@@ -142,6 +143,7 @@ class StoreDialectsTest {
 
   /** A second writer begins before each request of the first. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"honoured", "refused", "ignored"})
   void ofTwoBackupsAtMostOneGetsTheLock(String conditions) throws IOException {
     store.ignoresConditions = conditions.equals("ignored");
@@ -192,6 +194,7 @@ class StoreDialectsTest {
 
   /** Regression: FREEZE and ATTACH PARTITION FROM of a shared table failed. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"501, NotImplemented", "400, InvalidArgument", "403, AccessDenied", "200, ignored"})
   void aCopyThatTheStoreDoesNotMakeIsReadAndWritten(int status, String code) throws IOException {
     store.fault = request -> request.isCopy() && status != 200 && refuse(request, status, code);
@@ -244,6 +247,7 @@ class StoreDialectsTest {
 
   /** Regression: every request failed unless the host or the configuration had the region. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"header", "redirect", "element", "message"})
   void theRegionIsTakenFromTheStoresRefusal(String form) throws IOException {
     store.fault =
@@ -363,6 +367,7 @@ class StoreDialectsTest {
   }
 
   @Test
+  @Tag("extended")
   void aCopyOfADisksDirectoryOpensAndDeletesOnlyWhatItHasWritten() throws IOException {
     Path first = directory.resolve("first");
     Path copy = directory.resolve("copy");

@@ -22,6 +22,7 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -121,6 +122,7 @@ class AccessServerTest {
   }
 
   @Test
+  @Tag("extended")
   void customSettingsReachPoliciesAndViewsOnShards() throws IOException {
     List<Client> both =
         cluster("custom_settings_prefixes: 'app_, x_'\nprofiles: {default: {app_n: 1}}\n");
@@ -145,6 +147,7 @@ class AccessServerTest {
   }
 
   @Test
+  @Tag("extended")
   void aRestrictedSenderRepeatsNoStoredRows() throws IOException {
     int port = FreePorts.next();
     Client shard =
@@ -176,6 +179,7 @@ class AccessServerTest {
   }
 
   @Test
+  @Tag("extended")
   void aCopyOnClusterNeedsADefinitionThatCanBeChecked() throws IOException {
     List<Client> servers = cluster("");
     Client a = servers.get(0);
@@ -189,6 +193,7 @@ class AccessServerTest {
   }
 
   @Test
+  @Tag("extended")
   void theFailuresOfHostsAndQueuesQuoteNoValue() throws IOException {
     Client a = cluster("").get(0);
     admin(
@@ -222,6 +227,7 @@ class AccessServerTest {
   }
 
   @Test
+  @Tag("extended")
   void theLimitsOfAUserHoldOnCluster() throws IOException {
     Client a = cluster("").get(0);
     admin(
@@ -283,6 +289,7 @@ class AccessServerTest {
   }
 
   @Test
+  @Tag("extended")
   void theInitiatorAppliesPoliciesAndNoPasswordIsSeenAnywhere() throws IOException {
     List<String> logged = Collections.synchronizedList(new ArrayList<>());
     Handler listener =
@@ -354,6 +361,7 @@ class AccessServerTest {
   }
 
   @Test
+  @Tag("extended")
   void serversShareUsersThroughZooKeeper() throws IOException {
     List<Client> servers = cluster("user_directories: {replicated: {zookeeper_path: /access}}\n");
     admin(servers.get(0), "CREATE USER u ON CLUSTER c IDENTIFIED BY 'hunter2'");
@@ -375,6 +383,7 @@ class AccessServerTest {
   }
 
   @Test
+  @Tag("extended")
   void aReplicatedDatabaseDoesNotLendItsRights() throws IOException {
     Client a = cluster("").get(0);
     admin(
@@ -411,6 +420,7 @@ class AccessServerTest {
   }
 
   @Test
+  @Tag("extended")
   void thePageAndTheMetricsNameOnlyWhatIsGranted() throws IOException {
     Client client = start("a", "users: {admin: {password: a, access_management: 1}}");
     admin(

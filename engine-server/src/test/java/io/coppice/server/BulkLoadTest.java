@@ -27,6 +27,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -108,6 +109,7 @@ class BulkLoadTest {
   }
 
   @Test
+  @Tag("extended")
   void nobodyWaitsForALoader() throws IOException {
     try (BulkLoad loader = loader(Map.of())) {
       load(loader, "1,1\n2,2\n");
@@ -130,6 +132,7 @@ class BulkLoadTest {
   }
 
   @Test
+  @Tag("extended")
   void aLoadHasTheCommittedDefinitionWhileTheReplicaOfTheDatabaseIsBehind() throws IOException {
     try (Engine ahead = databaseReplica("ahead");
         Engine behind = databaseReplica("behind")) {
@@ -179,6 +182,7 @@ class BulkLoadTest {
   }
 
   @Test
+  @Tag("extended")
   void besideAServerALoaderWritesTheOldestFormsUnlessToldOtherwise() throws IOException {
     keeper.apply(
         Op.create("/t/replicas/ch", ""),

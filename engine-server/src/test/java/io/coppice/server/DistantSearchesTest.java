@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,6 +65,7 @@ class DistantSearchesTest {
   }
 
   @Test
+  @Tag("extended")
   void aTableThatIsSentToTheShardsIsSearchedWithItsIndex() {
     for (String join : List.of("GLOBAL JOIN logs", "GLOBAL LEFT JOIN dist", "LEFT JOIN logs")) {
       for (String clause : List.of("WHERE", "AND")) {
@@ -79,6 +81,7 @@ class DistantSearchesTest {
   }
 
   @Test
+  @Tag("extended")
   void aPolicySearchesAsAQueryDoes() {
     cluster.admin(
         "CREATE USER ann, bob",
@@ -106,6 +109,7 @@ class DistantSearchesTest {
   }
 
   @Test
+  @Tag("extended")
   void aReplicaDeletesTheRowsThatTheQueryFinds() {
     for (String replica : List.of("a", "b")) {
       cluster.admin(

@@ -73,6 +73,7 @@ class DistributedInsertTest {
   }
 
   @Test
+  @Tag("extended")
   void largeAndConcurrentInsertsArriveWhole() throws IOException {
     CoppiceServer shard = shard("");
     Client front = front(at(shard), "");
@@ -118,6 +119,7 @@ class DistributedInsertTest {
   }
 
   @Test
+  @Tag("extended")
   void credentialsDefaultDatabaseAndTlsAreUsed() throws Exception {
     Path keys = directory.resolve("keys.p12");
     Keys.make(keys);
@@ -194,6 +196,7 @@ class DistributedInsertTest {
   }
 
   @Test
+  @Tag("extended")
   void serversThatPointToEachOtherEndAtTheDepthLimit() throws IOException {
     int port = FreePorts.next();
     String yaml =

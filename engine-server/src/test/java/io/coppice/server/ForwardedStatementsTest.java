@@ -26,6 +26,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -97,6 +98,7 @@ class ForwardedStatementsTest {
   }
 
   @Test
+  @Tag("extended")
   void shardsReadTheTablesThatWereChecked() {
     for (String user : List.of("ann", "bob")) {
       for (int local = 0; local < 2; local++) {
@@ -178,6 +180,7 @@ class ForwardedStatementsTest {
 
   /** The hosts once read such views as the user default, and changed or showed that user's rows. */
   @Test
+  @Tag("extended")
   void aViewInADdlStatementSeesTheUserWhoAsked() {
     cluster.admin(
         "CREATE DATABASE logged ENGINE = Replicated('/databases/logged', 'one', 'one')",

@@ -127,6 +127,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void statementsAndRowsAreInTheUrlTheBodyOrBoth() throws IOException {
     start("");
     assertThat(
@@ -179,6 +180,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void aBodyOfManyCompressedMembersIsStoredWholeAndATruncatedOneFails() throws IOException {
     start("");
     for (String way : List.of("gzip", "deflate", "zstd")) {
@@ -201,6 +203,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void aStatementLongerThanMaxQuerySizeIsRefusedByThatName() throws IOException {
     start("");
     String list =
@@ -271,6 +274,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void bodiesAreCompressedBothWaysAndBombsAreRefused() throws IOException {
     start("max_request_size: 3000000");
     for (String way : List.of("gzip", "zstd", "deflate", "identity")) {
@@ -296,6 +300,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void anAnswerThatFailsLateIsNotTakenForWhole() throws IOException {
     start("");
     String late = "SELECT number, intDiv(1, 900000 - number) FROM numbers(1000000)";
@@ -313,6 +318,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void usersHavePasswordsProfilesAndSessionsOfTheirOwnAndNoFiles() throws IOException {
     start(
         """
@@ -387,6 +393,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void anInsertThatIsCutLeavesNothingAndOneThatIsSlowOutlivesTheOrderToStop() throws IOException {
     start("max_concurrent_queries: 2\nshutdown_wait_unfinished: 170");
     try (Socket slow = halfAnInsert("&session_id=1")) {
@@ -431,6 +438,7 @@ class HttpInterfaceTest {
 
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void damagedRequestsAreAnsweredOrHungUpOn() throws IOException {
     start("");
     Random random = new Random(SEED);
@@ -517,6 +525,7 @@ class HttpInterfaceTest {
 
   /** Regression: the rows so far looked like the whole answer. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void aServerThatStopsResetsAnAnswerOverHttp10(boolean secure) throws Exception {
     Path keys = directory.resolve("keys.p12");
@@ -642,6 +651,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void aClientThatSendsAllBeforeItReadsGetsTheErrorOfItsFirstRow() throws IOException {
     start("");
     byte[] rows = bytes("too\tmany\n".repeat(4_000_000));
@@ -668,6 +678,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void aRequestHasItsOwnTimeoutAndAnIdleConnectionAnother() throws IOException {
     start("keep_alive_timeout: 1");
     try (Socket slow = halfAnInsert("&http_receive_timeout=170");
@@ -715,6 +726,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void aQueryEndsWithItsClientIfThatIsAskedFor() throws IOException {
     start("");
     String endless =
@@ -750,6 +762,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void statementsGoOverTls() throws Exception {
     Path keys = directory.resolve("keys.p12");
     SSLContext tls = Keys.make(keys);
@@ -783,6 +796,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void linesWithAndWithoutEscapesKeepTheirOrderAndTheFirstFaultIsTold() throws IOException {
     start("");
     client.sql(
@@ -813,6 +827,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void aQueryWithoutEndDoesNotKeepTheServerFromStopping() throws IOException {
     start("shutdown_wait_unfinished: 1");
     CompletableFuture<String> endless =
@@ -875,6 +890,7 @@ class HttpInterfaceTest {
   }
 
   @Test
+  @Tag("extended")
   void aRepeatedInsertIsReadAsItsFirstWas() throws IOException {
     start("");
     client.sql("CREATE TABLE repeated (s String) ENGINE = MergeTree ORDER BY s");

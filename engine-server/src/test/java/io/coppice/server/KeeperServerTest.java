@@ -44,6 +44,7 @@ class KeeperServerTest {
 
   /** Covers ClickHouse's issues 8337 and 9479, in which each statement left a watch. */
   @Test
+  @Tag("extended")
   void aServerReplicatesThroughItsOwnKeeperAndItsWatchesDoNotGrowWithDdl() throws IOException {
     int port = FreePorts.next();
     ServerConfig config =
@@ -90,6 +91,7 @@ class KeeperServerTest {
   }
 
   @Test
+  @Tag("extended")
   void dictionariesAndFunctionsAreMadeOnAClusterAndServeAReplicatedTable() throws IOException {
     String port = Integer.toString(FreePorts.next());
     ServerConfig config =
@@ -168,6 +170,7 @@ class KeeperServerTest {
 
   /** Regression: the rows that were inserted after the copy moved to detached/. */
   @Test
+  @Tag("extended")
   void aKeeperThatIsRestoredFromACopyCostsNoRows() throws IOException {
     KeeperSettings settings =
         KeeperSettings.at(directory.resolve("keeper")).with("tcp_port", FreePorts.next());

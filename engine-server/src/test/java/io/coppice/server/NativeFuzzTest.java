@@ -49,6 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("sweep")
 @Timeout(1200)
+@Tag("extended")
 class NativeFuzzTest {
   private static final long SEED = Seeds.seed();
   private static final int ROUNDS = Seeds.count(Sweep.size(150, 1000), 2000);

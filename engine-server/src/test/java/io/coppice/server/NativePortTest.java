@@ -37,6 +37,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -105,6 +106,7 @@ class NativePortTest {
   }
 
   @Test
+  @Tag("extended")
   void everyRevisionInsertsAndSelectsWithAndWithoutCompression() throws IOException {
     start("");
     for (int revision = Revision.OLDEST; revision <= Revision.CURRENT; revision++) {
@@ -245,6 +247,7 @@ class NativePortTest {
   }
 
   @Test
+  @Tag("extended")
   void aCancelPacketAndAClientThatGoesAwayBothEndTheQuery() throws IOException {
     start("");
     try (NativeClient client = connect()) {
@@ -317,6 +320,7 @@ class NativePortTest {
   }
 
   @Test
+  @Tag("extended")
   void tlsCarriesLargeBlocksAndChecksTheCertificate() throws Exception {
     Path store = directory.resolve("keys.p12");
     SSLContext trusting = Keys.make(store);
@@ -351,6 +355,7 @@ class NativePortTest {
   }
 
   @Test
+  @Tag("extended")
   void aConnectionBeyondTheLimitWaitsForAnotherToEnd() throws IOException {
     start("max_connections: 1");
     try (NativeClient first = connect()) {

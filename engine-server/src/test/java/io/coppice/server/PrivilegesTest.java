@@ -35,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The table {@code privileges.txt}, over HTTP and the native protocol. */
 @Tag("sweep")
+@Tag("extended")
 class PrivilegesTest {
   private static final String DICTIONARY =
       "CREATE DICTIONARY d.x (k UInt64, v Int64) PRIMARY KEY k SOURCE(CLICKHOUSE(DB d TABLE t)) LAYOUT(HASHED()) LIFETIME(0)";

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +47,7 @@ class ReplicaChoiceTest {
   }
 
   @Test
+  @Tag("extended")
   void aStaleReplicaIsReadOnlyWhenNoOtherIsThereAndTheSettingAllowsIt() throws IOException {
     try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(directory.resolve("zookeeper"));
         CoppiceServer fresh = replica("fresh", zookeeper);
@@ -97,6 +99,7 @@ class ReplicaChoiceTest {
   }
 
   @Test
+  @Tag("extended")
   void remoteSecureNeedsTlsAndATrustedCertificate() throws Exception {
     Path keys = directory.resolve("keys.p12");
     Keys.make(keys);
@@ -118,6 +121,7 @@ class ReplicaChoiceTest {
   }
 
   @Test
+  @Tag("extended")
   void aFailoverAfterAMoveIsRefused() throws IOException {
     try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(directory.resolve("zookeeper"));
         CoppiceServer source = replica("source", "/source", zookeeper);

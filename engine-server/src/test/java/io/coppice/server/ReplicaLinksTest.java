@@ -8,6 +8,7 @@ import io.coppice.coordination.zookeeper.ZooKeeperSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +26,7 @@ class ReplicaLinksTest {
   }
 
   @Test
+  @Tag("extended")
   void secureNodesAndTheRequestLimitReachTheClient(@TempDir Path directory) throws Exception {
     Path store = directory.resolve("keys.p12");
     Keys.make(store);

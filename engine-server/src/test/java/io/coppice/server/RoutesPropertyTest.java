@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * further seeds.
  */
 @Tag("sweep")
+@Tag("extended")
 class RoutesPropertyTest {
   /** The limits that the manual states. */
   private static final Pattern REFUSALS = Pattern.compile("a correlated subquery is not supported");

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ class SecretsTest {
 
   /** Regression: the definitions of views, DDL entries and syntax errors showed them. */
   @Test
+  @Tag("extended")
   void noSystemTableShowsASecret() throws IOException {
     String port = Integer.toString(FreePorts.next());
     String yaml =

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,6 +76,7 @@ class ServerBackupsTest {
   }
 
   @Test
+  @Tag("extended")
   void aManifestCannotLeadOutsideTheConfiguredDestinations() {
     BackupLocation outside = BackupLocation.file(directory.resolve("outside").toString());
     server.engine().backups().run(Backup.to(outside, Backup.all()));

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,6 +52,7 @@ class ServerTransactionsTest {
 
   /** Regression: COMMIT stored the TRUNCATE without the rows that were to follow it. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"many, 0", "1, 1", "1, 5"})
   void aWriteThatTheServerRefusesFailsTheTransaction(
       String threads, int takenSlots, @TempDir Path directory) throws IOException {
@@ -149,6 +151,7 @@ class ServerTransactionsTest {
 
   /** This client sends nothing after an error, so the list of usable transactions must tell. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "many, 0, TRUNCATE t, 0",
     "1, 1, TRUNCATE t, 0",

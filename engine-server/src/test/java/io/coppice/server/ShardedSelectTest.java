@@ -146,6 +146,7 @@ class ShardedSelectTest {
   }
 
   @Test
+  @Tag("extended")
   void randomQueriesOverThreeShardsEqualThoseOverOneTable() throws IOException {
     long seed = Seeds.seed();
     int count = Seeds.count(Sweep.size(120, 350), 1500);
@@ -201,6 +202,7 @@ class ShardedSelectTest {
 
   /** The shards were asked for such a column, and failed or gave their own. */
   @Test
+  @Tag("extended")
   void anAliasOfTheDistributedTableHasItsOwnExpression() throws IOException {
     String columns =
         "(id UInt32, twice UInt64 ALIAS id * 2, more UInt16 ALIAS twice + 1, other Int64 ALIAS id %s,"
@@ -238,6 +240,7 @@ class ShardedSelectTest {
   }
 
   @Test
+  @Tag("extended")
   void awkwardQueriesEqualThoseOverOneTable() throws IOException {
     assertThat(
             differences(
@@ -326,6 +329,7 @@ class ShardedSelectTest {
   }
 
   @Test
+  @Tag("extended")
   void joinsSubtotalsAndWindowsEqualThoseOverOneTable() throws IOException {
     assertThat(
             differences(
@@ -351,6 +355,7 @@ class ShardedSelectTest {
   }
 
   @Test
+  @Tag("extended")
   void setOperationsSubqueriesAndFilledRowsEqualThoseOverOneTable() throws IOException {
     assertThat(
             differences(
@@ -368,6 +373,7 @@ class ShardedSelectTest {
   }
 
   @Test
+  @Tag("extended")
   void aConditionAroundASubqueryGoesToTheShards() throws IOException {
     List<String> pushed =
         List.of(
@@ -504,6 +510,7 @@ class ShardedSelectTest {
   }
 
   @Test
+  @Tag("extended")
   void anotherReplicaTakesOverUntilTheFirstRowHasCome() throws IOException {
     ask("SET load_balancing = 'in_order', handshake_timeout_ms = 1000");
     for (SocketProxy.Mode mode :
@@ -556,6 +563,7 @@ class ShardedSelectTest {
   }
 
   @Test
+  @Tag("extended")
   void cancellingAndALimitThatIsMetEndTheQueriesOfTheShards() throws IOException {
     try (QueryResult result =
         session.execute("SELECT count() FROM cluster(three, system.numbers)")) {

@@ -20,6 +20,7 @@ import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -80,6 +81,7 @@ class StandardSqlServerTest {
   }
 
   @Test
+  @Tag("extended")
   void notNullHoldsForBlocksAndThroughADistributedTable() throws IOException {
     cluster.admin(
         "SET standard_sql = 1",
@@ -154,6 +156,7 @@ class StandardSqlServerTest {
   }
 
   @Test
+  @Tag("extended")
   void aReplicatedTableRefusesWhatWouldNotBeAtomic() {
     Session session =
         cluster.admin(

@@ -182,6 +182,7 @@ class StopTest {
   }
 
   @Test
+  @Tag("extended")
   void aDropThatTheStopCutsShortIsFinishedAfterTheNextStart() throws IOException {
     stopWhileDeleting(REPLICATED, "ALTER TABLE t DROP PARTITION tuple()");
     CoppiceServer server = start("a", REPLICATED);
@@ -217,6 +218,7 @@ class StopTest {
 
   /** The peer falls silent before its headers for one row, and in the body for many. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "1, stop",
     "100000, stop",
@@ -242,6 +244,7 @@ class StopTest {
   }
 
   @Test
+  @Tag("extended")
   void aStatementThatOnlyWaitsIsCutAndCountsOnceWhenItIsSentAgain() throws IOException {
     CoppiceServer server = start("a", REPLICATED);
     CoppiceServer other = start("b", REPLICATED);
@@ -261,6 +264,7 @@ class StopTest {
   }
 
   @Test
+  @Tag("extended")
   void aDiskThatHangsIsWaitedForUntilTheLimit() throws IOException {
     SimTime clock = new SimTime(1_800_000_000_000L);
     time = clock;

@@ -20,6 +20,7 @@ import org.apache.arrow.vector.ipc.ArrowStreamReader;
 import org.apache.arrow.vector.types.pojo.ArrowType;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,6 +70,7 @@ class StreamedAnswersTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"none, TSV, 0", "gzip, JSON, 0", "zstd, TSV, 1", "deflate, JSONEachRow, 1"})
   void anErrorBehindRowsIsTaggedAndTheAnswerIsCut(String coding, String format, int progress)
       throws IOException {
@@ -146,6 +148,7 @@ class StreamedAnswersTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"none, TSV", "gzip, RowBinary", "zstd, Native", "deflate, ArrowStream"})
   void theFirstRowOfAnEndlessQueryArrives(String coding, String format) throws IOException {
     HttpURLConnection answer =

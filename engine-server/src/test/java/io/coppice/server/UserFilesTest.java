@@ -26,6 +26,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.types.pojo.Field;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -119,6 +120,7 @@ class UserFilesTest {
   }
 
   @Test
+  @Tag("extended")
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege there")
   void noPathLeadsOutOfTheUsersFiles() throws IOException {
     Path links = Files.createDirectories(files.resolve("links"));
@@ -181,6 +183,7 @@ class UserFilesTest {
 
   /** A materialized view runs without its author's session, and reads the view of that moment. */
   @Test
+  @Tag("extended")
   void theLimitsHoldOnEveryRoute() throws IOException {
     try (FileServer other = new FileServer(files);
         OneHostCluster cluster = new OneHostCluster(directory, web)) {
@@ -278,6 +281,7 @@ class UserFilesTest {
   }
 
   @Test
+  @Tag("extended")
   void eachSourceNeedsItsGrantAlsoOfAUserWhoReadsAllTables() throws IOException {
     try (OneHostCluster cluster = new OneHostCluster(directory, web)) {
       Client client = cluster.client();
@@ -334,6 +338,7 @@ class UserFilesTest {
   }
 
   @Test
+  @Tag("extended")
   void noKeyShowsInADefinitionAnErrorOrASystemTable() throws IOException {
     String url = web.url("bucket/a.csv");
     try (OneHostCluster cluster = new OneHostCluster(directory, web)) {
@@ -379,6 +384,7 @@ class UserFilesTest {
   }
 
   @Test
+  @Tag("extended")
   void killEndsAStalledRead() throws Exception {
     try (OneHostCluster cluster = new OneHostCluster(directory, web)) {
       Client client = cluster.client();
@@ -403,6 +409,7 @@ class UserFilesTest {
   }
 
   @Test
+  @Tag("extended")
   void inputTakesTheRowsOfHttpAndOfNativeBlocks() throws IOException {
     try (OneHostCluster cluster = new OneHostCluster(directory, web);
         BufferAllocator allocator = new RootAllocator();

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -154,6 +155,7 @@ class WaitingStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void anInsertThatWaitsForItsQuorumSaysThatItMayHaveCounted(End end) throws IOException {
     Client a = start("a", REPLICATED);
@@ -168,6 +170,7 @@ class WaitingStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void changesThatWaitForAnotherReplicaReachItLater(End end) throws IOException {
     Client a = start("a", REPLICATED);
@@ -186,6 +189,7 @@ class WaitingStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void statementsThatWaitForARunningMutationLeaveItAlone(End end) throws IOException {
     Client a = start("a", "MergeTree");
@@ -200,6 +204,7 @@ class WaitingStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void anAsynchronousInsertIsWrittenThoughNobodyWaitsForIt(End end) throws IOException {
     Client a = start("a", "MergeTree");
@@ -213,6 +218,7 @@ class WaitingStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void aReplicaIsRestoredToTheEndOnceItsPartsAreDetached(End end) throws IOException {
     Client a = start("a", REPLICATED);
@@ -251,6 +257,7 @@ class WaitingStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void aCheckEndsAmidAPartAndFindsNoFaultInThat(End end) throws IOException {
     endAtTheDisk(end, "open .*bin", "CHECK TABLE t");

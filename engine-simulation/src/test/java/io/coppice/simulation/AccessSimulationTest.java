@@ -56,6 +56,7 @@ class AccessSimulationTest {
   }
 
   @Test
+  @Tag("extended")
   void writesWithoutVersionsAreCaught() {
     assertCaught(Unversioned::new, "acknowledged grants");
   }
@@ -66,6 +67,7 @@ class AccessSimulationTest {
   }
 
   @Test
+  @Tag("extended")
   void aReadThatIsNotConfirmedIsCaught() {
     assertCaught(LateWatches::new, "without their row policy");
   }

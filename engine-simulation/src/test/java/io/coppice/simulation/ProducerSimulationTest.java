@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class ProducerSimulationTest {
   /** About one seed in a hundred has the race for a mark. This one does, so the search is short. */
   private static final long FIRST_SEED = 106;

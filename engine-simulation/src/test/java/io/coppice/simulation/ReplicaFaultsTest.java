@@ -25,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class ReplicaFaultsTest {
   private static final String CREATE =
       "CREATE TABLE %s (k Int32, p Int8, v Int32) ENGINE = ReplicatedMergeTree('/%1$s',"

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("simulation")
+@Tag("extended")
 class RollingUpgradeTest {
   private int rowCount;
 

@@ -41,6 +41,7 @@ class RoundTripsTest {
   }
 
   @Test
+  @Tag("extended")
   @Tag("zookeeper")
   void onARealZooKeeper(@TempDir Path directory) throws IOException {
     try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory);

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class ViewSimulationTest {
   private static final int CLIENTS = 2;
   private static final int INSERTS = 3;

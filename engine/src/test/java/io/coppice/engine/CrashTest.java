@@ -102,6 +102,7 @@ class CrashTest {
   }
 
   @Test
+  @Tag("extended")
   void alter() throws IOException {
     for (String settings : new String[] {"", " SETTINGS min_bytes_for_wide_part = 0"}) {
       new CrashStory("alter" + settings)
@@ -132,6 +133,7 @@ class CrashTest {
   }
 
   @Test
+  @Tag("extended")
   void lightweightUpdates() throws IOException {
     new CrashStory("lightweight updates")
         .create(
@@ -147,6 +149,7 @@ class CrashTest {
   }
 
   @Test
+  @Tag("extended")
   void mutations() throws IOException {
     for (String settings : new String[] {"", " SETTINGS min_bytes_for_wide_part = 0"}) {
       new CrashStory("mutations" + settings)
@@ -175,6 +178,7 @@ class CrashTest {
   }
 
   @Test
+  @Tag("extended")
   void projections() throws IOException {
     withProjections().cut(new CrashStory.Cuts(Sweep.size(97, 1), 0));
   }
@@ -197,6 +201,7 @@ class CrashTest {
   }
 
   @Test
+  @Tag("extended")
   void partitions() throws IOException {
     new CrashStory("partitions")
         .create(parted("t"))
@@ -223,6 +228,7 @@ class CrashTest {
   }
 
   @Test
+  @Tag("extended")
   void duplicates() throws IOException {
     new CrashStory("duplicates")
         .create(create("t") + " SETTINGS non_replicated_deduplication_window = 2")
@@ -240,6 +246,7 @@ class CrashTest {
   }
 
   @Test
+  @Tag("extended")
   void merges() throws IOException {
     for (String settings : new String[] {"", " SETTINGS min_bytes_for_wide_part = 0"}) {
       CrashStory story = new CrashStory("merges" + settings).create(parted("t") + settings);
@@ -260,6 +267,7 @@ class CrashTest {
 
   /** A row lives for as many days as its column a says. */
   @Test
+  @Tag("extended")
   void ttl() throws IOException {
     String end = "toDateTime(" + CrashStory.START_SECONDS + " + a * 86400)";
     String wide = " SETTINGS min_bytes_for_wide_part = 0";
@@ -322,6 +330,7 @@ class CrashTest {
   }
 
   @Test
+  @Tag("extended")
   void restore() throws IOException {
     String create = create("t") + " PARTITION BY a % 2";
     SimDisk backup = new SimDisk(0);

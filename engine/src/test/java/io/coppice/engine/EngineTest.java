@@ -18,6 +18,7 @@ import java.util.Optional;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BigIntVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -150,6 +151,7 @@ public class EngineTest {
   }
 
   @Test
+  @Tag("extended")
   void databasesHoldTables() throws IOException {
     try (Engine engine = Engine.open(directory)) {
       engine.createDatabase((CreateDatabase) Parser.statement("CREATE DATABASE `we ird`"));
@@ -214,6 +216,7 @@ public class EngineTest {
   }
 
   @Test
+  @Tag("extended")
   void closingIsCompleteAndMayBeRepeated() throws IOException {
     Engine engine = Engine.open(directory);
     Table table = engine.createTable(CREATE);

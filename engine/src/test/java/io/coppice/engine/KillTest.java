@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * is left lying about. {@code -Dcoppice.count=200} for as many kills.
  */
 @Tag("sweep")
+@Tag("extended")
 class KillTest {
   private static final long SEED = Seeds.seed();
   private static final int KILLS = Seeds.count(Sweep.size(1, 4));

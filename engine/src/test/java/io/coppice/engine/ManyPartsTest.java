@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("extended")
 class ManyPartsTest {
   private static final String CREATE =
       "CREATE TABLE t (a Int64, s String DEFAULT toString(a), b Int64 DEFAULT a * 2)"

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -162,6 +163,7 @@ class PartImportTest {
   }
 
   @Test
+  @Tag("extended")
   void aReplacementIsWholeOrNothingWhileRenamesFail() throws IOException {
     Set<List<Long>> outcomes = new HashSet<>();
     for (long at = 0; ; at++) {

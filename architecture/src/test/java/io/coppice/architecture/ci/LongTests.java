@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
@@ -82,7 +83,7 @@ final class LongTests {
     double changedSeconds = budget.toSeconds() * jvms / 2.0;
     Round round = Round.of(Seeds.round(), all, changed, changedSeconds, durations);
     System.out.printf(
-        "Note: round %d: %d long classes, of which %d have changed, get %d s%n",
+        "Note: round %s: %s long classes, of which %s have changed, get %s s%n",
         Seeds.round(),
         all.size(),
         all.stream().filter(changed::contains).count(),
@@ -95,7 +96,7 @@ final class LongTests {
             job -> {});
     if (!deferred.isEmpty()) {
       System.out.printf(
-          "Note: %d classes are deferred, of which those with * have changed: %s%n",
+          "Note: %s classes are deferred, of which those with * have changed: %s%n",
           deferred.size(),
           deferred.stream()
               .map(name -> name.replaceAll(".*\\.", "") + (changed.contains(name) ? "*" : ""))
@@ -136,7 +137,7 @@ final class LongTests {
     List<String> all = selected().stream().filter(TestClass::isLong).map(TestClass::name).toList();
     List<String> open = all.stream().filter(name -> !progress.hasPassed(name)).toList();
     System.out.printf(
-        "Note: %d of %d long classes have passed before%n", all.size() - open.size(), all.size());
+        "Note: %s of %s long classes have passed before%n", all.size() - open.size(), all.size());
     if (open.isEmpty()) {
       return !all.isEmpty();
     }
@@ -151,7 +152,7 @@ final class LongTests {
   /** A batch for each selected class. The classes of a group that need their own JVM share one. */
   private List<List<Job>> batches(Round round, String sweep) {
     List<String> properties = properties(sweep, Seeds.seed());
-    System.out.printf("Note: %d JVMs with %s%n", jvms, String.join(" ", properties));
+    System.out.printf("Note: %s JVMs with %s%n", jvms, String.join(" ", properties));
     List<TestClass> selected = selected();
     List<List<Job>> batches = new ArrayList<>();
     for (List<String> group : round.groups()) {
@@ -177,7 +178,8 @@ final class LongTests {
       batches.stream()
           .flatMap(List::stream)
           .map(job -> job.test().name())
-          .forEach(name -> System.out.printf("%6.1f %s%n", durations.seconds(name), name));
+          .forEach(
+              name -> System.out.printf(Locale.ROOT, "%6.1f %s%n", durations.seconds(name), name));
       return run;
     }
     Deque<List<Job>> waiting = new ArrayDeque<>(batches);
@@ -199,7 +201,7 @@ final class LongTests {
     List<TestClass> seeded =
         new ArrayList<>(selected().stream().filter(TestClass::seeded).toList());
     System.out.printf(
-        "Note: exploring %d seeded classes for %d minutes%n", seeded.size(), time.toMinutes());
+        "Note: exploring %s seeded classes for %s minutes%n", seeded.size(), time.toMinutes());
     long endNanos = System.nanoTime() + time.toNanos();
     Random random = new Random();
     Deque<TestClass> waiting = new ArrayDeque<>();
@@ -222,7 +224,7 @@ final class LongTests {
     return run.report();
   }
 
-  /** Runs the quick tests of the classes that are listed for a platform. */
+  /** Runs the quick and the extended tests of the classes that are listed for a platform. */
   private boolean platform(Platform platform) throws InterruptedException, ExecutionException {
     String table = Checkout.text(checkout.root().resolve(".ci/platform-tests.tsv"));
     List<String> properties = properties("quick", Seeds.seed());

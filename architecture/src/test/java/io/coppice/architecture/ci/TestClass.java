@@ -49,7 +49,7 @@ record TestClass(Path module, String name, Set<String> tags, boolean seeded) {
     return OPTIONAL_MODULES.contains(moduleName()) || LONG_TAGS.stream().anyMatch(tags::contains);
   }
 
-  /** The tag expression for the tests that {@code mvn verify} leaves out or runs small. */
+  /** The tag expression for the tests that {@code .ci/run build} leaves out or runs small. */
   String longTests() {
     return OPTIONAL_MODULES.contains(moduleName())
         ? ALL_TESTS

@@ -12,6 +12,7 @@ import io.coppice.base.seed.Seeds;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A power cut or a disk error at any step may leak objects, but loses none that has a name. */
@@ -73,6 +74,7 @@ class ObjectDiskCrashTest {
   }
 
   @Test
+  @Tag("extended")
   void aPowerCutAtAnyStepLosesNoObject() throws IOException {
     Random seeds = new Random(Seeds.seed());
     for (int round = Seeds.count(20); round > 0; round--) {

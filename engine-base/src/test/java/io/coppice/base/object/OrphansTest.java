@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,6 +62,7 @@ class OrphansTest {
   }
 
   @Test
+  @Tag("extended")
   void filesThatAreWrittenRenamedAndLinkedMeanwhileKeepTheirObjects(@TempDir Path directory)
       throws IOException, InterruptedException, ExecutionException {
     ObjectDisk busy = new ObjectDisk(new LocalDisk(directory), store, "p/", new Random(1), "one");

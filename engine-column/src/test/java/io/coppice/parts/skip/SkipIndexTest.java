@@ -34,6 +34,7 @@ import org.apache.arrow.vector.complex.ListVector;
 import org.apache.arrow.vector.complex.StructVector;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SkipIndexTest {
@@ -153,6 +154,7 @@ class SkipIndexTest {
   }
 
   @Test
+  @Tag("extended")
   void noBlockDeniesARowThatItHolds() throws IOException {
     int asked = 0;
     int denied = 0;

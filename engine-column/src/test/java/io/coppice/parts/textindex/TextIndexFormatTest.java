@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.VarCharVector;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -108,6 +109,7 @@ class TextIndexFormatTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void everyTokenIsFoundAndSpillingChangesNoByte(boolean bitPacking) throws IOException {
     List<String> texts = texts(140_000);

@@ -148,6 +148,7 @@ class SpoolCrashTest {
   }
 
   @Test
+  @Tag("extended")
   void failureOrFullDiskAtAnyOperationLosesAndDoublesNothing() throws IOException {
     FaultyDisk counting = new FaultyDisk(new SimDisk(0));
     Scenario whole = new Scenario();

@@ -226,6 +226,7 @@ class SpoolFormatTest {
 
   /** Damage under checksums that were computed afterwards reaches every decoder. */
   @Test
+  @Tag("extended")
   @Tag("sweep")
   void fuzzedFilesAreReadOrRefused() throws IOException {
     long seed = Seeds.seed();

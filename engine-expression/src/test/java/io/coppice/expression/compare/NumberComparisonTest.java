@@ -25,6 +25,7 @@ import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -58,6 +59,7 @@ class NumberComparisonTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       quoteCharacter = '"',
@@ -127,6 +129,7 @@ class NumberComparisonTest {
   }
 
   @Test
+  @Tag("extended")
   void aValueThatOverflowsWhenItIsScaledIsAnError() {
     DataType type = Parser.type("Decimal(18, 0)");
     TypedExpression condition = compile(type, "x > toDecimal64('0.05', 2)");

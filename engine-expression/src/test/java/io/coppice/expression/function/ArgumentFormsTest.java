@@ -78,6 +78,7 @@ class ArgumentFormsTest {
   }
 
   @Test
+  @Tag("extended")
   void aDeterministicFunctionGivesTheSameOnEachFormAndChangesNoArgument() throws IOException {
     System.out.println("ArgumentFormsTest: seed " + Seeds.seed());
     Random sample = new Random(Seeds.seed());

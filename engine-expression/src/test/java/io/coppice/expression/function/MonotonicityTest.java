@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.DoubleStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * about every range of awkward values, open ends included, and what it claims must hold for the
  * values in the range.
  */
+@Tag("extended")
 class MonotonicityTest {
   private static final String WHOLE =
       "-9223372036854775808 -4294967297 -2147483648 -32769 -32768 -300 -129 -128 -100 -10 -9 -1 0 1 9 10 99 127 128 255 256 32767 32768 65535 65536 2147483647 2147483648 4294967295 4294967296 9223372036854775807 9223372036854775808 18446744073709551615";

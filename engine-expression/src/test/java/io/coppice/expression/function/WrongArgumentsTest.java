@@ -13,9 +13,11 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Calls each function with too few, too many and wrong arguments. */
+@Tag("extended")
 class WrongArgumentsTest {
   private static final List<String> ARGUMENTS =
       List.of(

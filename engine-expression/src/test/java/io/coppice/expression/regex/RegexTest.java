@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RegexTest {
@@ -64,6 +65,7 @@ class RegexTest {
 
   /** The search for required bytes and the rewriting for stray bytes must not change an answer. */
   @Test
+  @Tag("extended")
   void shortcutsAgreeWithRe2j() {
     long seed = Seeds.seed();
     Random random = new Random(seed);
@@ -94,6 +96,7 @@ class RegexTest {
 
   /** The backtracking engine must find the matches and the groups that RE2/J finds. */
   @Test
+  @Tag("extended")
   void backtrackingAgreesWithRe2j() {
     long seed = Seeds.seed();
     Random random = new Random(seed);
@@ -216,6 +219,7 @@ class RegexTest {
   }
 
   @Test
+  @Tag("extended")
   void anExpressionTooDeepForTheStackIsAnError() {
     String deep = "(".repeat(50_000) + "a" + ")".repeat(50_000);
     assertThatThrownBy(() -> Regex.of(deep).isFoundIn("a"))

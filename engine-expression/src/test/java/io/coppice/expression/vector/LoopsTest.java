@@ -22,6 +22,7 @@ import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.IntVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The loops of functions, their copies, and the memory that they read. */
@@ -85,6 +86,7 @@ class LoopsTest {
   }
 
   @Test
+  @Tag("extended")
   void aBatchDoesNotReadMemoryThatItsVectorHasGivenUp() {
     ExpressionCompiler compiler = ExpressionCompiler.of(Map.of("x", PlainType.INT32));
     try (BufferAllocator allocator = new RootAllocator();

@@ -16,6 +16,7 @@ import java.time.zone.ZoneRules;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.function.BinaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Arithmetic without branches, divisions or objects gives what the JDK's plain ways give. */
@@ -36,6 +37,7 @@ class MachineWordsTest {
   }
 
   @Test
+  @Tag("extended")
   void comparisonsAndDivisionsOfLongs() {
     for (int i = 0; i < Seeds.count(50_000); i++) {
       long x = number(63).longValue();
@@ -82,6 +84,7 @@ class MachineWordsTest {
   }
 
   @Test
+  @Tag("extended")
   void numbersOf128BitsAreRightOrOverflow() {
     check(WideIntegers::add, BigInteger::add, 120);
     check(WideIntegers::subtract, BigInteger::subtract, 120);
@@ -118,6 +121,7 @@ class MachineWordsTest {
   }
 
   @Test
+  @Tag("extended")
   void theTablesOfDaysAgreeWithTheCalendarInsideAndOutside() {
     for (long day = Calendar.MIN_DAY - 800; day <= Calendar.MAX_DAY + 800; day++) {
       LocalDate date = LocalDate.ofEpochDay(day);

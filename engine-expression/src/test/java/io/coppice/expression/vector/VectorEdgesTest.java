@@ -25,6 +25,7 @@ import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The narrow forms of vectors at the edges of their widths, which random queries seldom meet. */
@@ -91,6 +92,7 @@ class VectorEdgesTest {
   }
 
   @Test
+  @Tag("extended")
   void boundsWithoutZeroChangeNoTest() {
     for (long edge : EDGES) {
       long[] values = new long[600];
@@ -127,6 +129,7 @@ class VectorEdgesTest {
   }
 
   @Test
+  @Tag("extended")
   void bitmapsFindTheirMembersInEachLayout() {
     for (NumberBuffer few : buffers()) {
       for (int size : new int[] {63, 64, 129}) {

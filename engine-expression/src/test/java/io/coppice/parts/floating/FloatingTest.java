@@ -7,6 +7,7 @@ import io.coppice.base.seed.Seeds;
 import java.math.BigDecimal;
 import java.util.Random;
 import java.util.function.DoubleUnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FloatingTest {
@@ -14,6 +15,7 @@ class FloatingTest {
 
   /** Against series of many digits, also where the quick way is not enough and for large angles. */
   @Test
+  @Tag("extended")
   void realValuesAreRoundedOnce() {
     Random random = new Random(SEED);
     BigDecimal turn = Series.PI.multiply(BigDecimal.valueOf(2));

@@ -147,6 +147,7 @@ class TreeSyncTest {
   }
 
   @Test
+  @Tag("extended")
   @Tag("sweep")
   void aChangeOfOnePercentMovesUnderFivePercentOfTheBytes() throws IOException {
     int count = Sweep.size(50_000, 300_000) * Integer.getInteger("coppice.keeper.scale", 1);

@@ -12,6 +12,7 @@ import org.antlr.v4.runtime.CommonTokenStream;
 import org.antlr.v4.runtime.ParserRuleContext;
 import org.antlr.v4.runtime.Token;
 import org.antlr.v4.runtime.tree.ParseTree;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class LookaheadTest {
@@ -81,6 +82,7 @@ class LookaheadTest {
   }
 
   @Test
+  @Tag("extended")
   void guessesGiveTheTreeOfThePredictionAlsoWithWordsInOddPlaces() {
     List<String> texts = new ArrayList<>(Corpus.statements("statements.txt").keySet());
     Corpus.rows("expressions-26.7.tsv").forEach(row -> texts.add("SELECT " + row[0]));

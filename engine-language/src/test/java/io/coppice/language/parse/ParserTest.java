@@ -248,6 +248,7 @@ class ParserTest {
 
   /** Beginnings of statements and what is repeated behind them. */
   @Test
+  @Tag("extended")
   void hostileStatementsEndInATreeOrATypedError() {
     String[][] cases = {
       {"SELECT 1 FROM ", "("},

@@ -24,6 +24,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.memory.RootAllocator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -229,6 +230,7 @@ class MergeTaskTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {COMPACT, WIDE, VERTICAL})
   void aDiskThatFailsAtAnyOperationLeavesNothing(String create) throws Exception {
     SimDisk inner = new SimDisk(1);

@@ -21,6 +21,7 @@ import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.UInt8Vector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class AggregateFunctionsTest {
@@ -62,6 +63,7 @@ class AggregateFunctionsTest {
   }
 
   @Test
+  @Tag("extended")
   void statesMergedAreStatesAddedTo() {
     for (String function :
         List.of(
@@ -155,6 +157,7 @@ class AggregateFunctionsTest {
   }
 
   @Test
+  @Tag("extended")
   void wideSumsCarryAndWrap() {
     assertThat(sum("toInt128(x) * -1")).isEqualTo("-499500");
     assertThat(sum("toUInt64(18446744073709551615)")).isEqualTo("18446744073709550616");

@@ -75,6 +75,7 @@ class PartInspectorTest {
   }
 
   @Test
+  @Tag("extended")
   void findsNothingWrongWithAnyPartThatARealEngineWrote() {
     int parts = 0;
     int withTable = 0;
@@ -380,6 +381,7 @@ class PartInspectorTest {
   }
 
   @Test
+  @Tag("extended")
   void oneCauseIsOneFault() throws Exception {
     Golden golden = Golden.of(Golden.Engine.V26_7, "b_composite_wide");
     Path part = golden.unpackParts(directory.resolve("one")).get(0);

@@ -253,6 +253,7 @@ class DamageTest {
 
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void noByteThatAChecksumCoversGivesAWrongRowWhenItIsFlipped() {
     Random random = new Random(SEED);
     for (Subject subject : subjects) {
@@ -277,6 +278,7 @@ class DamageTest {
 
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void aFileCutAtAnyLengthOrMadeLongerIsRefused() {
     for (Subject subject : subjects) {
       for (Map.Entry<String, byte[]> file : subject.files().entrySet()) {
@@ -372,6 +374,7 @@ class DamageTest {
 
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void nonsenseUnderRightChecksumsIsReadAsSomethingOrRefused() {
     sealed(Seeds.count(Sweep.size(150, 1_500)), SEED);
     print("nonsense under right checksums");

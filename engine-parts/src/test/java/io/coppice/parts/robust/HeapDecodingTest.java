@@ -45,6 +45,7 @@ class HeapDecodingTest {
 
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void columnsOfRandomTypesAreDecodedAsTheyAreRead() throws IOException {
     for (int i = 0; i < Seeds.count(Sweep.size(30, 300)); i++) {
       long seed = Seeds.seed() + i;
@@ -69,6 +70,7 @@ class HeapDecodingTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       value = {

@@ -148,6 +148,7 @@ class PartSetCrashTest {
   }
 
   @Test
+  @Tag("extended")
   void acknowledgedPartsSurviveAPowerCutAtEveryOperation() throws IOException {
     expectRows();
     SimDisk rehearsal = new SimDisk(1);
@@ -174,6 +175,7 @@ class PartSetCrashTest {
   }
 
   @Test
+  @Tag("extended")
   void theDirectoryIsInOrderWhenAnyOperationFails() throws IOException {
     expectRows();
     FaultyDisk rehearsal = new FaultyDisk(new SimDisk(1));
@@ -193,6 +195,7 @@ class PartSetCrashTest {
   }
 
   @Test
+  @Tag("extended")
   void theDirectoryIsInOrderWhenTheDiskIsFullFromAnyOperationOn() throws IOException {
     expectRows();
     FaultyDisk rehearsal = new FaultyDisk(new SimDisk(1));

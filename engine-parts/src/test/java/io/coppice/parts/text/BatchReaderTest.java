@@ -65,6 +65,7 @@ class BatchReaderTest {
   }
 
   @Test
+  @Tag("extended")
   void everyTypeSurvivesEveryFormat() throws IOException {
     int rows = 0;
     for (String type : Batches.TYPES) {
@@ -414,6 +415,7 @@ class BatchReaderTest {
 
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void damagedInputIsReadOrRefusedAndNothingElse() throws IOException {
     Random random = new Random(SEED);
     int tries = Seeds.count(Sweep.size(20, 200), 400);

@@ -159,6 +159,7 @@ class ThreadsTest {
   }
 
   @Test
+  @Tag("extended")
   void partsThatOtherThreadsSyncAreDurableAtTheEndAndEveryFailedSyncIsThrown() throws IOException {
     try (BufferAllocator allocator = new RootAllocator()) {
       for (boolean staged : new boolean[] {true, false}) {

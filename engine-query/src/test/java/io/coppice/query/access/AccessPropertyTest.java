@@ -42,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  * settings, and also reads views with a definer and through mutations ON CLUSTER.
  */
 @Tag("sweep")
+@Tag("extended")
 class AccessPropertyTest {
   private static final String COLUMNS =
       "k UInt64, g UInt8, v Int64, s String, l LowCardinality(String), a Array(UInt8), n"

@@ -26,6 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Users, roles, grants, row policies, profiles and quotas in an embedded engine. */
@@ -452,6 +453,7 @@ class AccessTest {
   }
 
   @Test
+  @Tag("extended")
   void aUserMayHaveThousandsOfGrants() {
     admin(
         "GRANT "

@@ -13,11 +13,13 @@ import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A RESTORE has filled a table, but not yet the list of its forbidden rows. */
+@Tag("extended")
 class FiltersDuringRestoreTest {
   private static final String RESTORE = "RESTORE ALL FROM Disk('b', 'all')";
   private static final String POLICY =

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** No key, password or name of another user's object reaches a restricted user. */
@@ -37,6 +38,7 @@ class HiddenNamesTest {
   }
 
   @Test
+  @Tag("extended")
   void noDefinitionShowsAKey() {
     db.admin("GRANT SELECT, SHOW ON *.* TO ann; GRANT SHOW ROW POLICIES ON *.* TO ann");
     for (int i = 0; i < CALLS.size(); i++) {

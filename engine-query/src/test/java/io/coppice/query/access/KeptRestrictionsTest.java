@@ -7,6 +7,7 @@ import io.coppice.query.fixture.Tenants;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -86,6 +87,7 @@ class KeptRestrictionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "SELECT 1, d, v",
     "RENAME TABLE d.v TO d.w, d, w",

@@ -9,12 +9,14 @@ import io.coppice.query.Session;
 import io.coppice.query.fixture.Tenants;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A transaction has the definitions of its BEGIN, and the present grants and policies. */
+@Tag("extended")
 class RightsInTransactionsTest {
   private final Tenants db = new Tenants(0);
   private final Session ann = db.login("ann");

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A user's limits hold on every route. */
@@ -135,6 +136,7 @@ class UserLimitsTest {
   }
 
   @Test
+  @Tag("extended")
   void theStatementsOfAUserShareTheirMemory() throws IOException {
     db.admin("ALTER USER ann, bob SETTINGS max_memory_usage_for_user = 25000000 CONST");
     String large = "SELECT repeat('x', 1000 + number % 2) FROM numbers(16000)";
@@ -164,6 +166,7 @@ class UserLimitsTest {
   }
 
   @Test
+  @Tag("extended")
   void aFullQuotaLocksOutOnlyItsOwnNewKeys() {
     String intervals =
         IntStream.range(0, 1000)

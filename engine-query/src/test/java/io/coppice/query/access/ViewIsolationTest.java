@@ -11,6 +11,7 @@ import io.coppice.query.fixture.Tenants;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -147,6 +148,7 @@ class ViewIsolationTest {
   }
 
   @Test
+  @Tag("extended")
   void noSettingOfAReaderChangesAViewWithOtherRightsOrAPolicy() {
     db.admin(
         "CREATE TABLE pub.news (k UInt8, at DateTime, n Nullable(UInt8), line String, msg String, hour UInt8 ALIAS toHour(at),"
@@ -211,6 +213,7 @@ class ViewIsolationTest {
   }
 
   @Test
+  @Tag("extended")
   void anErrorShowsNoRowThatAViewWithOtherRightsHides() {
     List<String> queries =
         List.of(

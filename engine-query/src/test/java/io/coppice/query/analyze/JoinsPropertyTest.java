@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
  * JoinsPeerTest} checks the rows themselves.
  */
 @Tag("sweep")
+@Tag("extended")
 class JoinsPropertyTest {
   @Test
   void smallThresholdsChangeNoRow() throws IOException {

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -234,6 +235,7 @@ class QueryTest {
   }
 
   @Test
+  @Tag("extended")
   void threadsChangeNoResult() throws IOException {
     session
         .execute(
@@ -281,6 +283,7 @@ class QueryTest {
   }
 
   @Test
+  @Tag("extended")
   void groupsBeyondTheMemoryBudgetAreRefused() throws IOException {
     session.execute("CREATE TABLE wide (id UInt64) ENGINE = MergeTree ORDER BY id").close();
     session.execute("INSERT INTO wide SELECT number FROM numbers(1500000)").close();

@@ -143,6 +143,7 @@ class BackupStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"b", "b.tar", "b.tar.gz", "b.tzst", "b.tar.xz", "b.zip"})
   void aDatabaseAndItsIncrementComeBackUnderAnotherName(String name) throws IOException {
     sql("CREATE TABLE d.spread AS d.t ENGINE = Distributed(c, d, t)");
@@ -161,6 +162,7 @@ class BackupStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "`a'b` (k UInt32, s String DEFAULT 'x')",
@@ -197,6 +199,7 @@ class BackupStatementsTest {
   }
 
   @Test
+  @Tag("extended")
   void partitionsExceptionsAndStructureAreSelected() throws IOException {
     sql("CREATE TABLE u ENGINE = MergeTree ORDER BY k AS SELECT * FROM d.t");
     sql("BACKUP ALL EXCEPT DATABASES default EXCEPT TABLES d.`a/ü` TO File('some')");
@@ -221,6 +224,7 @@ class BackupStatementsTest {
   }
 
   @Test
+  @Tag("extended")
   void aTableWithRowsIsRefusedWithTheirNumberAndAgeBeforeAnythingIsCreated() throws IOException {
     sql("BACKUP DATABASE d TO File('b')");
     sql("DROP TABLE d.`a/ü`");
@@ -271,6 +275,7 @@ class BackupStatementsTest {
   }
 
   @Test
+  @Tag("extended")
   void pendingMutationsAndAltersAreInTheBackup() throws IOException {
     sql("SYSTEM STOP MERGES");
     sql("ALTER TABLE d.t RENAME COLUMN s TO text SETTINGS alter_sync = 0");
@@ -293,6 +298,7 @@ class BackupStatementsTest {
 
   /** Earlier releases renamed the column in the parts, but not in the pending CLEAR. */
   @Test
+  @Tag("extended")
   void aPendingClearOfAFormerNameIsRefused() throws IOException {
     sql("ALTER TABLE d.t RENAME COLUMN s TO text");
     sql("BACKUP TABLE d.t TO Disk('sim', 'new')");
@@ -315,6 +321,7 @@ class BackupStatementsTest {
   }
 
   @Test
+  @Tag("extended")
   void aPendingClearOfADroppedColumnStopsNoRestore() throws IOException {
     sql("SYSTEM STOP MERGES");
     sql("ALTER TABLE d.t CLEAR COLUMN s SETTINGS alter_sync = 0, mutations_sync = 0");
@@ -387,6 +394,7 @@ class BackupStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"", " SETTINGS data_file_name_generator = 'checksum'"})
   void aResumedBackupHasThePresentRowsAndNoOtherFiles(String settings) throws IOException {
     String backup = "BACKUP DATABASE d TO Disk('sim', 'b')" + settings;
@@ -429,6 +437,7 @@ class BackupStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"3, .{3}/.{29}", "0, .{32}", "31, .{31}/.", "40, .{32}"})
   void filesCanBeNamedByTheirChecksums(int prefix, String pattern) throws IOException {
     String settings =
@@ -507,6 +516,7 @@ class BackupStatementsTest {
   }
 
   @Test
+  @Tag("extended")
   void viewsOfClickHouseAreKeptAndTablesWithOtherDataAreRefused() throws IOException {
     try (InputStream in =
         new GZIPInputStream(
@@ -530,6 +540,7 @@ class BackupStatementsTest {
   }
 
   @Test
+  @Tag("extended")
   void aThrottledBackupRunsBesideInsertsAndMergesAndLeavesNothingWhenCancelled()
       throws IOException {
     engine.backups().configure(engine.backups().config().withConcurrency(false, true));
@@ -585,6 +596,7 @@ class BackupStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       value = {
@@ -611,6 +623,7 @@ class BackupStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"ALIAS 'x'", "EPHEMERAL"})
   void aStoredColumnIsNotRestoredIntoOneThatIsNot(String kind) throws IOException {
     sql("BACKUP TABLE d.t TO File('a')");
@@ -619,6 +632,7 @@ class BackupStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void aRestoredProjectionIsNotTakenForAnotherOfItsName(boolean addedLater) throws IOException {
     String create =
@@ -636,6 +650,7 @@ class BackupStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "INDEX i a TYPE minmax, RESTORE TABLE t FROM File('t')",
     "INDEX i b TYPE set(10), RESTORE TABLE t FROM File('t')",
@@ -659,6 +674,7 @@ class BackupStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "ALIAS, DELETE WHERE c = 2, v, 2",
     "ALIAS, UPDATE v = c WHERE 1, v, 6",
@@ -678,6 +694,7 @@ class BackupStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "0, RESTORE TABLE a AS b FROM File('a')",
     "1, RESTORE TABLE a AS b FROM File('a')",
@@ -713,6 +730,7 @@ class BackupStatementsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "5, a MOVE PARTITION tuple() TO TABLE b",
     "6, a MOVE PARTITION tuple() TO TABLE b",
@@ -735,6 +753,7 @@ class BackupStatementsTest {
 
   /** Regression: the target got hard links to files that nobody had synced. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "fsync_after_insert, default, ALTER TABLE a MOVE PARTITION tuple() TO TABLE b",
     "fsync_after_insert, default, ALTER TABLE b ATTACH PARTITION tuple() FROM a",
@@ -765,6 +784,7 @@ class BackupStatementsTest {
 
   /** Regression: the new part had marks of streams, but no list of them. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "ALTER TABLE a DELETE WHERE k = 1 SETTINGS mutations_sync = 1, 2",
     "INSERT INTO a VALUES (3), 6",
@@ -787,6 +807,7 @@ class BackupStatementsTest {
   }
 
   @Test
+  @Tag("extended")
   void anImplicitIndexDoesNotOutliveATableWithoutIt() throws IOException {
     String create =
         "CREATE TABLE %s (k Int64, v Int64) ORDER BY k SETTINGS min_bytes_for_wide_part = 0, add_minmax_index_for_numeric_columns = %s";
@@ -801,6 +822,7 @@ class BackupStatementsTest {
   }
 
   @Test
+  @Tag("extended")
   void restoredRowsExpireByTheRuleOfTheirNewTable() throws IOException {
     String create = "CREATE TABLE %s (d Date) ORDER BY d TTL d + INTERVAL %s YEAR";
     sql(create.formatted("a", 1));

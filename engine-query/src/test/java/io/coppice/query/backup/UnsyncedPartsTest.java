@@ -21,6 +21,7 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.AccessDeniedException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -60,6 +61,7 @@ class UnsyncedPartsTest {
 
   /** Regression: the journal outlasted detached/ itself, and the engine did not start. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"default", "slow", "far"})
   void aPowerCutAfterTheCommitOfAnAttachKeepsThePart(String disk) throws IOException {
     for (long seed = 1; seed <= 8; seed++) {
@@ -77,6 +79,7 @@ class UnsyncedPartsTest {
 
   /** Regression: nobody synced the name of detached/ on the part's disk, so the rows were lost. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"slow", "far"})
   void aPartThatGoesToAUsersDetachedDirectoryIsDurable(String disk) throws IOException {
     for (long seed = 1; seed <= 8; seed++) {

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -93,6 +94,7 @@ class ConfiguredTablesTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "a TYPE bloom_filter, 0",
     "a TYPE bloom_filter, 1000000",

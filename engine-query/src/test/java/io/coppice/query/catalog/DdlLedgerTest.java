@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
  * place where it belongs. {@code -Dcoppice.minutes=N} goes on with further seeds for so long.
  */
 @Tag("sweep")
+@Tag("extended")
 class DdlLedgerTest {
   private static final long SEED = Seeds.seed();
   private static final Logger LOG = Logger.getLogger("io.coppice");

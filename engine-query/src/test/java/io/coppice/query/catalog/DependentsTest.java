@@ -346,6 +346,7 @@ class DependentsTest {
 
   /** The small size takes all changes of plain tables, and some in each other place. */
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(Place.class)
   void dependentsFollowEachChangeOfATable(Place place) {
     Random random = new Random(SEED);
@@ -368,6 +369,7 @@ class DependentsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(Place.class)
   void restrictionsFollowColumns(Place place) {
     try (World world = new World(place, SEED)) {
@@ -391,6 +393,7 @@ class DependentsTest {
   }
 
   @Test
+  @Tag("extended")
   void aCrashLeavesARenameWithAllItsFollowersOrNeither() {
     Random random = new Random(SEED);
     int stride = Sweep.size(23, 2);
@@ -487,6 +490,7 @@ class DependentsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "untuple((1, joinGet('d.j', 'card', id))) FROM d.t",
@@ -534,6 +538,7 @@ class DependentsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "* FROM d.t, d.u",
@@ -585,6 +590,7 @@ class DependentsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "t.id FROM d.t",
@@ -608,6 +614,7 @@ class DependentsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "BACKUP DATABASE e AS f TO %s; RESTORE DATABASE f FROM %1$s",
@@ -624,6 +631,7 @@ class DependentsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       value = {

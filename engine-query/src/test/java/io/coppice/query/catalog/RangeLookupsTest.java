@@ -17,6 +17,7 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -72,6 +73,7 @@ class RangeLookupsTest {
 
   /** A walk over the key's ranges for each lookup would take hours. */
   @Test
+  @Tag("extended")
   void oneKeyMayHaveManyRanges() throws IOException {
     sql(
         "CREATE DICTIONARY d (k UInt64, a Int64, b Int64, v Int64) PRIMARY KEY k LAYOUT(RANGE_HASHED(RANGE_LOOKUP_STRATEGY 'max')) RANGE(MIN a MAX b) LIFETIME(0) SOURCE(CLICKHOUSE(QUERY 'SELECT 1 AS k, number * 10 AS a, 9000000 AS b, number AS v FROM numbers(300000)'))");

@@ -13,6 +13,7 @@ import io.coppice.replicated.exchange.InProcessTransport;
 import io.coppice.replicated.exchange.PartTransport;
 import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,6 +39,7 @@ class ReplicaChangesTest {
   }
 
   @Test
+  @Tag("extended")
   void aConversionChecksThePartsOfOtherReplicas() throws IOException {
     try (TestReplica a = open("a", REPLICATED);
         TestReplica b = open("b", REPLICATED)) {
@@ -147,6 +149,7 @@ class ReplicaChangesTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "ALTER TABLE t UPDATE at = '1969-07-20 20:17:00' WHERE 1",
@@ -173,6 +176,7 @@ class ReplicaChangesTest {
   }
 
   @Test
+  @Tag("extended")
   void aReplicaRefusesAMutationOfSecondsThatItCannotCheck() throws IOException {
     try (TestReplica a = open("a", REPLICATED);
         TestReplica b = open("b", REPLICATED)) {
@@ -201,6 +205,7 @@ class ReplicaChangesTest {
 
   /** The second part fails until the dictionary changes. Reopening the table loads it again. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"MergeTree", REPLICATED})
   void aMutationStopsAtADictionaryThatHasChanged(String engine) throws IOException {
     try (TestReplica a = open("a", engine)) {

@@ -135,6 +135,7 @@ class StagedTableTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void aPowerCutLeavesTheOldStateOrTheNewOne(Case what) throws IOException {
     String before;

@@ -25,6 +25,7 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -104,6 +105,7 @@ class StoredObjectsTest {
   }
 
   @Test
+  @Tag("extended")
   void allSurviveARestart() throws IOException {
     sql(
         "CREATE FUNCTION next AS x -> x + 1",
@@ -133,6 +135,7 @@ class StoredObjectsTest {
   }
 
   @Test
+  @Tag("extended")
   void aRestoredDictionaryReadsTheRestoredTable() throws IOException {
     String place = " File('" + directory.resolve("backup") + "')";
     sql(
@@ -171,6 +174,7 @@ class StoredObjectsTest {
   }
 
   @Test
+  @Tag("extended")
   void shardsFindDictionariesFunctionsAndMergedTables() throws IOException {
     sql("CREATE FUNCTION said AS k -> dictGet('words', 'word', k)");
     assertThat(sql("SELECT said(id) FROM cluster('c', default.codes)")).isEqualTo("one");
@@ -182,6 +186,7 @@ class StoredObjectsTest {
   }
 
   @Test
+  @Tag("extended")
   void aDictionaryBeyondTheBudgetFailsAndHoldsNothing() throws IOException {
     sql(
         "CREATE DICTIONARY huge"
@@ -193,6 +198,7 @@ class StoredObjectsTest {
   }
 
   @Test
+  @Tag("extended")
   void keysAreFoundWhetherTheyLieCloseOrFarApart() throws IOException {
     for (String key :
         List.of("number + 5", "number * 1000003", "bitNot(number)", "intHash64(number)")) {
@@ -276,6 +282,7 @@ class StoredObjectsTest {
   }
 
   @Test
+  @Tag("extended")
   void aFailedRefreshLeavesTheRowsAndTheScheduleFollowsTheCalendar() throws IOException {
     sql(
         "CREATE MATERIALIZED VIEW checked REFRESH EVERY 1 MONTH OFFSET 2 HOUR ENGINE = MergeTree ORDER BY id AS SELECT id + throwIf(id = 2) AS id FROM codes",
@@ -294,6 +301,7 @@ class StoredObjectsTest {
   }
 
   @Test
+  @Tag("extended")
   void undropBringsBackOnlyWhatWasKept() throws IOException {
     sql(
         "CREATE MATERIALIZED VIEW copy ENGINE = MergeTree ORDER BY id POPULATE AS SELECT id FROM codes",

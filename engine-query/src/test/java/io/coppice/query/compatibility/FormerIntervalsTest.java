@@ -6,6 +6,7 @@ import io.coppice.engine.Engine;
 import io.coppice.query.Session;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,6 +39,7 @@ class FormerIntervalsTest {
   }
 
   @Test
+  @Tag("extended")
   void keysIndexesAndProjectionsWithTheFormerValuesHideNoRow(@TempDir Path directory)
       throws Exception {
     unpack("interval-keys", directory);

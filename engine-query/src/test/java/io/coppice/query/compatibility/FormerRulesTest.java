@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -94,6 +95,7 @@ class FormerRulesTest {
   }
 
   @Test
+  @Tag("extended")
   void aFailedBackupIsResumed() throws IOException {
     Path backup = directory.resolve("failed");
     assertThat(backup.resolve(".unfinished")).exists();
@@ -103,6 +105,7 @@ class FormerRulesTest {
   }
 
   @Test
+  @Tag("extended")
   void aBackupAndItsRestoreReadAPartitionInTheZoneOfTheirSession() throws IOException {
     String rest = " PARTITION '2024-01-01 11:00:00' %s File('%s')";
     Session session = new Session(engine);

@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * What 26.7 did, done again here: the statements of each golden case give its rows, its parts and,
  * by the hashes of their files, its bytes.
  */
+@Tag("extended")
 class GoldenScriptTest {
   /** Cases that need what is not supported, by patterns of their names, with what that is. */
   private static final Map<String, String> NOT_SERVED =

@@ -129,6 +129,7 @@ class ColumnFormsTest {
   }
 
   @Test
+  @Tag("extended")
   void keysHaveTheWordsOfFlatRows() throws IOException {
     Random random = new Random(Seeds.seed());
     forEachForm(
@@ -141,6 +142,7 @@ class ColumnFormsTest {
   }
 
   @Test
+  @Tag("extended")
   void groupsAreThoseOfTheBytesOfVectors() throws IOException {
     Random random = new Random(Seeds.seed());
     forEachForm(
@@ -274,6 +276,7 @@ class ColumnFormsTest {
 
   /** Each form is held in pieces behind the one before it, so that dictionaries and widths mix. */
   @Test
+  @Tag("extended")
   void heldRowsKeepTheirValuesAndHashes() throws IOException {
     Random random = new Random(Seeds.seed());
     Map<OutputColumn, Block> earlier = new HashMap<>();
@@ -347,6 +350,7 @@ class ColumnFormsTest {
   }
 
   @Test
+  @Tag("extended")
   void everyFormatWritesTheBytesOfVectors() throws IOException {
     Random random = new Random(Seeds.seed());
     List<DataFormat> formats =
@@ -394,6 +398,7 @@ class ColumnFormsTest {
   /** Each column takes another share of the calls. */
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void everyAggregateFunctionGivesTheResultsOfVectors() throws IOException {
     Random random = new Random(Seeds.seed());
     List<String> names = new ArrayList<>();
@@ -470,6 +475,7 @@ class ColumnFormsTest {
   }
 
   @Test
+  @Tag("extended")
   void arrayJoinsAndGroupingSetsGiveTheRowsOfUnions() throws IOException {
     try (Engine engine = engine(2, table(150))) {
       for (String name : NAMES) {

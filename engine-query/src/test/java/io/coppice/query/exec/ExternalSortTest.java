@@ -21,6 +21,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.arrow.vector.UInt8Vector;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,6 +54,7 @@ class ExternalSortTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "max_memory_usage = 12000000",
@@ -80,6 +82,7 @@ class ExternalSortTest {
   }
 
   @Test
+  @Tag("extended")
   void wideRowsAreSortedWithinTheBudget() throws IOException {
     try (Engine engine = open(disk)) {
       String sql =
@@ -154,6 +157,7 @@ class ExternalSortTest {
   }
 
   @Test
+  @Tag("extended")
   void theNextOpenDeletesTheFilesOfASortThatWasKilled(@TempDir Path directory) throws IOException {
     Path running = directory.resolve("running");
     Path killed = directory.resolve("killed");

@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -144,6 +145,7 @@ class HeapColumnsTest {
   }
 
   @Test
+  @Tag("extended")
   void noArrowMemoryIsAllocatedBeforeTheOutput() throws IOException {
     Map<String, String> queriesByPlace = new TreeMap<>();
     for (String query : queries()) {

@@ -125,6 +125,7 @@ class JoinedQueriesTest {
   }
 
   @Test
+  @Tag("extended")
   void aHugeResultStreamsAndCanBeStopped() throws IOException {
     assertThat(ask("SELECT a.id, b.id FROM big AS a CROSS JOIN big AS b LIMIT 2"))
         .isEqualTo("0\t0\n0\t1");
@@ -153,6 +154,7 @@ class JoinedQueriesTest {
   }
 
   @Test
+  @Tag("extended")
   void whatDoesNotFitInMemoryAndMayNotSpillIsRefused() {
     String inMemory =
         " SETTINGS max_bytes_ratio_before_external_join = 0, max_bytes_ratio_before_external_sort = 0, ";
@@ -264,6 +266,7 @@ class JoinedQueriesTest {
   }
 
   @Test
+  @Tag("extended")
   void subtotalsAndTotalsCoverManyGroups() throws IOException {
     assertThat(
             ask(
@@ -280,6 +283,7 @@ class JoinedQueriesTest {
   }
 
   @Test
+  @Tag("extended")
   void theNumberOfJoinsIsLimited() throws IOException {
     StringBuilder sql = new StringBuilder("SELECT count() FROM numbers(3) AS t0");
     for (int i = 1; i <= 200; i++) {

@@ -54,6 +54,7 @@ class KeyOrderTest {
   }
 
   @Test
+  @Tag("extended")
   void rowsAreThoseOfSortingThemAll() throws IOException {
     long seed = Seeds.seed();
     Random random = new Random(seed);
@@ -97,6 +98,7 @@ class KeyOrderTest {
   }
 
   @Test
+  @Tag("extended")
   void groupsInKeyOrderAreThoseOfTheHashTable() throws IOException {
     long seed = Seeds.seed();
     Random random = new Random(seed);
@@ -178,6 +180,7 @@ class KeyOrderTest {
   }
 
   @Test
+  @Tag("extended")
   void manyRowsWithOneValueOfTheKeyAreSortedLikeAnyOthers() throws IOException {
     try (Engine engine = engine(2)) {
       Session session = new Session(engine);
@@ -208,6 +211,7 @@ class KeyOrderTest {
   }
 
   @Test
+  @Tag("extended")
   void fewRowsAreReadForTheFirst() throws IOException {
     try (Engine engine = engine(2)) {
       Session session = new Session(engine);

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,6 +63,7 @@ class LateGroupsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(ints = {0, 30_000_000, 2_000_000})
   void eachGroupGetsItsRowsInTheirOrder(int spillBytes) throws IOException {
     assertThat(
@@ -74,6 +76,7 @@ class LateGroupsTest {
   }
 
   @Test
+  @Tag("extended")
   void floatSumsAndTheOrderOfGroupsDoNotDependOnThreads() throws IOException {
     String sql =
         "SELECT cityHash64(groupArray(s)) FROM (SELECT sum(1 / (n + 1)) AS s FROM t GROUP BY "
@@ -83,6 +86,7 @@ class LateGroupsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"", " WITH ROLLUP"})
   void theTableIsReadOnce(String subtotals) throws IOException {
     assertThat(text("EXPLAIN ANALYZE SELECT count() FROM t GROUP BY " + KEY + subtotals).lines())
@@ -92,6 +96,7 @@ class LateGroupsTest {
   }
 
   @Test
+  @Tag("extended")
   void subtotalsCountEachRowOnceForEachSet() throws IOException {
     assertThat(
             text(
@@ -102,6 +107,7 @@ class LateGroupsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       textBlock =
@@ -121,6 +127,7 @@ class LateGroupsTest {
   }
 
   @Test
+  @Tag("extended")
   void memoryFollowsTheGroupsAndNotTheInput() throws IOException {
     assertThat(peakMebibytes(ROWS)).isLessThan(1.3 * peakMebibytes(ROWS / 3));
   }

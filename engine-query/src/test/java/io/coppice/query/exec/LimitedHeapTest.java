@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,6 +58,7 @@ class LimitedHeapTest {
   }
 
   @Test
+  @Tag("extended")
   void storedExpressionsHaveTheSameValuesInSlices() throws IOException {
     List<String> whole = changedRows("whole");
     engine.limitHeap(SHORT_BYTES);
@@ -89,6 +91,7 @@ PARTITION BY cityHash64(s) % 2 ORDER BY (cityHash64(s), k) SETTINGS min_bytes_fo
   }
 
   @Test
+  @Tag("extended")
   void aRetryUnderAnotherLimitCountsOnce() throws IOException {
     for (String table : List.of("t", "copied", "doubled")) {
       session.update(

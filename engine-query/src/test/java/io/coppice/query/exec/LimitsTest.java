@@ -83,6 +83,7 @@ class LimitsTest {
   }
 
   @Test
+  @Tag("extended")
   void aSortByManyKeysStaysWithinTheBudget() throws IOException {
     String query =
         "SELECT number FROM numbers(2500000) ORDER BY number % 7, number % 5, number % 3, number"

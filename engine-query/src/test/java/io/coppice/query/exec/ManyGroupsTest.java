@@ -177,6 +177,7 @@ class ManyGroupsTest {
   }
 
   @Test
+  @Tag("extended")
   void distinctValuesAreCountedAsTheirGroupsAre() throws IOException {
     for (String value : List.of("k", "concat(repeat('\\0', k % 20), toString(k % 40000))")) {
       String pairs = "SELECT DISTINCT n % 3 AS g, " + value + " AS v FROM t";
@@ -223,6 +224,7 @@ class ManyGroupsTest {
   }
 
   @Test
+  @Tag("extended")
   void codesOfDictionariesAreGroupedAsTheirValuesAre() throws IOException {
     Session session = new Session(three);
     for (String statement :
@@ -311,6 +313,7 @@ class ManyGroupsTest {
 
   /** Only states have sets. A set holds 8,192 keys, and becomes an estimate at any further row. */
   @Test
+  @Tag("extended")
   void uniqCombinedGivesTheResultsOfItsStates() throws IOException {
     String rest =
         " FROM (SELECT number % 4 AS g, intDiv(number, 4) % (g + COUNT) AS v FROM numbers(ROWS))"

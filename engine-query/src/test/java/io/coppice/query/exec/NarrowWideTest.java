@@ -10,6 +10,7 @@ import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Wide numbers that fit into 64 bits are held narrowly. They give the results of the same numbers
  * when those are parsed from text, and so are held in words or objects.
  */
+@Tag("extended")
 class NarrowWideTest {
   /** Each is one part, so that a query meets both forms. */
   private static final List<String> PARTS =

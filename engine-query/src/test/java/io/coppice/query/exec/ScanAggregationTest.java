@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -65,6 +66,7 @@ class ScanAggregationTest {
   }
 
   @Test
+  @Tag("extended")
   void functionsOfDictionariesAreThoseOfTheRows() throws IOException {
     fill();
     for (String where :
@@ -107,6 +109,7 @@ class ScanAggregationTest {
   }
 
   @Test
+  @Tag("extended")
   void theGroupsOfKnownCodesAreThoseOfTheirValues() throws IOException {
     sql(
         "CREATE TABLE t (id UInt32, a LowCardinality(String), b LowCardinality(String)) ENGINE = MergeTree ORDER BY id SETTINGS min_bytes_for_wide_part = 0");
@@ -121,6 +124,7 @@ class ScanAggregationTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"Int8", "UInt8", "UInt32", "Int64", "UInt64", "String"})
   void aLongListSkipsTheGranulesThatItsMembersSkip(String type) throws IOException {
     sql(
@@ -163,6 +167,7 @@ class ScanAggregationTest {
   }
 
   @Test
+  @Tag("extended")
   void twoBoundsOfAColumnKeepWhatEachKeeps() throws IOException {
     fill();
     for (int i = 0; i < 60; i++) {

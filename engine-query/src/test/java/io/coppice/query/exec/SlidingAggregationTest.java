@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The functions with their own way through frames give what their combinator -If gives the general
  * way.
  */
+@Tag("extended")
 class SlidingAggregationTest {
   private static final List<String> FRAMES =
       List.of(

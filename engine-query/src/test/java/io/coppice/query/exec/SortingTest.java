@@ -118,6 +118,7 @@ class SortingTest {
 
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void topNAndSpillingGiveTheRowsOfAFullSortWithTiesInScanOrder() throws IOException {
     Random random = random();
     List<String> statements = new ArrayList<>(table(1500));
@@ -212,6 +213,7 @@ class SortingTest {
   }
 
   @Test
+  @Tag("extended")
   void aTopNTakesAnyConditionAndAnyKey() throws IOException {
     try (Engine engine =
         engine(
@@ -252,6 +254,7 @@ class SortingTest {
   }
 
   @Test
+  @Tag("extended")
   void aTopNReadsThePartsOfItsStartWhateverHappensToThem() throws IOException {
     try (Engine engine = engine(2, table(50))) {
       String sql = "SELECT id FROM t ORDER BY i64 LIMIT 3";
@@ -271,6 +274,7 @@ class SortingTest {
 
   /** The last part has too many values for the dictionary, or too long ones, or neither. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"toString(number)", "repeat('y', number % 3 * 200)", "NULL"})
   void aSortOfNumberedStringsGivesTheRowsOfOneWithout(String later) throws IOException {
     String insert =

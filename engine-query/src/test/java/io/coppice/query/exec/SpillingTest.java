@@ -95,6 +95,7 @@ class SpillingTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "INNER",
@@ -182,6 +183,7 @@ class SpillingTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @MethodSource("windows")
   void everyKindOfFrame(String window) throws IOException {
     sameWith(

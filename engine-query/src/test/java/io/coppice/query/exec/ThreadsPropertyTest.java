@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * gives all its memory back. {@code -Dcoppice.minutes=N} goes on with further seeds.
  */
 @Tag("sweep")
+@Tag("extended")
 class ThreadsPropertyTest {
   private static final int MAX_THREADS = 16;
 

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
  * need a query in {@code thresholds.sql}. {@code -Dcoppice.minutes=N} goes on with further seeds.
  */
 @Tag("sweep")
+@Tag("extended")
 class ThresholdsTest {
   private static final List<String> MERGES =
       List.of(

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * runs and lent arrays. {@code -Dcoppice.minutes=N} goes on with further seeds.
  */
 @Tag("sweep")
+@Tag("extended")
 class VectorsPropertyTest {
   private static final int QUERIES_PER_CHANGE = Sweep.size(5, 8);
   private static final int CHANGES_PER_TABLE = Sweep.size(2, 4);

@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,6 +52,7 @@ class AbsentColumnsTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void everyTypeHasOneDefault() throws IOException {
     run("SET allow_suspicious_low_cardinality_types = 1");
     for (Map.Entry<String, String> types :
@@ -75,6 +77,7 @@ class AbsentColumnsTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void aDefaultSeesTheValuesOfOtherDefaults() throws IOException {
     gives(
         "1970-01-01 1970 1970|1970-01-01 1 1970",
@@ -91,6 +94,7 @@ class AbsentColumnsTest extends FileStatements {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       quoteCharacter = '"',
@@ -121,6 +125,7 @@ class AbsentColumnsTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void aNullAndAnAbsentColumnSeeOneRandomValueOrAreRefused() throws IOException {
     String structure = "e UInt64 EPHEMERAL rand64(), n UInt64 DEFAULT e, m UInt64 DEFAULT e";
     String select = "SELECT n = m" + from("a", structure) + " WHERE n != 1";
@@ -146,6 +151,7 @@ class AbsentColumnsTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void aFileNeedsADirectoryOnlyForTheDefaultsThatItTakes() throws IOException {
     writeFile("part=5/a");
     writeFile("part=x/a");
@@ -161,6 +167,7 @@ class AbsentColumnsTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void aDefaultThatTheQueryDoesNotNeedCannotFail() throws IOException {
     String random = "e UInt64 EPHEMERAL rand64(), n UInt64 DEFAULT e % 5 + 2, m UInt64 DEFAULT e";
     assertThat(rows("SELECT n BETWEEN 2 AND 6" + from("a", random))).isEqualTo("1|0");
@@ -178,6 +185,7 @@ class AbsentColumnsTest extends FileStatements {
 
   /** Regression: the expression doubled with each column. */
   @Test
+  @Tag("extended")
   void aLongChainOfDefaultsIsComputed() throws IOException {
     StringBuilder values = new StringBuilder("number AS i");
     StringBuilder structure = new StringBuilder("c0 Int64 DEFAULT 1");
@@ -193,6 +201,7 @@ class AbsentColumnsTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void ambiguousFieldsConcernOnlyAQueryThatReadsThem() throws IOException {
     run(
         "INSERT INTO FUNCTION file('DIR/b', Parquet) SELECT 1 AS i, CAST(tuple(1), 'Tuple(ab Int8)') AS t");

@@ -7,10 +7,12 @@ import io.coppice.base.error.EngineException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** CustomSeparated is read back under each escaping rule, whichever of its delimiters are empty. */
+@Tag("extended")
 class CustomSeparatedTest extends FileStatements {
   private static final List<String> DELIMITERS =
       List.of("row_before", "row_after", "row_between", "result_before", "result_after");

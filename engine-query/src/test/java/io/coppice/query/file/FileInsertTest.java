@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** INSERT INTO FUNCTION file(…), and {@code input()}. */
@@ -104,6 +105,7 @@ class FileInsertTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void anInsertThatFailsChangesNoFile() throws IOException {
     write("0.csv", "old\n");
     String failing = " SELECT number + throwIf(number = 200000) AS n FROM numbers(300000)";
@@ -138,6 +140,7 @@ class FileInsertTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void insertsThatRunTogetherAppendWholeRows() throws Exception {
     String insert = filled("INSERT INTO FUNCTION file('DIR/a.csv') SELECT * FROM numbers(50000)");
     ExecutorService threads = Executors.newFixedThreadPool(4);

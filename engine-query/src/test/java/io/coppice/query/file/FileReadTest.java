@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -130,6 +131,7 @@ class FileReadTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void aFilterOnThePathLeavesOtherFilesUnopened() throws IOException {
     run("INSERT INTO FUNCTION file('DIR/y=1/a.parquet') SELECT number AS n FROM numbers(3)");
     write("y=2/b.parquet", "not Parquet");
@@ -200,6 +202,7 @@ class FileReadTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void manyFilesKeepTheirOrderOnAnyThreadsAndNoneStaysOpen() throws IOException {
     for (String format : List.of("parquet", "csv")) {
       run(
@@ -241,6 +244,7 @@ class FileReadTest extends FileStatements {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(value = FileCompression.class, names = "NONE", mode = EnumSource.Mode.EXCLUDE)
   void aCompressedFileThatIsCutIsRefusedWithACode(FileCompression compression) throws IOException {
     String name = "a.tsv" + compression.ending();
@@ -320,6 +324,7 @@ class FileReadTest extends FileStatements {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"parquet", "jsonl", "native"})
   void rowsAreNumberedWithinTheirFile(String ending) throws IOException {
     run(

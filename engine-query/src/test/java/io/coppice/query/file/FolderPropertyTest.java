@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * partitions. Coppice reads its rows in any order of the files, and DuckDB reads Coppice's export.
  */
 @Tag("sweep")
+@Tag("extended")
 class FolderPropertyTest extends FileStatements {
   private static final List<String> PARTITIONS =
       List.of(

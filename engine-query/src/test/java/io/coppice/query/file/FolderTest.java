@@ -44,6 +44,7 @@ class FolderTest extends FileStatements {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "Parquet",
@@ -106,6 +107,7 @@ class FolderTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void guessesKeepRowsAndNumbers() throws IOException {
     gives("3", "count()", "CSV", "x,-/y,1/z,2");
     gives("1", "count()", "CSV", "k,n/a,1", "k,x,y,z");
@@ -133,6 +135,7 @@ class FolderTest extends FileStatements {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"csv", "tsv", "jsonl"})
   void aLateValueConcernsOnlyItsColumnAndALargerSampleSettlesIt(String ending) throws IOException {
     String file = " file('DIR/late." + ending + "')";
@@ -156,6 +159,7 @@ class FolderTest extends FileStatements {
 
   @Tag("sweep")
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"Parquet", "Native"})
   void aFileOutsideTheSampleFitsOrIsRefused(String format) throws IOException {
     String usual = "(SELECT 1 AS k, toFloat32(1) AS x, tuple(1)::Tuple(net Int8) AS s)";
@@ -307,6 +311,7 @@ class FolderTest extends FileStatements {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"Parquet", "Arrow", "Native", "RowBinaryWithNamesAndTypes"})
   void stringsTakeTheValuesOfOtherFiles(String format) throws IOException {
     gives(

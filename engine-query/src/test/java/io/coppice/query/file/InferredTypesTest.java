@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -52,6 +53,7 @@ class InferredTypesTest extends FileStatements {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"DateTime", "DateTime('UTC')", "DateTime('Asia/Tokyo')", "DateTime64(0)"})
   void aDeclaredColumnKeepsTheWallTime(String type) throws IOException, SQLException {
     duck("SELECT TIMESTAMP '2024-01-02 10:00:00' AS ts, [{k: 1, t: ts}] AS a FROM range(100)", "");
@@ -87,6 +89,7 @@ class InferredTypesTest extends FileStatements {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       quoteCharacter = '"',
@@ -131,6 +134,7 @@ class InferredTypesTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void aVariantIsItsJsonWhetherItIsShreddedOrNot() throws IOException, SQLException {
     List<String[]> cases =
         """
@@ -187,6 +191,7 @@ class InferredTypesTest extends FileStatements {
 
   /** The expected rows are those of the release c3a5bef4. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       quoteCharacter = '"',
@@ -219,6 +224,7 @@ class InferredTypesTest extends FileStatements {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"a.parquet", "a.csv", "names.csv"})
   void aTableMadeFromAFileTakesItAgain(String file) throws IOException, SQLException {
     duck(TIMES + ", INTERVAL 1 DAY AS i, {a: 1}::VARIANT AS v", "");
@@ -264,6 +270,7 @@ class InferredTypesTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void aNewTableStoresWhatItsQueryComputedInEarlierReleases() throws IOException {
     write("names.csv", "name,city\nann,oslo\n");
     write("days.csv", "k,d\n1,15.03.2024\n");

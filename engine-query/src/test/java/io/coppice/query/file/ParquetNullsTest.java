@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A NULL of Parquet becomes the default of the declared type, whatever the file's type is. */
 @Tag("sweep")
+@Tag("extended")
 class ParquetNullsTest extends FileStatements {
   private static final List<String> DECLARED =
       List.of(

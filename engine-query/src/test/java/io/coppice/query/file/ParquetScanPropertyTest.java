@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * rows. Random conditions on a file are compared with those on a copy in memory.
  */
 @Tag("sweep")
+@Tag("extended")
 class ParquetScanPropertyTest extends FileStatements {
   /**
    * A column.

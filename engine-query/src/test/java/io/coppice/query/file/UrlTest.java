@@ -16,6 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -79,6 +80,7 @@ class UrlTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void onlyTheNeededRangesOfParquetAreFetched() throws IOException {
     writeParquet(0);
     long size = Files.size(directory.resolve("a.parquet"));
@@ -108,6 +110,7 @@ class UrlTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void aFileThatIsReplacedOrCutShortIsAnError() throws IOException {
     writeParquet(0);
     try (QueryResult result =
@@ -127,6 +130,7 @@ class UrlTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void aStalledReadEndsAtItsTimeLimitOrWhenItIsCancelled() {
     for (String file : List.of("head.csv", "body.csv", "body.parquet", "{body,head}.csv")) {
       AtomicBoolean cancels = new AtomicBoolean();
@@ -208,6 +212,7 @@ class UrlTest extends FileStatements {
   }
 
   @Test
+  @Tag("extended")
   void rangesMayBeRefusedShortenedOrIgnored() throws IOException {
     writeParquet(0);
     byte[] file = Files.readAllBytes(directory.resolve("a.parquet"));

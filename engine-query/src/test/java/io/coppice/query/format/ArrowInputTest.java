@@ -64,6 +64,7 @@ import org.apache.arrow.vector.types.pojo.FieldType;
 import org.apache.arrow.vector.types.pojo.Schema;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -212,6 +213,7 @@ class ArrowInputTest {
   }
 
   @Test
+  @Tag("extended")
   void aValueIsConvertedExactlyOrRefusedWithItsPlace() throws IOException {
     for (String line : CONVERSIONS.lines().toList()) {
       String[] c = line.split("\\|", -1);
@@ -255,6 +257,7 @@ class ArrowInputTest {
   }
 
   @Test
+  @Tag("extended")
   void largeAndViewStringsAreStrings() throws IOException {
     LargeVarCharVector large = owned(new LargeVarCharVector("x", allocator));
     large.setSafe(0, "a".getBytes(UTF_8));
@@ -304,6 +307,7 @@ class ArrowInputTest {
   }
 
   @Test
+  @Tag("extended")
   void halfFloatsDatesTimesAndDurationsKeepTheirValues() throws IOException {
     Float2Vector half = owned(new Float2Vector("x", allocator));
     half.setWithPossibleTruncate(0, 1.5f);
@@ -361,6 +365,7 @@ class ArrowInputTest {
   }
 
   @Test
+  @Tag("extended")
   void dictionariesAreDecodedAtAnyDepth() throws IOException {
     dictionaries.put(new Dictionary(texts("Oslo", "Lund"), ENCODING));
     FieldType indexes = new FieldType(true, INT, ENCODING);
@@ -433,12 +438,14 @@ class ArrowInputTest {
   }
 
   @Test
+  @Tag("extended")
   void aDamagedFileIsReadOrRefusedAndLeavesNoMemory() throws IOException {
     damageEachByte(Seeds.seed());
   }
 
   /** With this seed, a list without an element type threw IndexOutOfBoundsException. */
   @Test
+  @Tag("extended")
   void aListWithoutAnElementTypeIsRefused() throws IOException {
     damageEachByte(10_000);
   }

@@ -190,6 +190,7 @@ class OrdinaryFilesTest {
   }
 
   @Test
+  @Tag("extended")
   void csvSavedAgainGivesTheSameRows() throws IOException {
     for (byte[] bytes : savedAgain()) {
       String file = file("a.csv", bytes);
@@ -201,6 +202,7 @@ class OrdinaryFilesTest {
   }
 
   @Test
+  @Tag("extended")
   void tsvAndJsonSavedAgainGiveTheSameRows() throws IOException {
     String tsv = "id\tname\tborn\n" + ROWS;
     String json =
@@ -261,6 +263,7 @@ class OrdinaryFilesTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"\n", "\r\n"})
   void aSpreadsheetsTsvMayHaveQuotesAndLinesOfTabs(String end) throws IOException {
     String quoted = "\"1\"\t\"Zoë\"\t\"1990-01-02\"\n\"2\"\t\"a\\b\t\"\"c\"\"\"\t\"2001-02-03\"\n";
@@ -353,6 +356,7 @@ class OrdinaryFilesTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       textBlock =
@@ -492,6 +496,7 @@ class OrdinaryFilesTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "Native",

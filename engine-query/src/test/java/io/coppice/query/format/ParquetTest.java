@@ -153,6 +153,7 @@ class ParquetTest {
 
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void damageIsATypedErrorAndNothingElse() throws IOException {
     Random random = new Random(SEED);
     int refused = 0;

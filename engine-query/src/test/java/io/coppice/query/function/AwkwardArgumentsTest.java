@@ -43,6 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whatever its arguments are, a function gives a value or an error with a code of its own. */
+@Tag("extended")
 class AwkwardArgumentsTest {
   private static final long SEED = Seeds.seed();
   private static final int TRIES = Seeds.count(Sweep.size(20, 150));

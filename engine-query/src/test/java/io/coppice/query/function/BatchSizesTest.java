@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 /**
  * The result for a row depends neither on the rest of its batch nor on the thread that computes it.
  */
+@Tag("extended")
 class BatchSizesTest {
   private final Engine engine = Engine.open(EngineConfig.on(new SimDisk(1)).withThreads(3));
   private final Session session = new Session(engine);

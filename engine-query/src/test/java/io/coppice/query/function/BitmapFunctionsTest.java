@@ -10,9 +10,11 @@ import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Bitmaps of every form give what the arrays of their integers give. */
+@Tag("extended")
 class BitmapFunctionsTest {
   private static final String QUERY =
       """

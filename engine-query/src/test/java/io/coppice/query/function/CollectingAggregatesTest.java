@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -81,6 +82,7 @@ class CollectingAggregatesTest {
   }
 
   @Test
+  @Tag("extended")
   void valuesOfEveryKindAreKeptAsArraysKeepThem() throws IOException {
     for (String value : VALUES) {
       String first = "arraySlice(arraySort(groupArray(v)), 1, %s)";
@@ -119,6 +121,7 @@ class CollectingAggregatesTest {
   }
 
   @Test
+  @Tag("extended")
   void mergedStatesGiveWhatAllRowsGive() throws IOException {
     List<String> pairs = new ArrayList<>();
     for (String call :
@@ -149,6 +152,7 @@ class CollectingAggregatesTest {
   }
 
   @Test
+  @Tag("extended")
   void estimatesOfDistinctValuesAreThoseOfTheirStates() throws IOException {
     List<String> pairs = new ArrayList<>();
     for (String function :

@@ -10,9 +10,11 @@ import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A constant divisor takes another path than a column of that value, with the same results. */
+@Tag("extended")
 class ConstantDivisionTest {
   private static final List<String> TYPES =
       List.of("Int8", "UInt8", "Int16", "UInt16", "Int32", "UInt32", "Int64", "UInt64");

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks for all functions the traits by which a call may be moved, repeated or skipped. */
@@ -127,6 +128,7 @@ class DeclaredEffectsTest {
   }
 
   @Test
+  @Tag("extended")
   void noValueMakesASafeCallFail() {
     List<Map<String, Values>> rows = rows();
     List<List<Expression>> lists = argumentLists();
@@ -171,6 +173,7 @@ class DeclaredEffectsTest {
   }
 
   @Test
+  @Tag("extended")
   void aRepeatableCallIgnoresTheOtherRows() throws IOException {
     Set<String> scalars = ExpressionCompiler.functions();
     try (DeclaredCalls calls = new DeclaredCalls()) {

@@ -50,6 +50,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks what each function declares against what it does. */
@@ -168,6 +169,7 @@ class FunctionDeclarationsTest {
   }
 
   @Test
+  @Tag("extended")
   void examplesGiveTheirResults() {
     for (FunctionDeclaration function : Functions.all()) {
       String result =
@@ -177,6 +179,7 @@ class FunctionDeclarationsTest {
   }
 
   @Test
+  @Tag("extended")
   void aliasesAndOtherCasesNameTheSameFunction() {
     for (FunctionDeclaration function : Functions.all()) {
       List<String> names = new ArrayList<>(function.aliases());
@@ -202,6 +205,7 @@ class FunctionDeclarationsTest {
   }
 
   @Test
+  @Tag("extended")
   void signaturesRunOnATable() {
     for (FunctionDeclaration function : Functions.all()) {
       for (Call call : DeclaredCalls.of(function)) {
@@ -212,6 +216,7 @@ class FunctionDeclarationsTest {
   }
 
   @Test
+  @Tag("extended")
   void onlyArgumentsMarkedConstRefuseAColumn() {
     for (FunctionDeclaration function : evaluated()) {
       for (Call call : DeclaredCalls.of(function)) {
@@ -229,6 +234,7 @@ class FunctionDeclarationsTest {
   }
 
   @Test
+  @Tag("extended")
   void nullGivesNullExactlyWhereItIsDeclared() {
     for (FunctionDeclaration function : evaluated()) {
       Map<String, Boolean> passes = new LinkedHashMap<>();
@@ -264,6 +270,7 @@ class FunctionDeclarationsTest {
   }
 
   @Test
+  @Tag("extended")
   void aggregateFunctionsSkipRowsWithNull() {
     for (FunctionDeclaration function : AggregateFunctions.declarations()) {
       for (Call call : DeclaredCalls.of(function)) {
@@ -280,6 +287,7 @@ class FunctionDeclarationsTest {
   }
 
   @Test
+  @Tag("extended")
   void functionsOfTheClockAndOfRandomNumbersDeclareIt() {
     for (FunctionDeclaration function : evaluated()) {
       for (Call call : DeclaredCalls.of(function)) {
@@ -321,6 +329,7 @@ class FunctionDeclarationsTest {
   }
 
   @Test
+  @Tag("extended")
   void functionsThatFollowTheSessionsZoneDeclareIt() {
     for (FunctionDeclaration function : evaluated()) {
       for (Call call : function.usesZone() ? List.<Call>of() : DeclaredCalls.of(function)) {
@@ -336,6 +345,7 @@ class FunctionDeclarationsTest {
 
   /** Mutations once computed fromUnixTimestamp(n, format) and CAST(n AS Date) in UTC. */
   @Test
+  @Tag("extended")
   @SuppressWarnings("deprecation") // a released method, which must keep working
   void aMutationComputesEachFunctionInTheSessionsZone() {
     Set<String> all = new TreeSet<>();

@@ -11,6 +11,7 @@ import java.util.LongSummaryStatistics;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +43,7 @@ class JavaAggregatesTest {
 
   /** In each, {@code @} stands for the function. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "SELECT @(v), @(n), @(NULL), @(3) FROM t",

@@ -27,6 +27,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -310,6 +311,7 @@ class JavaFunctionsTest {
   }
 
   @Test
+  @Tag("extended")
   void aReplicaWithoutTheFunctionSetsNoPartAsideAndCatchesUpWithIt() throws IOException {
     SimKeeper keeper = new SimKeeper(TimeSource.system());
     SimPartTransport transport = new SimPartTransport(TimeSource.system(), new Random(1));
@@ -346,6 +348,7 @@ class JavaFunctionsTest {
 
   /** Each way in which a definition can store a call. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "CREATE TABLE t (id Int64) ORDER BY bucket(id)",

@@ -63,6 +63,7 @@ class RefusedMemoryTest {
   }
 
   @Test
+  @Tag("extended")
   void functions() {
     for (FunctionDeclaration function : Functions.all()) {
       if (function.deterministic()) {
@@ -73,6 +74,7 @@ class RefusedMemoryTest {
   }
 
   @Test
+  @Tag("extended")
   void operators() throws IOException, URISyntaxException {
     try (SmallThresholds small = SmallThresholds.draw(Seeds.seed())) {
       calls.session.update("CREATE DATABASE other");
@@ -103,6 +105,7 @@ class RefusedMemoryTest {
   }
 
   @Test
+  @Tag("extended")
   void formats(@TempDir Path directory) {
     for (DataFormat format : DataFormat.values()) {
       if (format.input() && format.output()) {
@@ -126,6 +129,7 @@ class RefusedMemoryTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "INSERT INTO w SELECT id, c_String0, c_JSON0 FROM samples",

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
  * settings what the call itself gives under its own.
  */
 @Tag("sweep")
+@Tag("extended")
 class SettingEffectsTest {
   private static final List<String> SESSIONS =
       List.of(

@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Functions that share their states give what each gives alone, and take the memory of one. */
@@ -80,6 +81,7 @@ class SharedStatesTest {
   }
 
   @Test
+  @Tag("extended")
   void eachFunctionGivesWhatItGivesAlone() throws IOException {
     Random random = new Random(Seeds.seed());
     sql(

@@ -388,6 +388,7 @@ class InsertIdentityTest {
   }
 
   @Test
+  @Tag("extended")
   void noFormatCountsADefault() throws IOException {
     create(Route.REPLICATED, "k UInt64, p UInt64, d UInt64 DEFAULT rand64()", "tuple()", "k");
     for (boolean some : List.of(false, true)) {
@@ -416,6 +417,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(Route.class)
   void equalBytesOfOtherColumnsAreOtherRows(Route chosen) throws IOException {
     views = true;
@@ -431,6 +433,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"THROUGH_NULL", "VIEW_TO_SHARDS"})
@@ -459,6 +462,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(Route.class)
   void anEphemeralValueCountsThoughItsOnlyTraceIsRandom(Route chosen) throws IOException {
     create(chosen, "k UInt8, e UInt8 EPHEMERAL, m UInt64 DEFAULT rand() * 10 + e", "tuple()", "k");
@@ -468,6 +472,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"REPLICATED", "VIEW_TO_SHARDS"})
   void viewsFollowRowsThatComeInAnotherOrder(Route chosen) throws IOException {
     views = true;
@@ -485,6 +490,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"PLAIN", "REPLICATED"})
   void rowsWithoutAFixedPartitionMayComeAgainAfterTruncate(Route chosen) throws IOException {
     create(chosen, "k UInt8, d UInt64 DEFAULT rand64()", "d % 4", "k");
@@ -498,6 +504,7 @@ class InsertIdentityTest {
   }
 
   @Test
+  @Tag("extended")
   void anInsertThatAnotherOvertakesIsToldToRetry() throws IOException {
     views = true;
     create(Route.REPLICATED, "p UInt8, k UInt8", "p", "k");
@@ -541,6 +548,7 @@ class InsertIdentityTest {
   }
 
   @Test
+  @Tag("extended")
   void oneRandomShardIsTheSameInARetry() throws IOException {
     create(Route.FOREGROUND, "k UInt8", "tuple()", "k");
     run("CREATE OR REPLACE TABLE every (k UInt8) ENGINE = Distributed(c, '', t)");
@@ -563,6 +571,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(Route.class)
   void aRetryWithConstantDefaultsIsKnownAfterAddColumn(Route chosen) throws IOException {
     views = chosen != Route.SPOOLED;
@@ -579,6 +588,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"FOREGROUND, k, front", "PLAIN_SPOOLED, k, first", "SPOOLED, rand(), first"})
   void behindANullTableEqualBytesOfAnotherTypeAreOtherRows(Route chosen, String key, String entry)
       throws IOException {
@@ -599,6 +609,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"PLAIN, true", "PLAIN, false", "REPLICATED, true", "REPLICATED, false"})
   void aShardKnowsTheBlocksOfSendersWithAndWithoutIdentities(Route chosen, boolean withViews)
       throws IOException {
@@ -620,6 +631,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"FOREGROUND, false", "FOREGROUND, true", "PLAIN_SPOOLED, false"})
   void aRetryIsRefusedIfOnlyOneAttemptHasSeededItsShards(Route chosen, boolean withViews)
       throws IOException {
@@ -652,6 +664,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"REPLICATED", "ASYNCHRONOUS"})
   void aVaryingDefaultKeepsOverlappingInsertsApartAfterAnAlter(Route chosen) throws IOException {
     create(chosen, "k UInt8", "k", "k");
@@ -671,6 +684,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(Route.class)
   void theBatchesOfAQueryDoNotMoveTheEndsOfBlocks(Route chosen) throws IOException {
     views = true;
@@ -697,6 +711,7 @@ class InsertIdentityTest {
 
   /** Regression: the blocks beyond those of the first attempt were stored. */
   @ParameterizedTest
+  @Tag("extended")
   @MethodSource("routesAndPartitions")
   void aTokenIsRefusedWithAnotherNumberOfRows(Route chosen, String partitionKey, boolean withViews)
       throws IOException {
@@ -724,6 +739,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @MethodSource("routesAndFixedPartitions")
   void aTokenMayComeBackWithFurtherBlocks(Route chosen, String partitionKey) throws IOException {
     views = !partitionKey.equals("tuple()");
@@ -741,6 +757,7 @@ class InsertIdentityTest {
 
   /** Regression: the partitions that the first of several blocks lacked got their rows twice. */
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void aSingleBlockOfAnotherSizeIsNotStoredInPart(Route chosen) throws IOException {
     create(chosen, "k UInt32", "intDiv(k, 50)", "k");
@@ -751,6 +768,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"PLAIN", "REPLICATED"})
   void aTruncatedTableTakesTheTokenWithAnotherNumberOfRows(Route chosen) throws IOException {
     create(chosen, "k UInt32", "intDiv(k, 50)", "k");
@@ -768,6 +786,7 @@ class InsertIdentityTest {
 
   /** Regression: it was refused, and its spool files were set aside. */
   @ParameterizedTest
+  @Tag("extended")
   @MethodSource("routesAndFixedPartitions")
   void aTokenMayComeBackWithFewerRows(Route chosen, String partitionKey) throws IOException {
     create(chosen, "k UInt32", partitionKey, "k");
@@ -785,6 +804,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"PLAIN", "REPLICATED", "FOREGROUND"})
   void viewsGetOnlyTheWholeBlocksOfAShorterInsert(Route chosen) throws IOException {
     views = true;
@@ -802,6 +822,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"PLAIN", "REPLICATED"})
   void aShorterBlockDoesNotTakeThePlaceOfAMissingOne(Route chosen) throws IOException {
     create(chosen, "k UInt32", "tuple()", "k");
@@ -816,6 +837,7 @@ class InsertIdentityTest {
 
   /** Regression: the first part of a partition took the claims of the others along. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "PLAIN, tuple()",
     "REPLICATED, tuple()",
@@ -843,6 +865,7 @@ class InsertIdentityTest {
 
   /** Regression: a retry in one block found no id, and doubled the rows of the other parts. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "PLAIN, 0, 0",
     "PLAIN, 80, 0",
@@ -872,6 +895,7 @@ class InsertIdentityTest {
 
   /** Regression: the first partition took the claims for all partitions along. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "PLAIN, DROP PARTITION 0",
     "REPLICATED, DROP PARTITION 0",
@@ -900,6 +924,7 @@ class InsertIdentityTest {
 
   /** Regression: the retry was dropped whole, although the table lacked some of its rows. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"PLAIN, 0", "PLAIN, 1", "REPLICATED, 0", "REPLICATED, 1", "ASYNCHRONOUS, 0"})
   void aBlockIsRefusedAfterADropOfOneOfItsRandomPartitions(Route chosen, int partition)
       throws IOException {
@@ -915,6 +940,7 @@ class InsertIdentityTest {
 
   /** Regression: ids that had left the window looked like those of dropped parts. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"2, 0", "4, 0", "4, 1"})
   void partsThatWereCommittedTogetherLeaveTheWindowTogether(int window, int inTransaction)
       throws IOException {
@@ -951,6 +977,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @MethodSource("routesAndPartitions")
   void aTokenIsRefusedInBlocksOfOtherSizes(Route chosen, String partitionKey, boolean withViews)
       throws IOException {
@@ -981,6 +1008,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"PLAIN", "REPLICATED", "ASYNCHRONOUS"})
   void blocksWithoutAClaimOfSizesAreKnownAgain(Route chosen) throws IOException {
     create(chosen, "k UInt32", "intDiv(k, 50)", "k");
@@ -1000,6 +1028,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"TRUNCATE TABLE s1.t", "ALTER TABLE s1.t DROP PARTITION 0"})
   void theSizeOfABlockThroughNullLeavesWithItsRows(String removal) throws IOException {
     create(Route.THROUGH_NULL, "k UInt32", "intDiv(k, 100)", "k");
@@ -1050,6 +1079,7 @@ class InsertIdentityTest {
   }
 
   @Test
+  @Tag("extended")
   void wideRowsEndTheirBlocksAlikeInAnyBatches() throws IOException {
     create(Route.PLAIN, "k UInt8, d Array(Tuple(String, UInt8))", "tuple()", "k");
     for (int step : List.of(1, 7)) {
@@ -1064,6 +1094,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"PLAIN", "REPLICATED"})
   void aTokenStandsForSeveralBlocksInAnyOrder(Route chosen) throws IOException {
     create(chosen, "k UInt8", "intDiv(k, 50)", "k");
@@ -1077,6 +1108,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"PLAIN", "REPLICATED"})
   void blocksInNoFixedOrderAreNotRepeatedBeforeViews(Route chosen) throws IOException {
     views = true;
@@ -1090,6 +1122,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"PLAIN", "REPLICATED"})
   void theResultsOfAViewMayComeInOtherBatchesAndOrder(Route chosen) throws IOException {
     create(chosen, "k UInt32", "intDiv(k, 35000)", "k");
@@ -1105,6 +1138,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "THROUGH_NULL, k, true",
     "FOREGROUND, k, false",
@@ -1137,6 +1171,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"PLAIN", "REPLICATED", "THROUGH_NULL", "FOREGROUND"})
   void aViewMustRepeatItsBlocksForShardsAndFurtherViews(Route chosen) throws IOException {
     views = true;
@@ -1165,6 +1200,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "FOREGROUND, k, false",
     "FOREGROUND, k, true",
@@ -1197,6 +1233,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"FOREGROUND", "PLAIN_SPOOLED"})
   void otherWeightsAreRefusedWhileAnyPartitionOfTheTokenIsLeft(Route chosen) throws IOException {
     create(chosen, "k UInt8", "intDiv(k, 50)", "k");
@@ -1212,6 +1249,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"k", "rand()"})
   void aNewShardWithoutWeightChangesNoSplit(String key) throws IOException {
     create(Route.FOREGROUND, "k UInt8", "tuple()", key);
@@ -1227,6 +1265,7 @@ class InsertIdentityTest {
   }
 
   @Test
+  @Tag("extended")
   void theLogHasEachClaimOncePerPart() throws IOException {
     create(Route.PLAIN, "k UInt32", "k % 20", "k");
     run(
@@ -1278,6 +1317,7 @@ class InsertIdentityTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"PLAIN", "REPLICATED"})
   void aTokenWithOtherPartitionsIsRefusedBeforeAViewOfWholeBlocks(Route chosen) throws IOException {
     create(chosen, "k UInt8", "k", "k");

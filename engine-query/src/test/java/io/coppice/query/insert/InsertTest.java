@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -137,6 +138,7 @@ class InsertTest {
   }
 
   @Test
+  @Tag("extended")
   void dataStreamsInBehindAStatement() throws IOException {
     session.execute("INSERT INTO t (a, b) VALUES", new Made(300_000)).close();
     session.execute("INSERT INTO t (b, a) FORMAT CSV\n\"q\",7\n", bytes("\"r\",8\n")).close();

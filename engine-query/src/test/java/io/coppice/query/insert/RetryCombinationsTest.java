@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * none. The quick sweep takes a few combinations, which the seed chooses.
  */
 @Tag("sweep")
+@Tag("extended")
 class RetryCombinationsTest {
   private static final List<Boolean> BOTH = List.of(false, true);
   private static final String COLUMNS = "(p Int32, v Int32, s Int8)";

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -97,6 +98,7 @@ class ViewsOfPartitionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "MergeTree ORDER BY k, 3, t",
     "MergeTree PARTITION BY k ORDER BY k, 3, t",
@@ -146,6 +148,7 @@ class ViewsOfPartitionsTest {
   }
 
   @Test
+  @Tag("extended")
   void aHundredPartitionsGiveOnePartToEachPartitionOfATarget() throws IOException {
     createSource();
     List<String> targets =
@@ -193,6 +196,7 @@ class ViewsOfPartitionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "* FROM t LIMIT 100",
@@ -261,6 +265,7 @@ class ViewsOfPartitionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"ReplicatedSummingMergeTree('/t', 'r')", "SummingMergeTree"})
   void aReloadReachesTheViewsOfRowsThatFoldToNothing(String source) throws IOException {
     createSums(source);

@@ -190,6 +190,7 @@ class JsonInputTest {
   }
 
   @Test
+  @Tag("extended")
   void nestingHasLimits() throws IOException {
     String objects = "{\"a\":".repeat(1000) + "1" + "}".repeat(1000);
     String arrays = "{\"a\":[".repeat(32) + "1" + "]}".repeat(32);
@@ -218,6 +219,7 @@ class JsonInputTest {
   }
 
   @Test
+  @Tag("extended")
   void moreKeysThanTheParserRemembersAreAllKept() throws IOException {
     distinctKeys(40_000);
   }
@@ -229,6 +231,7 @@ class JsonInputTest {
   }
 
   @Test
+  @Tag("extended")
   void damagedDocumentsAreReadOrRefused() throws IOException {
     long seed = Seeds.seed();
     Random random = new Random(seed);
@@ -257,6 +260,7 @@ class JsonInputTest {
   }
 
   @Test
+  @Tag("extended")
   void severalThreadsGiveTheRowsAndErrorsOfOne() throws IOException {
     String rows =
         Stream.generate(new RandomDocuments(Seeds.seed())::document)

@@ -39,6 +39,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 import org.apache.arrow.vector.ipc.ArrowReader;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -191,6 +192,7 @@ class SemiStructuredJavaTest {
 
   /** Bytes that pass must be the one form of their value, which a part gives back. */
   @Test
+  @Tag("extended")
   void damagedBytesOfTheStoredFormAreRefusedOrAreAValue() throws IOException {
     long seed = Seeds.seed();
     Random random = new Random(seed);

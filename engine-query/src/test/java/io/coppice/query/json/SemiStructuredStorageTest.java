@@ -34,6 +34,7 @@ import org.apache.arrow.memory.RootAllocator;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -74,6 +75,7 @@ class SemiStructuredStorageTest {
   }
 
   @Test
+  @Tag("extended")
   void subcolumnsOfPartsAreThoseOfWholeValuesAndMergesChangeNeither() throws IOException {
     long first = Seeds.seed();
     for (long seed = first; seed < first + Seeds.count(2, 100); seed++) {
@@ -115,6 +117,7 @@ class SemiStructuredStorageTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "SELECT sum(j.small.:Int64) FROM t",
@@ -145,6 +148,7 @@ class SemiStructuredStorageTest {
   }
 
   @Test
+  @Tag("extended")
   void aPartHasABoundedNumberOfStreamsHoweverManyPathsItHas() throws IOException {
     create(
         "j JSON(max_dynamic_paths = 4)",
@@ -185,6 +189,7 @@ class SemiStructuredStorageTest {
   }
 
   @Test
+  @Tag("extended")
   void replicasFetchMergeAndMutateAlike() throws IOException {
     SemiStructuredScript script = new SemiStructuredScript(Seeds.seed());
     String create =
@@ -208,6 +213,7 @@ class SemiStructuredStorageTest {
   }
 
   @Test
+  @Tag("extended")
   void aBackupAndAProjectionKeepDocuments() throws IOException {
     create(
         "j JSON, PROJECTION p (SELECT j.a::String, count() GROUP BY j.a::String), PROJECTION q (SELECT id, j ORDER BY j.a::String)",
@@ -227,6 +233,7 @@ class SemiStructuredStorageTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"V1", "V2", "FLATTENED"})
   void nativeKeepsValuesAndRefusesDamageClearly(DynamicForm.Version version) throws IOException {
     SemiStructuredScript script = new SemiStructuredScript(Seeds.seed());

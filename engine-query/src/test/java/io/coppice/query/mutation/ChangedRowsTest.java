@@ -25,6 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,6 +88,7 @@ class ChangedRowsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"MergeTree ORDER BY k", PATCHES, REPLICATED})
   void aChangeCountsTheRowsThatItsConditionFinds(String engine) throws IOException {
     Session other = new Session(create(engine));
@@ -109,6 +111,7 @@ class ChangedRowsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"MergeTree ORDER BY k", PATCHES, REPLICATED})
   void ofClientsThatChangeOneVersionOfARowExactlyOneCountsIt(String engine) throws Exception {
     List<Engine> engines = List.of(a.engine, create(engine));
@@ -126,6 +129,7 @@ class ChangedRowsTest {
   }
 
   @Test
+  @Tag("extended")
   void deletesBesideInsertsCountEachRowOnce() throws Exception {
     create("MergeTree ORDER BY k");
     List<Callable<Long>> clients = new ArrayList<>();
@@ -171,6 +175,7 @@ class ChangedRowsTest {
 
   /** Each replica running it would add 1 again. */
   @Test
+  @Tag("extended")
   void anUpdateThroughTheLogOfADatabaseTakesEffectOnceInAShard(@TempDir Path third)
       throws IOException {
     try (TestReplica c =
@@ -193,6 +198,7 @@ class ChangedRowsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "_part_offset = lastOffset()",
@@ -210,6 +216,7 @@ class ChangedRowsTest {
   }
 
   @Test
+  @Tag("extended")
   void aReplicaTakesPartsFromASubqueryOnlyIfForced() throws IOException {
     create(REPLICATED);
     session.update("INSERT INTO t (k, v) SELECT number % 4, 0 FROM numbers(5)");
@@ -241,6 +248,7 @@ class ChangedRowsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "OPTIMIZE TABLE t PARTITION 0",
@@ -266,6 +274,7 @@ class ChangedRowsTest {
   }
 
   @Test
+  @Tag("extended")
   void anAlterOfAReplicaDoesNotRenameThePartsThatItNames() throws IOException {
     fillTwoParts();
     String delete = ", DELETE WHERE _part != '0_0_0_0'";
@@ -275,6 +284,7 @@ class ChangedRowsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"OPTIMIZE TABLE t FINAL", "ALTER TABLE t MODIFY COLUMN v Int64"})
   void aReplicaGuardsThePlacesOfPartsThatItHasYetToFetch(String first) throws IOException {
     create(REPLICATED);
@@ -288,6 +298,7 @@ class ChangedRowsTest {
   }
 
   @Test
+  @Tag("extended")
   void aMutationKeepsTheTableNameOfItsStatement() throws IOException {
     fillTwoParts();
     stopMerges();
@@ -299,6 +310,7 @@ class ChangedRowsTest {
   }
 
   @Test
+  @Tag("extended")
   void aLateReplicaReadsAVirtualColumnThatIsHiddenByNow() throws IOException {
     fillTwoParts();
     b.run("SYSTEM STOP MERGES t", "SYSTEM STOP FETCHES t");
@@ -310,6 +322,7 @@ class ChangedRowsTest {
   }
 
   @Test
+  @Tag("extended")
   void aMutationByRowIdPrecedesTheMergeOfAReplicaThatStoresNoIds() throws IOException {
     fillTwoParts();
     a.run(
@@ -321,6 +334,7 @@ class ChangedRowsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"MergeTree ORDER BY k", REPLICATED})
   void partitionCommandsFollowTheMutationsAheadOfThem(String engine) throws IOException {
     create(engine);
@@ -344,6 +358,7 @@ class ChangedRowsTest {
 
   /** Commands about parts used to run before all but DELETE and UPDATE. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"MergeTree ORDER BY k", REPLICATED})
   void partitionCommandsFollowTheColumnCommandsAheadOfThem(String engine) throws IOException {
     String table = "CREATE TABLE %s (k Int8, v Int8 DEFAULT 5) ENGINE = %s PARTITION BY k";
@@ -366,6 +381,7 @@ class ChangedRowsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "DROP COLUMN n, ADD COLUMN `n.x` Array(Int8)",

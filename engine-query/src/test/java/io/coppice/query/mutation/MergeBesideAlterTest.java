@@ -25,6 +25,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Merges beside ALTERs, and what both do to the times at which rows expire. */
+@Tag("extended")
 class MergeBesideAlterTest {
   private static final String MERGE = "OPTIMIZE TABLE t FINAL";
   private static final String LATER = " SETTINGS materialize_ttl_after_modify = 0";

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -92,6 +93,7 @@ class MovedPatchesTest {
 
   /** The part kept its block numbers, so a patch also found the target's rows with equal ones. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"copy", "move", "attach", "restore"})
   void rowsFromAnotherTableGetBlockNumbersOfTheirOwn(String way) throws IOException {
     for (String second : List.of("(2, 2)", "(2, 2), (3, 3)")) { // a Compact and a Wide part
@@ -158,6 +160,7 @@ class MovedPatchesTest {
 
   /** An update between writing the patches and moving the part stayed behind, and was lost. */
   @Test
+  @Tag("extended")
   void noUpdateIsLostWhileItsPartMoves() throws IOException {
     run("INSERT INTO t VALUES (1, 0)");
     CompletableFuture<Void> moving =

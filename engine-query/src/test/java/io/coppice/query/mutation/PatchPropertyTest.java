@@ -12,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A random script must give the same rows with patches as with mutations, after every step. */
 @Tag("sweep")
+@Tag("extended")
 class PatchPropertyTest {
   private static final int STEPS = 16;
 

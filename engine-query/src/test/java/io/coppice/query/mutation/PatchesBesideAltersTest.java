@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
  * rows must then be those of a table that carried out each statement at once.
  */
 @Tag("sweep")
+@Tag("extended")
 class PatchesBesideAltersTest {
   private static Engine open(SimDisk disk) {
     return Engine.open(EngineConfig.on(disk).withThreads(1).withBackgroundThreads(0));

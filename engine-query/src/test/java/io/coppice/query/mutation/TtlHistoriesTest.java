@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
  * due under the TTL and the values of some moment. What is due at the end must be gone.
  */
 @Tag("sweep")
+@Tag("extended")
 class TtlHistoriesTest {
   private static final int STEPS = 30;
 

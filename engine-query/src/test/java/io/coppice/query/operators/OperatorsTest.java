@@ -117,6 +117,7 @@ class OperatorsTest {
   }
 
   @Test
+  @Tag("extended")
   @Tag("sweep")
   void randomChainsAreReadByTheLevelsOfTheirOperators() {
     Chain.forRandom(

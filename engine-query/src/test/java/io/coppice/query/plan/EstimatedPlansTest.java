@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The estimates and the rules that follow them, at the usual thresholds. */
@@ -90,6 +91,7 @@ class EstimatedPlansTest {
   }
 
   @Test
+  @Tag("extended")
   void estimatesFollowATableOfManyPartsAsItChanges() throws IOException {
     String query = "EXPLAIN ANALYZE SELECT k FROM parted WHERE v = 1";
     session.update("SET max_partitions_per_insert_block = 0");
@@ -110,6 +112,7 @@ class EstimatedPlansTest {
   }
 
   @Test
+  @Tag("extended")
   void theOuterKeysFilterBothTablesOfASubquery() throws IOException {
     String query =
         "SELECT count() FROM sales WHERE day = 7 AND bill IN (SELECT a.bill FROM sales a JOIN sales b ON a.bill = b.bill AND a.item <> b.item)";
@@ -212,6 +215,7 @@ class EstimatedPlansTest {
   }
 
   @Test
+  @Tag("extended")
   void anInsertOfManySubtotalsKeepsTheirOrder() throws IOException {
     session.update(
         "CREATE TABLE cubed ENGINE = ReplacingMergeTree ORDER BY p AS SELECT k % 7 AS p, sum(id) AS v"
@@ -312,6 +316,7 @@ class EstimatedPlansTest {
   }
 
   @Test
+  @Tag("extended")
   void factsAreGroupedBeforeTheyGetTheirNames() throws IOException {
     assertThat(
             plan(
@@ -353,6 +358,7 @@ class EstimatedPlansTest {
   }
 
   @Test
+  @Tag("extended")
   void theStrictestOfSixtyFourJoinsComesFirst() throws IOException {
     StringBuilder query = new StringBuilder("SELECT count() FROM buyers t0");
     for (int i = 1; i <= 64; i++) {

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * -Dcoppice.minutes=N} goes on with further seeds.
  */
 @Tag("sweep")
+@Tag("extended")
 class LayersPropertyTest {
   /**
    * Layers around {@code @} through which a condition on k, and the choice of columns, can pass.

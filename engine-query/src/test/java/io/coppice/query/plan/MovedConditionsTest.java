@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -90,6 +91,7 @@ class MovedConditionsTest {
   }
 
   @Test
+  @Tag("extended")
   void aSafeComparisonFailsForNoValue() throws IOException {
     List<String> failures = new ArrayList<>();
     int answered = 0;

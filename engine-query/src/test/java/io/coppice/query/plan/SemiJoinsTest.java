@@ -118,6 +118,7 @@ class SemiJoinsTest {
   }
 
   @Test
+  @Tag("extended")
   void theRowsAreThoseOfASetInMemory() throws IOException {
     System.out.println("SemiJoinsTest: seeds from " + Seeds.seed());
     int count = Seeds.count(Sweep.size(2 * SIDES.size(), 1000));
@@ -179,6 +180,7 @@ class SemiJoinsTest {
   }
 
   @Test
+  @Tag("extended")
   void aPartitionThatExceedsItsHashTableIsJoinedInPieces() throws IOException {
     String text = "leftPad(toString(number * %s), 2000, 'x')";
     assertThat(

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -107,6 +108,7 @@ class ShardPushdownTest {
   }
 
   @Test
+  @Tag("extended")
   void layersSendTheSelectOfTheFlatForm() throws IOException {
     for (String query : SENT.keySet()) {
       for (String from : LAYERS) {

@@ -252,6 +252,7 @@ class SortedByTest {
   }
 
   @Test
+  @Tag("extended")
   void theRowsAndBatchesAreThoseOfFullSorts() throws IOException {
     System.out.println("SortedByTest: seeds from " + Seeds.seed());
     int count = Seeds.count(Sweep.size(100, 1500));
@@ -342,6 +343,7 @@ class SortedByTest {
 
   /** The keys 0 and -0 were once sorted as one, which hid partners. */
   @Test
+  @Tag("extended")
   void anAsofJoinFindsTheFirstOfTheClosestRows() throws IOException {
     for (String key : List.of("a", "f", "toFloat32(f)", "(f, b)")) {
       for (String sign : List.of("<", "<=", ">", ">=")) {

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
  * other constants. {@code -Dcoppice.minutes=N} goes on with further seeds.
  */
 @Tag("sweep")
+@Tag("extended")
 class StarsPropertyTest {
   private static final List<String> MODES =
       List.of("join_use_nulls = 0", "join_use_nulls = 1", "standard_sql = 1");

@@ -81,6 +81,7 @@ class ProducerCrashTest {
   }
 
   @Test
+  @Tag("extended")
   void withoutSyncsAKnownPositionIsNotAheadOfTheRows() throws IOException {
     Random random = new Random(SEED);
     for (int round = 0; round < Sweep.size(30, 300); round++) {

@@ -39,6 +39,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -143,6 +144,7 @@ class ProducerPositionsTest {
   // Views
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"DETACH TABLE v_eu;ATTACH TABLE v_eu", "DROP TABLE v_eu;"})
   void twoSourcesKeepTheirMarksApartWhileAViewIsAway(String statements) throws IOException {
     String[] away = statements.split(";", -1);
@@ -166,6 +168,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void droppingAProducerReachesTheMarksOfViewsThatAreGone() throws IOException {
     tables("t", "u");
     nulls("front");
@@ -179,6 +182,7 @@ class ProducerPositionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "DROP TABLE v1;DROP TABLE v2;CREATE",
@@ -200,6 +204,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void aNullSourceKeepsItsPositionThroughRenamesAndABackup() throws IOException {
     a.run("CREATE DATABASE d");
     tables("d.t");
@@ -217,6 +222,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void exchangedSourcesKeepTheirOwnMarksInACommonTarget() throws IOException {
     tables("t", "eu", "us");
     a.run(view("v_eu", "eu", "t"), view("v_us", "us", "t"));
@@ -252,6 +258,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void oldMarksGoToTheSourcesOfTheirViews() throws IOException {
     tables("t");
     nulls("eu", "us");
@@ -263,6 +270,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void anOldMarkWhoseViewIsGoneIsUnknownUnlessAnInsertContinuesAtIt() throws IOException {
     tables("t");
     nulls("eu", "us");
@@ -279,6 +287,7 @@ class ProducerPositionsTest {
   private static final String COPY = "INSERT INTO fresh SELECT * FROM t;";
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         COPY + "EXCHANGE TABLES t AND fresh",
@@ -310,6 +319,7 @@ class ProducerPositionsTest {
 
   /** Regression: only the memory had the position of a free name, so repeats were doubled. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"RENAME TABLE t TO old", "DROP TABLE t SYNC"})
   void thePositionOfAFreeNameSurvivesARestart(String freeing) throws IOException {
     tables("t", "fresh", "target");
@@ -323,6 +333,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void aDamagedFileOfAFreeNameStopsOnlyThatName() throws IOException {
     tables("t", "u", "fresh");
     a.run(send("t", 0, 12), send("u", 0, 3), "RENAME TABLE t TO old");
@@ -337,6 +348,7 @@ class ProducerPositionsTest {
 
   /** Regression: the producer counted as new, and the target got its repeated rows again. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "EXCHANGE TABLES s AND fresh",
@@ -357,6 +369,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void theRowsOfATableThatReplacesANullTableMakeThePositionUnknown() throws IOException {
     tables("fresh", "target");
     nulls("s");
@@ -370,6 +383,7 @@ class ProducerPositionsTest {
 
   /** Regression: the producer counted as new in the database that took the name. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"RENAME DATABASE live TO old", "DROP DATABASE live"})
   void thePositionGoesToTheDatabaseThatTakesTheName(String freeing) throws IOException {
     a.run("CREATE DATABASE live", "CREATE DATABASE next");
@@ -384,6 +398,7 @@ class ProducerPositionsTest {
 
   /** Regression: the copy counted as whole, and the later rows were left out as repeats. */
   @Test
+  @Tag("extended")
   void equalCountsSayNothingOfATableThatCombinesRows() throws IOException {
     for (String name : List.of("t", "fresh")) {
       a.run(
@@ -401,6 +416,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void deletedRowsDoNotCountWhenACopyIsCompared() throws IOException {
     tables("t", "fresh");
     a.run(send("t", 0, 12), "DELETE FROM t WHERE n < 2", COPY, "EXCHANGE TABLES t AND fresh");
@@ -411,6 +427,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void theTargetOfANullSourceCanBeSwapped() throws IOException {
     tables("t", "fresh");
     nulls("front");
@@ -420,6 +437,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void aCopyThatLacksRowsHasAnUnknownPositionUntilTheOperatorStatesIt() throws IOException {
     tables("t", "fresh");
     a.run(send("t", 0, 12), COPY, send("t", 12, 15), "EXCHANGE TABLES t AND fresh");
@@ -438,6 +456,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void aConversionUnderInsertsLetsTheProducerSendWhatTheCopyLacks() throws IOException {
     tables("t", "fresh");
     a.run(send("t", 0, 12), "ALTER TABLE fresh ATTACH PARTITION ALL FROM t", send("t", 12, 15));
@@ -470,6 +489,7 @@ class ProducerPositionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(names = {"MEMORY_LIMIT_EXCEEDED", "CANNOT_ALLOCATE_MEMORY"})
   void deletedRowsAreNotCountedForLackOfMemory(ErrorCode lack) throws IOException {
     tables("t", "fresh");
@@ -494,6 +514,7 @@ class ProducerPositionsTest {
 
   /** Regression: the table got rows without positions, so it took the producer's rows again. */
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void anAttachThatLosesItsSessionLeavesThePositionsUnknown(Fault fault) throws IOException {
     tables("t");
@@ -512,6 +533,7 @@ class ProducerPositionsTest {
 
   /** Regression: an ALTER aborted the scan, and the deleted rows then counted. */
   @Test
+  @Tag("extended")
   void deletedRowsAreNotCountedDuringAnAlter() throws Exception {
     List<String> columns = IntStream.range(0, 50).mapToObj(i -> "c" + i).toList();
     a.run(
@@ -599,6 +621,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void anEmptyTableThatIsSwappedInContinuesAndRefusesARepeat() throws IOException {
     tables("t", "fresh");
     a.run(send("t", 0, 12), "EXCHANGE TABLES t AND fresh");
@@ -608,6 +631,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void aTableThatIsCreatedAnewHasNoProducers() throws IOException {
     tables("t", "fresh");
     a.run(send("t", 0, 12), "CREATE OR REPLACE TABLE t (n Int64)" + engine(), send("t", 0, 5));
@@ -617,6 +641,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void swappingBackKeepsAnOldMarkOnlyWithItsRows() throws IOException {
     tables("t", "fresh");
     a.run(send("t", 0, 12), COPY, "EXCHANGE TABLES t AND fresh", send("t", 12, 20));
@@ -628,6 +653,7 @@ class ProducerPositionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void anExchangeThatLosesItsSessionKeepsThePositionsWithTheName(Fault fault) throws IOException {
     ClusterDdl.start(a.engine, DdlConfig.of("a", 9000));
@@ -650,6 +676,7 @@ class ProducerPositionsTest {
 
   /** Regression: the other table kept the position, and dropped the rows that it was sent. */
   @Test
+  @Tag("extended")
   void aCrashBeforeTheRenameLeavesNoPositionThatDropsRows() throws IOException {
     tables("t", "fresh");
     a.run(send("t", 0, 12), send("fresh", 0, 12, 100).replace("'p'", "'own'"));
@@ -686,6 +713,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void marksAreCopiedOnRequestUnlessANameIsTaken() throws IOException {
     tables("t", "fresh", "busy");
     String copy = "SYSTEM COPY PRODUCERS FROM TABLE t TO TABLE ";
@@ -699,6 +727,7 @@ class ProducerPositionsTest {
   // RESTORE
 
   @Test
+  @Tag("extended")
   void aRestoreSetsBackATargetThatItsBackupHasNoPartsOf() throws IOException {
     a.run("CREATE DATABASE d");
     tables("d.s", "d.t");
@@ -712,6 +741,7 @@ class ProducerPositionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"t", "t PARTITION 0;t PARTITION 1", "t PARTITIONS 0, 1"})
   void anEmptyTableGetsTheMarksOfItsBackup(String elements) throws IOException {
     tables("t");
@@ -731,6 +761,7 @@ class ProducerPositionsTest {
 
   /** Regression: the producer counted as new, so it went on without the rows that were gone. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(longs = {0, 100})
   void aProducerThatBeganAfterTheBackupMustSendItsRowsAgain(long first) throws IOException {
     a.run("CREATE DATABASE d");
@@ -755,6 +786,7 @@ class ProducerPositionsTest {
 
   /** Regression: masked rows kept the marks, so the rows after the backup were left out. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(ints = {0, 1})
   void aTableThatDeleteHasEmptiedGetsTheMarksOfItsBackup(int allowing) throws IOException {
     tables("t");
@@ -766,6 +798,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void someOfThePartitionsGiveAnUnknownPosition() throws IOException {
     tables("t");
     a.run(send("t", 0, 10), "BACKUP TABLE t PARTITION 1 TO" + file("b"), send("t", 10, 20));
@@ -780,6 +813,7 @@ class ProducerPositionsTest {
 
   /** Regression: any row made a partition count as restored, so rows sent again were left out. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(ints = {1, 3, 5})
   void anInsertDoesNotStandForAPartitionOfTheBackup(int inserted) throws IOException {
     a.run(
@@ -797,6 +831,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void aPositionIsKnownAfterTheLastOfManyPartitions() throws IOException {
     a.run("CREATE TABLE t (n Int64)" + engine().replace("n % 2", "n % 70"));
     a.run(send("t", 0, 70), "BACKUP TABLE t TO" + file("b"), "TRUNCATE TABLE t");
@@ -816,6 +851,7 @@ class ProducerPositionsTest {
 
   /** A backup that meets a pull of the log once stored an unknown position. */
   @RepeatedTest(8)
+  @Tag("extended")
   void aBackupThatDoesNotWaitForRowsHasTheirMarks() throws IOException {
     tables("t");
     a.run(
@@ -825,6 +861,7 @@ class ProducerPositionsTest {
   }
 
   @Test
+  @Tag("extended")
   void aSourceThatIsRestoredAfterADropDoesNotFillItsTargetTwice() throws IOException {
     tables("s", "t");
     a.run(

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -158,6 +159,7 @@ class ProducersTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void aLargeOverlappingInsertIsCutWhileItArrives(boolean withReplicas) throws IOException {
     open(withReplicas);
@@ -167,6 +169,7 @@ class ProducersTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void viewsGetEachRowOnceWhenARetryIsBatchedAnew(boolean withReplicas) throws IOException {
     open(withReplicas);
@@ -193,6 +196,7 @@ class ProducersTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void aRestoreIntoAnEmptyTableSetsBackAProducerThatItsBackupLacks(boolean withReplicas)
       throws IOException {
@@ -209,6 +213,7 @@ class ProducersTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void theTargetsOfANullTableKeepTheirMarksWhenViewsGetOtherNames(boolean withReplicas)
       throws IOException {
@@ -255,6 +260,7 @@ class ProducersTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void anAppenderResumesAtTheMarkAndStopsWhenItIsFenced(boolean withReplicas) throws IOException {
     open(withReplicas);
@@ -274,6 +280,7 @@ class ProducersTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void racingWritersAndBackupsAgreeOnTheMark(boolean withReplicas) throws IOException {
     open(withReplicas);

@@ -21,6 +21,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** EXPLAIN ANALYZE reports what each operator did, and nothing that the user may not know. */
@@ -190,6 +191,7 @@ class ExplainAnalyzeTest {
   }
 
   @Test
+  @Tag("extended")
   void theQueryReadsAsMuchAsWithoutAnalyze() {
     for (Sample sample : SAMPLES.values()) {
       // Further threads read ahead of a LIMIT by chance.
@@ -204,6 +206,7 @@ class ExplainAnalyzeTest {
   }
 
   @Test
+  @Tag("extended")
   void theLastStepOfARandomQueryGivesTheRowsOfItsResult() throws IOException {
     long seed = Seeds.seed();
     System.out.println("ExplainAnalyzeTest: seed " + seed);
@@ -297,6 +300,7 @@ class ExplainAnalyzeTest {
   }
 
   @Test
+  @Tag("extended")
   void spilledBytesAndMemoryBelongToTheirOperator() {
     Map<String, String> queries =
         Map.of(
@@ -398,6 +402,7 @@ class ExplainAnalyzeTest {
 
   /** The clock of the fixture stands still, so the whole text can be compared. */
   @Test
+  @Tag("extended")
   void hiddenRowsDoNotChangeTheText() {
     db.admin(
         "CREATE DATABASE pub; CREATE DATABASE secret; CREATE USER owner; GRANT ALL ON *.* TO owner;"

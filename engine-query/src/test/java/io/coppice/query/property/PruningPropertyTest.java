@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * stay what their expressions give.
  */
 @Tag("sweep")
+@Tag("extended")
 class PruningPropertyTest {
   private static final long FIRST = Seeds.seed();
   private static final int SEEDS = Seeds.count(Sweep.size(20, 150), 300);

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.Timeout;
 /** What ON CLUSTER costs ZooKeeper, with many hosts and with many statements. */
 @Tag("sweep")
 @Timeout(900)
+@Tag("extended")
 class DdlScaleTest {
   private static final int STAT_BYTES = 68;
 

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,6 +93,7 @@ class JoinModernTest {
   }
 
   @Test
+  @Tag("extended")
   void unprovenEntriesOfVersionsFiveToEightAreCarriedOut() throws IOException {
     String uuid = "08593b3b-0c53-4043-8db6-12f0d3134bf3";
     a.run(CREATE, "INSERT INTO t VALUES (1, 'a')", "INSERT INTO t VALUES (1, 'b'), (2, 'c')");

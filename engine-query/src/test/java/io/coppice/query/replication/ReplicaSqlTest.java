@@ -20,6 +20,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -207,6 +208,7 @@ class ReplicaSqlTest {
   }
 
   @Test
+  @Tag("extended")
   void changesWaitForAllReplicasIfAsked() throws IOException {
     a.run(
         "SET replication_alter_partitions_sync = 2, mutations_sync = 2",
@@ -242,6 +244,7 @@ class ReplicaSqlTest {
   }
 
   @Test
+  @Tag("extended")
   void aReplicaWithoutZnodesIsReadOnlyUntilItIsRestored() throws IOException {
     a.run("INSERT INTO t VALUES (1, 1)", "DETACH TABLE t");
     b.run("DROP TABLE t", "SYSTEM DROP REPLICA 'a' FROM ZKPATH '/t'", SYNC + " IF EXISTS");

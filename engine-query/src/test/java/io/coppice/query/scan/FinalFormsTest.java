@@ -151,6 +151,7 @@ class FinalFormsTest {
 
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void everyEngineGivesTheSameRowsFromColumnsAndFromVectors() throws IOException {
     for (String engine : ENGINES) {
       int parts = List.of(1, 2, 3, 6).get(random.nextInt(4));
@@ -187,6 +188,7 @@ class FinalFormsTest {
 
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void everyKeyOrdersAndJoinsRowsAsASortDoes() throws IOException {
     for (String line : KEYS) {
       String[] key = line.split("\\|");
@@ -216,6 +218,7 @@ class FinalFormsTest {
   }
 
   @Test
+  @Tag("extended")
   void tooLittleMemoryIsRefusedAndLeavesNothingBehind() throws IOException {
     for (String engine : List.of("ReplacingMergeTree", "SummingMergeTree")) {
       fill(engine, COLUMNS, "(Path, Time)", 6, 3000);

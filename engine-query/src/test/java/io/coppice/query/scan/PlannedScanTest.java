@@ -27,6 +27,7 @@ import java.util.zip.CRC32;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -166,6 +167,7 @@ class PlannedScanTest {
   }
 
   @Test
+  @Tag("extended")
   void backupsAreReadInDirectoriesAndArchivesAndThroughTheirBases() throws IOException {
     String base = "File('" + directory.resolve("base") + "')";
     db.run("BACKUP TABLE t TO " + base, "INSERT INTO t SELECT number * 3, 2 FROM numbers(4000)");

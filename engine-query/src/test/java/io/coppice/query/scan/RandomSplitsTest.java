@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The union of a plan's splits against the SELECT, for random tables, filters and split sizes. */
 @Tag("sweep")
+@Tag("extended")
 class RandomSplitsTest {
   private static final List<String> ENGINES =
       List.of(

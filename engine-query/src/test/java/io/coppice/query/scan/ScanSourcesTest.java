@@ -59,6 +59,7 @@ class ScanSourcesTest {
   }
 
   @Test
+  @Tag("extended")
   void aReplicaItsDirectoryAndItsShardOfAClusterBackupGiveTheRowsOfSelect() throws IOException {
     try (EmbeddedZooKeeper zookeeper = EmbeddedZooKeeper.start(directory.resolve("zookeeper"));
         Ensemble first = zookeeper.connect();
@@ -126,6 +127,7 @@ class ScanSourcesTest {
   }
 
   @Test
+  @Tag("extended")
   void theDirectoryOfAReplicaRefusesWhatItCannotTell() throws IOException {
     SimKeeper keeper = new SimKeeper(TimeSource.system());
     SimPartTransport transport = new SimPartTransport(TimeSource.system(), new Random(1));

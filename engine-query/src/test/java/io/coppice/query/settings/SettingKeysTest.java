@@ -24,6 +24,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collector;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The code and the reference pages know each honoured setting from its declaration alone. */
@@ -97,6 +98,7 @@ class SettingKeysTest {
   }
 
   @Test
+  @Tag("extended")
   void theCodeReadsEachSettingThroughItsKey() throws IOException {
     Set<String> names = keys().flatMap(key -> key.names().stream()).collect(Collectors.toSet());
     Set<String> used = new TreeSet<>();

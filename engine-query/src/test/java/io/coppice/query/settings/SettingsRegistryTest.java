@@ -24,6 +24,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +46,7 @@ class SettingsRegistryTest {
   }
 
   @Test
+  @Tag("extended")
   void everyRefusedSettingIsAcceptedWithItsDefaultOnly() throws IOException {
     try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Session session = new Session(engine);

@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -331,6 +332,7 @@ class DistributedTableTest {
 
   /** The id of a block covered the defaults too, so it changed with ADD COLUMN. */
   @Test
+  @Tag("extended")
   void aRepeatedInsertCountsOnceAfterAColumnIsAdded() throws IOException {
     String deduplicating = "ALTER TABLE t MODIFY SETTING non_replicated_deduplication_window = 100";
     sql(deduplicating);
@@ -401,6 +403,7 @@ class DistributedTableTest {
   }
 
   @Test
+  @Tag("extended")
   void batchesFitASmallDeduplicationWindow() throws IOException {
     onFar("ALTER TABLE t MODIFY SETTING non_replicated_deduplication_window = 20");
     sql("SYSTEM STOP DISTRIBUTED SENDS");

@@ -104,6 +104,7 @@ class SnapshotPropertyTest {
   }
 
   @Test
+  @Tag("extended")
   void eachAnswerIsThatOfOneMoment() throws Exception {
     long end = System.nanoTime() + Duration.ofMinutes(Long.getLong("coppice.minutes", 0)).toNanos();
     long seed = Seeds.seed();

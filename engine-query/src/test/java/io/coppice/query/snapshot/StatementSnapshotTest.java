@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -261,6 +262,7 @@ class StatementSnapshotTest {
   }
 
   @Test
+  @Tag("extended")
   void aTableIsNotReplacedByACopyThatLacksHiddenRows() throws Exception {
     open(Kind.PLAIN);
     world.run(
@@ -276,6 +278,7 @@ class StatementSnapshotTest {
   }
 
   @Test
+  @Tag("extended")
   @SuppressWarnings("try") // the publication only has to be there
   void theRetryOfAProducerIsNotAcknowledgedWhileItsRowsAreHidden() throws IOException {
     open(Kind.PLAIN);
@@ -348,6 +351,7 @@ class StatementSnapshotTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "DELETE FROM t",
@@ -381,6 +385,7 @@ class StatementSnapshotTest {
   }
 
   @Test
+  @Tag("extended")
   void aCopyOfAPartitionWaitsForHiddenRows() throws Exception {
     openWithLateView();
     world.during(
@@ -389,6 +394,7 @@ class StatementSnapshotTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"t", "t SETTINGS async_insert = 1", "buffered"})
   void anAcknowledgedInsertIsVisibleBesideAHiddenOne(String into) throws Exception {
     openWithLateView();

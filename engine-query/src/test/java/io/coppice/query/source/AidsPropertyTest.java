@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * has none of these aids. {@code -Dcoppice.minutes=N} goes on with further seeds.
  */
 @Tag("sweep")
+@Tag("extended")
 class AidsPropertyTest {
   private static final String NO_AIDS =
       ", use_skip_indexes = 0, use_query_condition_cache = 0, optimize_use_projections = 0";

@@ -24,6 +24,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.assertj.core.data.Percentage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -148,6 +149,7 @@ class ColumnsCacheTest {
 
   /** The least limit is found without the cache, to a tenth. */
   @Test
+  @Tag("extended")
   void fillingAndUsingItNeedsNoMoreOfAStatementsMemory() throws IOException {
     create(", big String MATERIALIZED repeat(hex(v), 20), hash String MATERIALIZED hex(v)");
     for (String query :
@@ -183,6 +185,7 @@ class ColumnsCacheTest {
   }
 
   @Test
+  @Tag("extended")
   void aSegmentForWhichTheMemoryIsLackingIsLeftOut() throws IOException {
     create(", big String MATERIALIZED repeat(hex(v), 20)");
     engine.reconfiguration().limitMemory(engine.takenBytes() + (6 << 20));
@@ -191,6 +194,7 @@ class ColumnsCacheTest {
   }
 
   @Test
+  @Tag("extended")
   void deletesPatchesAndAltersApplyBehindIt() throws IOException {
     String query = "SELECT sum(v), sum(w), max(s), count() FROM t";
     String before = heat(query);
@@ -215,6 +219,7 @@ class ColumnsCacheTest {
   }
 
   @Test
+  @Tag("extended")
   void mutationsAndPoliciesApplyToo() throws IOException {
     String query = "SELECT sum(w), count() FROM t";
     heat(query);
@@ -231,6 +236,7 @@ class ColumnsCacheTest {
   }
 
   @Test
+  @Tag("extended")
   void aValueThatAPolicyHidesFailsNoFunctionOfItsDictionary() throws IOException {
     sql(
         "ALTER TABLE t UPDATE s = 'hidden', w = 400000000 WHERE k < 100 SETTINGS mutations_sync = 1");
@@ -245,6 +251,7 @@ class ColumnsCacheTest {
   }
 
   @Test
+  @Tag("extended")
   void aRestoredTableHasItsOwnValuesUnderTheNamesOfCachedParts() throws IOException {
     engine
         .backups()
@@ -278,6 +285,7 @@ class ColumnsCacheTest {
   }
 
   @Test
+  @Tag("extended")
   void mergesMutationsChecksAndBackupsReadTheDisk() throws IOException {
     engine
         .backups()
@@ -308,6 +316,7 @@ class ColumnsCacheTest {
   }
 
   @Test
+  @Tag("extended")
   void partsLeaveAsSoonAsNoNewQueryReadsThem() throws IOException {
     for (String statement :
         List.of(
@@ -328,6 +337,7 @@ class ColumnsCacheTest {
   }
 
   @Test
+  @Tag("extended")
   void aHotQueryCountsTheRowsAndBytesOfAColdOne() throws IOException {
     for (String settings :
         List.of(
@@ -367,6 +377,7 @@ class ColumnsCacheTest {
   }
 
   @Test
+  @Tag("extended")
   void sessionsShareItWhileItEvictsAndPartsAreReplaced() throws IOException {
     cache.setLimitBytes(300_000);
     List<CompletableFuture<Void>> threads = new ArrayList<>();

@@ -19,6 +19,7 @@ import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A condition that is asked again reads fewer granules, and never gives an old answer. */
@@ -68,6 +69,7 @@ class ConditionCacheTest {
 
   /** The caches of marks and conditions are bounded only if they let go of a part's metadata. */
   @Test
+  @Tag("extended")
   void noCacheKeepsAPart() throws IOException {
     MarkCache marks = new MarkCache(1 << 20);
     ConditionCache conditions = new ConditionCache(1 << 20);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.query.fixture.Tenants;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The forms in which planners and tools send a filter prune as its plain form does. */
@@ -90,11 +91,13 @@ class FilterShapesTest {
   }
 
   @Test
+  @Tag("extended")
   void shapesOnADayPruneByEveryKeyAndIndex() {
     assertPrunedByAll("d", "toYYYYMM(d)", ON_DAY);
   }
 
   @Test
+  @Tag("extended")
   void shapesOnAStringPruneByEveryKeyAndIndex() {
     assertPrunedByAll("s", "substring(s, 1, 4)", ON_STRING);
     for (String type : List.of("tokenbf_v1(256, 2, 0)", "text(tokenizer = splitByNonAlpha)")) {
@@ -103,6 +106,7 @@ class FilterShapesTest {
   }
 
   @Test
+  @Tag("extended")
   void aLongListOfTuplesPrunesByItsElements() {
     StringBuilder tuples = new StringBuilder("(205, 205)");
     for (int i = 0; i < 250; i++) {
@@ -122,6 +126,7 @@ class FilterShapesTest {
   }
 
   @Test
+  @Tag("extended")
   void aConditionThatCanFailSeesOnlyTheRowsThatPassedThoseBeforeIt() {
     for (String settings :
         List.of("min_bytes_for_wide_part = 0", "ratio_of_defaults_for_sparse_serialization = 1")) {

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A scan asks conditions of sparse values, dictionaries, sizes and raw vectors. It must keep the
  * rows for which the same condition is true as an expression over a table without sparse columns.
  */
+@Tag("extended")
 class FilterShortcutsTest {
   private static final String COLUMNS =
       "(id UInt32, b UInt8, i Int16, u UInt64, d Date, m Decimal(9, 2), flag Bool, s String,"

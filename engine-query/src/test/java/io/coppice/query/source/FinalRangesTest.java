@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A large FINAL is divided into key ranges, and gives the rows of one merge in their order. */
+@Tag("extended")
 class FinalRangesTest {
   private static final int PARTS = 3;
   private static final int PART_ROWS = 200_000;

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -79,6 +80,7 @@ class FinalSkipIndexTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "ReplacingMergeTree",

@@ -47,6 +47,7 @@ class FinalTest {
 
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void whatIsReadIsWhatAMergeLeaves() {
     Random random = new Random(SEED);
     int compared = 0;

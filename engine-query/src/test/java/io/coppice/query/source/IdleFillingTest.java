@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -86,6 +87,7 @@ class IdleFillingTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(ints = {0, 1_000_000_000})
   void columnsOfEveryKindEnterInIdleTime(int wideBytes) throws IOException {
     sql(
@@ -101,6 +103,7 @@ class IdleFillingTest {
   }
 
   @Test
+  @Tag("extended")
   void subcolumnsSparseColumnsAndProjectionsEnterInSeveralChunks() throws IOException {
     sql(
         """
@@ -137,6 +140,7 @@ class IdleFillingTest {
   }
 
   @Test
+  @Tag("extended")
   void theQueryKeepsNothingOfWhatItDefers() throws IOException {
     create();
     defer(SUMS);
@@ -149,6 +153,7 @@ class IdleFillingTest {
   }
 
   @Test
+  @Tag("extended")
   void withoutIdleTimeTheNextQueryKeepsThem() throws IOException {
     create();
     defer(SUMS);
@@ -157,6 +162,7 @@ class IdleFillingTest {
   }
 
   @Test
+  @Tag("extended")
   void aChangeBeforeTheIdleTimeIsSeen() throws IOException {
     sql("SET mutations_sync = 1");
     for (String change :
@@ -179,6 +185,7 @@ class IdleFillingTest {
   }
 
   @Test
+  @Tag("extended")
   void clearingAndClosingEndIt() throws IOException {
     create();
     defer(SUMS);

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Queries that small files of parts answer: no data is read, and the answers are those of rows. */
@@ -107,6 +108,7 @@ class MetadataAnswersTest {
   }
 
   @Test
+  @Tag("extended")
   void answersAreThoseOfRowsWhateverIsAsked() throws IOException {
     long seed = Seeds.seed();
     Random random = new Random(seed);

@@ -48,6 +48,7 @@ class ProjectionsTest {
   }
 
   @Test
+  @Tag("extended")
   void replicasFetchThemAndChangeTheSameRowsByASubquery() throws IOException {
     try (TestReplica a = open("a");
         TestReplica b = open("b")) {

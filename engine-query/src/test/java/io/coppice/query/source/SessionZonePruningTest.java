@@ -6,6 +6,7 @@ import io.coppice.query.fixture.Tenants;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Keys and indexes are computed in UTC, and still serve a session or a view in another zone. */
@@ -37,6 +38,7 @@ class SessionZonePruningTest {
   }
 
   @Test
+  @Tag("extended")
   void indexesHideNoRow() {
     List<String> conditions =
         List.of(

@@ -134,6 +134,7 @@ class TextIndexMergeTest {
   }
 
   @Test
+  @Tag("extended")
   @Tag("sweep")
   void randomTablesGetTheBytesOfARebuild() throws IOException {
     long first = Seeds.seed();
@@ -189,6 +190,7 @@ class TextIndexMergeTest {
 
   /** Lists of every kind, over several pages of the row map and containers of a bitmap. */
   @Test
+  @Tag("extended")
   @Tag("sweep")
   void largePartsGetTheBytesOfARebuild() throws IOException {
     long first = Seeds.seed();
@@ -231,6 +233,7 @@ class TextIndexMergeTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       quoteCharacter = '"',
@@ -299,6 +302,7 @@ class TextIndexMergeTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"skp_idx_i.idx", "skp_idx_i.dct.idx", "skp_idx_i.pst.idx"})
   void aDamagedIndexIsBuiltAgain(String file) throws IOException {
     fill("t", "MergeTree", "");
@@ -326,6 +330,7 @@ class TextIndexMergeTest {
 
   /** An index makes a vertical merge sample its column's defaults in another way. */
   @Test
+  @Tag("extended")
   void allOtherFilesAreThoseOfAMergeThatRebuilds() throws IOException {
     String index = "INDEX i s TYPE text(tokenizer = splitByNonAlpha)";
     String columns = "k UInt32, s String, n UInt32";
@@ -344,6 +349,7 @@ class TextIndexMergeTest {
   }
 
   @Test
+  @Tag("extended")
   void aDiskErrorAtAnyStepLeavesTheSourcesAndNoMemory() throws IOException {
     fill("t", "MergeTree", "");
     long allocatedBytes = engine.allocator().getAllocatedMemory();

@@ -70,6 +70,7 @@ class TextIndexTest {
   }
 
   @Test
+  @Tag("extended")
   @Tag("sweep")
   void rowsDoNotDependOnWhichPartsHaveTheIndex() throws IOException {
     long first = Seeds.seed();

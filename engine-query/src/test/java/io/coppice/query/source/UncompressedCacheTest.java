@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -81,6 +82,7 @@ class UncompressedCacheTest {
   }
 
   @Test
+  @Tag("extended")
   void cachedAndUncachedFramesGiveTheRightRowsAlsoAfterAChange() throws IOException {
     Random random = new Random(SEED);
     for (long wideFromBytes : new long[] {0, 1L << 40}) {
@@ -103,6 +105,7 @@ class UncompressedCacheTest {
 
   /** Granules of several frames, and frames of several granules. */
   @Test
+  @Tag("extended")
   void aRunOfRowsWithinAGranuleIsReadAlone() throws IOException {
     Random random = new Random(SEED);
     String values =
@@ -140,6 +143,7 @@ class UncompressedCacheTest {
   }
 
   @Test
+  @Tag("extended")
   void onlySmallQueriesAreAnsweredWithoutTheFile() throws IOException {
     create(0);
     String point = "SELECT v FROM t WHERE k = 100000";

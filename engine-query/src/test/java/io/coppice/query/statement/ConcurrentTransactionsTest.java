@@ -28,6 +28,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -207,6 +208,7 @@ class ConcurrentTransactionsTest {
   }
 
   @Test
+  @Tag("extended")
   void totalsAlwaysBalance() throws Exception {
     engine
         .backups()

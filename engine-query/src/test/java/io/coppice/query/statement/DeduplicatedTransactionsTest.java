@@ -51,6 +51,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transactions on a plain table that deduplicates, and on its view. */
+@Tag("extended")
 class DeduplicatedTransactionsTest {
   private static final Logger LOG = Logger.getLogger("io.coppice");
   private static final String A = "INSERT INTO t VALUES (1), (2), (3)";

@@ -32,6 +32,7 @@ class FullHeapTransactionsTest {
 
   /** Regression: noting the failure needed memory, so COMMIT stored half an UPDATE. */
   @Test
+  @Tag("extended")
   void aFailedWriteCannotBeCommitted() throws IOException, InterruptedException {
     ForkedJvm.run(FLAGS, Host.class, 96, 96);
   }

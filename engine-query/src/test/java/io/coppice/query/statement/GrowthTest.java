@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * -Dcoppice.case=REGEX} selects cases, and {@code -Dcoppice.share=1} runs all.
  */
 @Tag("sweep")
+@Tag("extended")
 class GrowthTest {
   /** How a job grows with a dimension: by a factor, and by a cost for each further item. */
   private enum Job {

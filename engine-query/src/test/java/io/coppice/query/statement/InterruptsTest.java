@@ -79,6 +79,7 @@ class InterruptsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "MergeTree PARTITION BY k % 3 ORDER BY k",

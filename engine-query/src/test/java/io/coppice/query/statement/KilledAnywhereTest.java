@@ -15,10 +15,12 @@ import io.coppice.query.system.ServerState;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Statements are killed, and interrupted, at each point in turn where they tell of progress. */
+@Tag("extended")
 class KilledAnywhereTest {
   @ParameterizedTest
   @ValueSource(

@@ -136,6 +136,7 @@ class ReadOnlyCommitsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @MethodSource({"scripts", "deduplicated"})
   void atEachStepOfAWriter(String script) {
     Outcome outcome = Outcome.of(script);
@@ -161,6 +162,7 @@ class ReadOnlyCommitsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @MethodSource("scripts")
   void afterAPowerCutAtEachStep(String script) {
     Outcome outcome = Outcome.of(script);
@@ -180,6 +182,7 @@ class ReadOnlyCommitsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @MethodSource("scripts")
   void withACommitAtEachStepOfItsOpening(String script) {
     Outcome outcome = Outcome.of(script);

@@ -13,12 +13,14 @@ import io.coppice.query.Session;
 import io.coppice.query.fixture.Texts;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A pending mutation of t looks up a dictionary whose source m reads a shard of this engine. */
+@Tag("extended")
 class ShardLookupsInRestoreTest {
   private static final String RESTORE = "RESTORE DATABASE d FROM Disk('b', 'one')";
   private static final String IN_USE = RESTORE + " SETTINGS allow_non_empty_tables = 1";

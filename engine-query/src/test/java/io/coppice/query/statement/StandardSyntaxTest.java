@@ -26,6 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -137,6 +138,7 @@ class StandardSyntaxTest {
    * =>}.
    */
   @Test
+  @Tag("extended")
   void queriesAndTheirStoredTextsGiveDuckDbsRows() throws IOException, SQLException {
     System.out.println("seed " + SEED);
     run("SET join_use_nulls = 1");
@@ -223,6 +225,7 @@ class StandardSyntaxTest {
   }
 
   @Test
+  @Tag("extended")
   void inWithColumnsAgreesWithInWithTheirValues() throws IOException {
     List<String> values = List.of("1", "2", "NULL");
     run("CREATE TABLE t (x Nullable(Int8), a Nullable(UInt64), b Nullable(Float32))");
@@ -277,6 +280,7 @@ class StandardSyntaxTest {
   }
 
   @Test
+  @Tag("extended")
   void updateAndDeleteTakeAnAliasAndNeedNoCondition() throws IOException {
     run(
         "CREATE TABLE t (id INT PRIMARY KEY, n INT)",

@@ -30,6 +30,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -98,6 +99,7 @@ class StandardWritesTest {
 
   /** The keys were chosen by the rows' former values, so a row that did not match was deleted. */
   @Test
+  @Tag("extended")
   void aCorrelatedSubqueryDoesNotMissAnEarlierUpdate() throws IOException {
     String listed = " WHERE EXISTS (SELECT 1 FROM o WHERE o.v = t.v)";
     String update = "ALTER TABLE t UPDATE v = 9 WHERE k = 1";
@@ -187,6 +189,7 @@ class StandardWritesTest {
   }
 
   @Test
+  @Tag("extended")
   void aMaterializedViewStoresValuesAsAnInsertDoes() throws IOException {
     run(
         "CREATE TABLE source (n INT, d DECIMAL(9, 4))",
@@ -415,6 +418,7 @@ class StandardWritesTest {
 
   /** Regression: the translation for integers cut the fraction off the other table's values. */
   @Test
+  @Tag("extended")
   void aStatementIsTranslatedForTheTablesThatItRunsOn() throws Exception {
     String from = " FROM t, numbers(meanwhile(1))";
     for (String statement :
@@ -484,6 +488,7 @@ class StandardWritesTest {
   }
 
   @Test
+  @Tag("extended")
   void onlyATokenMakesAnAsynchronousInsertARetry() throws IOException {
     for (int on = 0; on < 2; on++) {
       run(
@@ -564,6 +569,7 @@ class StandardWritesTest {
   }
 
   @Test
+  @Tag("extended")
   void aRestoreBringsNoRowsThatMissedACheck(@TempDir Path backups) throws IOException {
     String backup = "File('" + backups.resolve("b") + "')";
     String restore = "RESTORE TABLE t FROM " + backup;
@@ -585,6 +591,7 @@ class StandardWritesTest {
 
   /** Regression: the mutation stored values that the new constraint forbids. */
   @Test
+  @Tag("extended")
   void anUpdateCannotMissAConstraintThatComesMeanwhile() throws IOException {
     run("CREATE TABLE one (n INT NOT NULL)", "INSERT INTO one VALUES (1)");
     for (String update : List.of("UPDATE t SET", "ALTER TABLE t UPDATE")) {
@@ -633,6 +640,7 @@ class StandardWritesTest {
 
   /** Regression: the check knew a column only by the name that it was added under. */
   @Test
+  @Tag("extended")
   void aRenameDoesNotHideANewColumnFromARunningInsert() throws Exception {
     run("CREATE TABLE one (n INT NOT NULL)", "INSERT INTO one VALUES (0)");
     for (String changes :
@@ -657,6 +665,7 @@ class StandardWritesTest {
 
   /** Regression: only the translation checked these, before the table was locked. */
   @Test
+  @Tag("extended")
   void anAlterIsCheckedAgainstWhatComesAfterItsTranslation() throws IOException {
     run(
         "CREATE TABLE one (n INT NOT NULL) AS SELECT 0",
@@ -732,6 +741,7 @@ class StandardWritesTest {
   }
 
   @Test
+  @Tag("extended")
   void anAlterMayUseTheNameThatItGives() throws IOException {
     run(
         "CREATE TABLE t (a INT DEFAULT 1, b INT, m INT MATERIALIZED 4, n INT)",
@@ -850,6 +860,7 @@ class StandardWritesTest {
   }
 
   @Test
+  @Tag("extended")
   void updatesOfOnePartRepeatAfterAConflict() throws Exception {
     run("CREATE TABLE t (id INT PRIMARY KEY, n INT)", "INSERT INTO t VALUES (1, 0)");
     Callable<Long> counting =

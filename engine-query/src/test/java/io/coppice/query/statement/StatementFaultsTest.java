@@ -271,6 +271,7 @@ class StatementFaultsTest {
   }
 
   @TestFactory
+  @Tag("extended")
   Stream<DynamicTest> everyStatementHappensWholeOrNotAtAll() {
     int steps = Integer.getInteger("coppice.steps", Sweep.size(0, 3));
     return all().stream()
@@ -281,6 +282,7 @@ class StatementFaultsTest {
 
   /** Moves always, and a share of the other statements that changes with the seed. */
   @TestFactory
+  @Tag("extended")
   Stream<DynamicTest> soItDoesOnSeveralDisks() {
     int steps = Integer.getInteger("coppice.steps", Sweep.size(0, 2));
     int share = Integer.getInteger("coppice.share", Sweep.size(10, 4));
@@ -319,6 +321,7 @@ class StatementFaultsTest {
 
   /** The seed chooses a share of the steps; {@code -Dcoppice.stride=1} takes all. */
   @TestFactory
+  @Tag("extended")
   Stream<DynamicTest> soItDoesAtEachStepOfACommit() {
     return all().stream()
         .filter(script -> script.endsWith("COMMIT"))
@@ -341,6 +344,7 @@ class StatementFaultsTest {
 
   /** Regression: their cleanup deleted what a committed change had yet to rename. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"CLONE AS", "RESTORE TABLE"})
   void aCommittedChangeOutlastsTheCleanupOfItsStatement(String words) throws IOException {
     String script = all().stream().filter(one -> one.contains(words)).findFirst().orElseThrow();
@@ -352,6 +356,7 @@ class StatementFaultsTest {
 
   /** Regression: only the disk knew of the change, so a restart brought it after the retry. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "INSERT INTO q VALUES (2, 0), (3, 0)",
@@ -374,6 +379,7 @@ class StatementFaultsTest {
   }
 
   @Test
+  @Tag("extended")
   void soItDoesWithAUniqueKey() throws IOException {
     for (String statement :
         List.of(
@@ -393,6 +399,7 @@ class StatementFaultsTest {
 
   /** Regression: workloads were read from files that lacked a committed change. */
   @Test
+  @Tag("extended")
   void aDroppedWorkloadIsGoneAlthoughTheDiskHasDied() throws IOException {
     FaultTrial trial = trial(Site.plain(FIRST_SEED), "CREATE WORKLOAD w; DROP WORKLOAD w", false);
     for (long operation = 0; operation < trial.operations(); operation++) {
@@ -401,6 +408,7 @@ class StatementFaultsTest {
   }
 
   @Test
+  @Tag("extended")
   void soItDoesAfterARandomHistory() throws IOException {
     long minutes = Long.getLong("coppice.minutes", 0);
     long endNanos = System.nanoTime() + Duration.ofMinutes(minutes).toNanos();
@@ -443,6 +451,7 @@ class StatementFaultsTest {
   }
 
   @Test
+  @Tag("extended")
   void anExchangeOnAFullDiskLeavesNoPositionsWithTheOtherTable() throws IOException {
     FaultTrial trial =
         trial(
@@ -454,6 +463,7 @@ class StatementFaultsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void anExchangeGivesPositionsOnlyWithTheNameToATableThatHasItsOwn(Fault fault)
       throws IOException {

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
  * give each anomaly its chance. {@code -Dcoppice.minutes=N} goes on with further seeds.
  */
 @Tag("sweep")
+@Tag("extended")
 class TransactionHistoriesTest {
   private static final List<String> TABLES = List.of("a", "b");
 

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -84,6 +85,7 @@ class TransactionsTest {
 
   /** Regression: the merge of its small parts failed the eighth INSERT, or else COMMIT. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(ints = {7, 17})
   void insertsNeedNoMemoryForTheirMerge(int count) throws IOException {
     try (Engine small =
@@ -184,6 +186,7 @@ class TransactionsTest {
 
   /** They read the present rows of the Join table. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "INSERT INTO u (k) VALUES (2); SELECT max(d + m) FROM u",
@@ -255,6 +258,7 @@ class TransactionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "UPDATE t SET v = 8 WHERE k = 1",
@@ -284,6 +288,7 @@ class TransactionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "index_granularity = 7",
@@ -374,6 +379,7 @@ class TransactionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void manyInsertsBecomeFewParts(boolean reading) throws IOException {
     try (Transaction transaction = own.begin()) {
@@ -495,6 +501,7 @@ class TransactionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"hot, cold, false", "cold, warm, false", "cold, hot, true", "warm, cold, true"})
   void partsMayMoveBetweenDisksMeanwhile(String from, String to, boolean merged)
       throws IOException {
@@ -580,6 +587,7 @@ class TransactionsTest {
   }
 
   @Test
+  @Tag("extended")
   void noRewriteComesBetweenASubqueryAndItsMutation() throws IOException {
     run(own, WITH_IDS + ("; " + FILL).repeat(12));
     String pending = "ALTER TABLE u UPDATE v = 1 WHERE 1 SETTINGS mutations_sync = 0";
@@ -771,6 +779,7 @@ class TransactionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void aFinishedMutationRenamesNoPartsBeforeOneThatNamesThem(boolean stopped) throws IOException {
     run(own, "CREATE TABLE u (k Int32, v Int32) PARTITION BY k ORDER BY k");

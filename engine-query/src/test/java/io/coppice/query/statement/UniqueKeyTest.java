@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,6 +74,7 @@ class UniqueKeyTest {
   }
 
   @Test
+  @Tag("extended")
   void holdsWhenARestoreIsResumed() throws IOException {
     String backup = "File('" + directory.resolve("backup") + "')";
     standard.update("CREATE TABLE parted (id INT PRIMARY KEY, v INT) PARTITION BY v");
@@ -99,6 +101,7 @@ class UniqueKeyTest {
   }
 
   @Test
+  @Tag("extended")
   void holdsWhenATableWasInUseBetweenTwoRunsOfARestore() throws IOException {
     String backup = "File('" + directory.resolve("backup").toString().replace('\\', '/') + "')";
     standard.update("CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, v INT) PARTITION BY v");
@@ -145,6 +148,7 @@ class UniqueKeyTest {
 
   /** Regression: values() took the text of its own structure for a row. */
   @Test
+  @Tag("extended")
   void holdsWhenARequestForMemoryIsRefused() throws IOException {
     standard.update("INSERT INTO t VALUES (1, 1)");
     standard.update("CREATE TABLE texts (s TEXT)");
@@ -192,6 +196,7 @@ class UniqueKeyTest {
   }
 
   @Test
+  @Tag("extended")
   void holdsForEverySessionAndAfterARestart() throws IOException {
     standard.update("INSERT INTO t VALUES (1, 1), (2, 2)");
     close();
@@ -213,6 +218,7 @@ class UniqueKeyTest {
   }
 
   @Test
+  @Tag("extended")
   void holdsAcrossBlocksPartitionsAndViews() throws IOException {
     assertDuplicate(
         () ->
@@ -229,6 +235,7 @@ class UniqueKeyTest {
   }
 
   @Test
+  @Tag("extended")
   void holdsForLargeInsertsOfEachOrder() throws IOException {
     for (String order : List.of("id", "id DESC")) {
       standard.update(
@@ -246,6 +253,7 @@ class UniqueKeyTest {
   }
 
   @Test
+  @Tag("extended")
   void holdsForEachTypeOfKey() throws IOException {
     Map<String, List<String>> values =
         Map.of(
@@ -293,6 +301,7 @@ class UniqueKeyTest {
   }
 
   @Test
+  @Tag("extended")
   void ofConcurrentInsertsOneWins() throws Exception {
     int keyCount = 15;
     Callable<Integer> writer =
@@ -355,6 +364,7 @@ class UniqueKeyTest {
   }
 
   @Test
+  @Tag("extended")
   void aDuplicateFailsOnlyItsOwnAsynchronousInsert() throws IOException {
     plain.update("CREATE TABLE source (id Int32) ENGINE = MergeTree ORDER BY id");
     plain.update("CREATE MATERIALIZED VIEW feed TO t AS SELECT id + 10 AS id FROM source");

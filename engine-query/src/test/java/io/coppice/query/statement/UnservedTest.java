@@ -10,6 +10,7 @@ import io.coppice.query.QueryResult;
 import io.coppice.query.Session;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -63,6 +64,7 @@ class UnservedTest {
   }
 
   @Test
+  @Tag("extended")
   void aStatementKeepsWithinItsOwnMemory() throws IOException {
     try (Engine engine = Engine.open(directory)) {
       Session session = new Session(engine);

@@ -21,12 +21,14 @@ import java.util.Objects;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lightweight updates beside merges that combine rows. The patch once overwrote their result. */
+@Tag("extended")
 class UpdatesBesideMergesTest {
   private static final String UPDATE = "UPDATE t SET x = x + 1 WHERE k = 1";
   private static final String MERGE = "OPTIMIZE TABLE t FINAL";

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -110,6 +111,7 @@ class WaitingRowsInRestoreTest {
 
   /** Regression: the insert was acknowledged, and then refused. */
   @ParameterizedTest
+  @Tag("extended")
   @MethodSource("readers")
   void anInsertThatWillBeRefusedIsNotAcknowledged(String reader) throws IOException {
     run(reader);
@@ -122,6 +124,7 @@ class WaitingRowsInRestoreTest {
 
   /** Regression: the rows were refused when their time came. */
   @ParameterizedTest
+  @Tag("extended")
   @MethodSource("readers")
   void earlierInsertsAreWrittenFirst(String reader) throws IOException {
     run(reader, INSERT.formatted("s"));
@@ -184,6 +187,7 @@ class WaitingRowsInRestoreTest {
 
   /** Regression: a file moved to broken/, and was not sent after the RESTORE. */
   @ParameterizedTest
+  @Tag("extended")
   @MethodSource("readers")
   void aSpoolWaits(String reader) throws IOException {
     String send = "SYSTEM FLUSH DISTRIBUTED d";

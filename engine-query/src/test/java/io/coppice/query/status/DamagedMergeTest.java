@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,6 +66,7 @@ class DamagedMergeTest {
 
   /** Each call of {@code expired} reads less than half of the merged part. */
   @Test
+  @Tag("extended")
   void frequentMutationsDoNotKeepTheCheckFromEnding() throws IOException {
     try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Session session = new Session(engine);

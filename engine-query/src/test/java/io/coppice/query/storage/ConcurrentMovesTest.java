@@ -41,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Threads that move parts all the time, beside inserts, merges, mutations, fetches and reads. */
 @Tag("sweep")
+@Tag("extended")
 class ConcurrentMovesTest {
   private static final long SEED = Seeds.seed();
   private static final int ROWS = 30;

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * dropped with its former copy still in place. In the end the table itself is dropped.
  */
 @Tag("sweep")
+@Tag("extended")
 class MoveCrashTest {
   private static final Logger LOG = Logger.getLogger("io.coppice");
   private static final long SEED = Seeds.seed();

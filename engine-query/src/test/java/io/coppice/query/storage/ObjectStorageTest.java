@@ -84,6 +84,7 @@ class ObjectStorageTest {
   }
 
   @Test
+  @Tag("extended")
   void queriesAnswerAsOnALocalDiskWithFewRequests() throws IOException {
     fill("here", "default", 400_000);
     fill("t", "far", 400_000);
@@ -151,6 +152,7 @@ class ObjectStorageTest {
   }
 
   @Test
+  @Tag("extended")
   @Tag("sweep")
   void anOutageFromAnyRequestOnBreaksNoPart() throws IOException {
     fill("t", "far", 200);
@@ -197,6 +199,7 @@ class ObjectStorageTest {
   }
 
   @Test
+  @Tag("extended")
   @Tag("sweep")
   void aWriteWhoseRequestFailsIsDoneWhollyOrNotAtAll() throws IOException {
     String sum = "SELECT count(), sum(v) FROM t";
@@ -239,6 +242,7 @@ class ObjectStorageTest {
   }
 
   @Test
+  @Tag("extended")
   void aTableWhoseStoreIsAwayAtTheStartIsOpenedWhenItIsBack() throws IOException {
     fill("t", "far", 200);
     fill("here", "default", 200);

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -109,6 +110,7 @@ class StoragePoliciesTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"disk = 'slow'", "disk = 'far'", "storage_policy = 'round'"})
   void statementsDoOnAnyDiskWhatTheyDoInTheDataDirectory(String setting) throws IOException {
     try (TieredWorld plain = new TieredWorld(SEED);

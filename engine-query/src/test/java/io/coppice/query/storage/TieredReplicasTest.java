@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +65,7 @@ class TieredReplicasTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"disk = 'slow'", "disk = 'cached'", "storage_policy = 'round'"})
   void replicasFetchMergeMutateAndCopyPartsOnAnyDisk(String setting) throws IOException {
     String sums =

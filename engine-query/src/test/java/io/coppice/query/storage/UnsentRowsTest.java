@@ -24,11 +24,13 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rows of a Distributed table that its shard has not taken. The shard is the same engine. */
+@Tag("extended")
 class UnsentRowsTest {
   private static final String BROKEN =
       "SELECT sum(broken_data_files) FROM system.distribution_queue";

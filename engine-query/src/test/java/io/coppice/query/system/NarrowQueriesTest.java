@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,6 +76,7 @@ class NarrowQueriesTest {
   }
 
   @Test
+  @Tag("extended")
   void namesAndCountsReadNoFile() throws IOException {
     TrackingDisk disk = new TrackingDisk(new SimDisk(1));
     open(EngineConfig.on(disk));
@@ -103,6 +105,7 @@ class NarrowQueriesTest {
   }
 
   @Test
+  @Tag("extended")
   void aColumnAloneHasItsValueAmongAll(@TempDir Path directory) throws IOException {
     open(EngineConfig.at(directory));
     SystemTables.Asked all =
@@ -122,6 +125,7 @@ class NarrowQueriesTest {
   }
 
   @Test
+  @Tag("extended")
   void otherTablesAddLittleToAQueryAboutOne() throws IOException {
     open(EngineConfig.on(new SimDisk(1)));
     session.update("SET max_threads = 1");

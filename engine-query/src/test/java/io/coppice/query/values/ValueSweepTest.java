@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("sweep")
 class ValueSweepTest {
   @Test
+  @Tag("extended")
   void noValueIsNarrowedInSilence(@TempDir Path directory) {
     try (ValueSweep sweep = new ValueSweep(directory, (check, answer) -> Optional.empty())) {
       sweep.run(Scalar.all().size() * Seeds.count(Sweep.size(1, 5)));

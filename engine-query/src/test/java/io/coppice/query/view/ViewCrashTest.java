@@ -121,6 +121,7 @@ class ViewCrashTest {
   }
 
   @Test
+  @Tag("extended")
   void thePowerMayFailAgainDuringRecovery() throws IOException {
     Random random = new Random(SEED);
     sweep(
@@ -141,6 +142,7 @@ class ViewCrashTest {
 
   /** Earlier releases have listed the parts without the names that they get. */
   @Test
+  @Tag("extended")
   void aListOfAnEarlierReleaseIsCarriedOut() throws IOException {
     AtomicInteger lists = new AtomicInteger();
     sweep(
@@ -162,6 +164,7 @@ class ViewCrashTest {
   }
 
   @Test
+  @Tag("extended")
   void aLostListOfPartsIsCaught() {
     assertThatThrownBy(
             () ->
@@ -178,6 +181,7 @@ class ViewCrashTest {
   }
 
   @Test
+  @Tag("extended")
   void aRetryGivesEachTableWhatItLacks() throws IOException {
     sweep(
         schema(100),
@@ -194,6 +198,7 @@ class ViewCrashTest {
   }
 
   @Test
+  @Tag("extended")
   void aViewAndItsInnerTableComeMoveAndGoTogether() throws IOException {
     String create = " MATERIALIZED VIEW %s ENGINE = MergeTree ORDER BY k AS SELECT k FROM t";
     sweep(

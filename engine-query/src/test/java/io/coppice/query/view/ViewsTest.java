@@ -32,6 +32,7 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -145,6 +146,7 @@ class ViewsTest {
   }
 
   @Test
+  @Tag("extended")
   void manyBlocksFromManyThreadsArriveOnce() throws IOException {
     sql(
         "CREATE TABLE d.strict AS d.t ENGINE = MergeTree ORDER BY k SETTINGS non_replicated_deduplication_window = 1000");
@@ -202,6 +204,7 @@ class ViewsTest {
   }
 
   @Test
+  @Tag("extended")
   void aRestoredDatabaseHasItsViewsWithTheirRowsOnce() throws IOException {
     sql("CREATE TABLE d.front (k Int64) ENGINE = Null");
     sql("CREATE TABLE d.held (k Int64) ENGINE = Memory");

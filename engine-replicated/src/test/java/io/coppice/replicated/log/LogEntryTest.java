@@ -15,6 +15,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -184,6 +185,7 @@ class LogEntryTest {
   }
 
   @Test
+  @Tag("extended")
   void damagedEntriesNeverThrowAndKeepTheirText() throws IOException {
     Random random = new Random(SEED);
     List<String> texts = new ArrayList<>(golden(".*/log-\\d+"));

@@ -20,6 +20,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ZnodeFormatsTest {
@@ -67,6 +68,7 @@ class ZnodeFormatsTest {
   }
 
   @Test
+  @Tag("extended")
   void goldenValuesPrintBackAndDamagedOnesAreRefusedWithACode() throws IOException {
     Random random = new Random(SEED);
     Map<String, String> samples = new TreeMap<>();

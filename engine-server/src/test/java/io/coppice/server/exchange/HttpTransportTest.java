@@ -41,6 +41,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.apache.hc.client5.http.DnsResolver;
 import org.apache.hc.client5.http.SystemDefaultDnsResolver;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -146,6 +147,7 @@ class HttpTransportTest {
   }
 
   @Test
+  @Tag("extended")
   void aPartWithProjectionsGoesOverTlsOnlyToWhoHasTheCredentialsAndNoFasterThanAllowed()
       throws Exception {
     Disk part = withProjections();
@@ -177,6 +179,7 @@ class HttpTransportTest {
   }
 
   @Test
+  @Tag("extended")
   void aPeerThatFallsSilentIsGivenUpAndLeavesNothing() throws IOException {
     for (int length : new int[] {0, 1000}) {
       refused(
@@ -195,6 +198,7 @@ class HttpTransportTest {
   }
 
   @Test
+  @Tag("extended")
   void aPeerThatIsSilentInTheHandshakeIsGivenUpOrCancelled() throws Exception {
     try (ServerSocket peer = new ServerSocket(0, 4, InetAddress.getLoopbackAddress());
         HttpTransport ours =

@@ -40,6 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * acknowledged before it began, once. A backup or restore that fails can be run again.
  */
 @Tag("sweep")
+@Tag("extended")
 class BackupFaultsTest {
   private static final long SEED = Seeds.seed();
   private static final int SEEDS = Seeds.count(Sweep.size(3, 16));

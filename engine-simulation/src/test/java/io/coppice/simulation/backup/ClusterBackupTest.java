@@ -90,6 +90,7 @@ class ClusterBackupTest {
 
   /** The simulation would stop if the BACKUP kept updates waiting while it asks ZooKeeper. */
   @Test
+  @Tag("extended")
   void aPlainTableIsUpdatedWhileTheBackupAsksZooKeeper() {
     first.sql(
         "ALTER TABLE d.p MODIFY SETTING enable_block_number_column = 1, enable_block_offset_column = 1");
@@ -107,6 +108,7 @@ class ClusterBackupTest {
 
   /** An initiator of ba281d02 does not say what its user may create. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"own users", "shared users", "initiator of ba281d02"})
   void eachHostGetsItsUsersAndFunctionsBack(String how) {
     first.sql("CREATE USER ann ON CLUSTER grid");
@@ -244,6 +246,7 @@ class ClusterBackupTest {
   }
 
   @Test
+  @Tag("extended")
   void aHostThatWasCutOffWritesNothingIntoALaterBackup() throws IOException {
     SimWorld.Task<String> backup = beginSlowBackup(ErrorCode.FAILED_TO_SYNC_BACKUP_OR_RESTORE);
     last.ensemble().setReachable(false);

@@ -237,6 +237,7 @@ class CompleteBackupTest {
   }
 
   @Test
+  @Tag("extended")
   void anInsertThroughAViewIsInAllOfItsTablesOrInNone() {
     for (int i = 0; i < Seeds.count(Sweep.size(1, 4)); i++) {
       assertThat(disagreements(SEED + i, true)).isEmpty();
@@ -244,6 +245,7 @@ class CompleteBackupTest {
   }
 
   @Test
+  @Tag("extended")
   void commitsThatEscapeThePauseAreNoticed() {
     boolean noticed = false;
     for (int i = 0; i < 100 && !noticed; i++) {
@@ -264,6 +266,7 @@ class CompleteBackupTest {
 
   /** One shard takes its snapshot before the move, and the other starts after it. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {true, false})
   void rowsThatMoveBetweenShardsAreBackedUpOnce(boolean sourceIsLate) {
     start(SEED);

@@ -19,12 +19,14 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backups and retries of transactions beside a replica that lacks their rows. */
+@Tag("extended")
 class LaggingTransactionsTest {
   private final BackupWorld cluster = new BackupWorld(1, new SimDisk(1), session -> session, 2);
   private final SimReplica ahead = cluster.first();

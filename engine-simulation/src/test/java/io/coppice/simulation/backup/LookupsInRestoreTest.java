@@ -11,12 +11,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A RESTORE brings the table t, the dictionary y and its source z, on two replicas. */
+@Tag("extended")
 class LookupsInRestoreTest {
   private static final String REPLICATED = "ENGINE = ReplicatedMergeTree('/z', '{replica}')";
   private static final String UPDATE = "UPDATE v = dictGet('d.y', 'v', k) WHERE 1";

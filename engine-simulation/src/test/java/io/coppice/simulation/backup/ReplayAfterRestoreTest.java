@@ -10,6 +10,7 @@ import io.coppice.simulation.SimReplica;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Inserts that came after a backup are sent again after its restore. */
+@Tag("extended")
 class ReplayAfterRestoreTest {
   private static final String CREATE =
       "CREATE TABLE t (k Int32) ENGINE = %s ORDER BY k SETTINGS non_replicated_deduplication_window = 100";

@@ -153,6 +153,7 @@ class ResumedBackupTest {
 
   /** Hosts that elect the writers are the planted fault: they stop when ZooKeeper does. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void hostsCopyEverythingDuringAnOutageUnlessOneIsOfBa281d02(boolean mixed) throws IOException {
     startFilled(SEED, mixed ? BackupWorld::lastOfBa281d02 : session -> session);
@@ -185,6 +186,7 @@ class ResumedBackupTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"true, ''", "false, checksum"})
   void aResumedBackupCopiesUnderATenthTwice(boolean initiator, String names) throws IOException {
     String settings = ", data_file_name_generator = '" + names + "'";
@@ -214,6 +216,7 @@ class ResumedBackupTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {true, false})
   void aResumedRestoreReadsUnderATenthTwice(boolean resumable) {
     startFilled(SEED, session -> session);

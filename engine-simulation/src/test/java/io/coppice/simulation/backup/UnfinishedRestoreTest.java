@@ -24,12 +24,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A RESTORE of the plain tables a and c and the replicated b, which is interrupted within b. */
+@Tag("extended")
 class UnfinishedRestoreTest {
   private static final String FROM = " FROM Disk('b', 'one')";
   private static final String RESTORE = "RESTORE DATABASE d" + FROM;

@@ -15,6 +15,7 @@ import io.coppice.simulation.ddl.DdlWorld.Variant;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -140,11 +141,13 @@ class CatchUpTest {
   }
 
   @Test
+  @Tag("extended")
   void insertsWaitForTheRecoveryOfADatabase() {
     returningReplica(Variant.SOUND, Absence.STOPPED, true);
   }
 
   @Test
+  @Tag("extended")
   void thePlantedFaultIsCaught() {
     assertThatThrownBy(() -> returningReplica(Variant.NO_CATCH_UP, Absence.STOPPED, false))
         .isInstanceOf(AssertionError.class)
@@ -232,6 +235,7 @@ class CatchUpTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(Absence.class)
   void insertsWaitForTheOnClusterStatementsThatAHostHasMissed(Absence absence) {
     try (DdlWorld cluster = new DdlWorld(SEED)) {
@@ -300,6 +304,7 @@ class CatchUpTest {
 
   /** Regression: the replica became active again only after the mutation, which can take hours. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"ALTER TABLE big MODIFY COLUMN v String", "DELETE FROM big WHERE k = 1"})
   void aLostSessionEndsTheWaitOfAnEntryForItsMutation(String statement) {
     try (DatabaseWorld db = new DatabaseWorld(SEED, "")) {

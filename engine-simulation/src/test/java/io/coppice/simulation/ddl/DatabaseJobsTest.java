@@ -83,6 +83,7 @@ class DatabaseJobsTest {
   /** Regression: the position of a table that was set aside was lost with the power. */
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void aPowerCutAtAnyStepOfARecoveryKeepsThePositionOfAProducer() {
     int step = Sweep.size(16, 2);
     int cuts = 0;

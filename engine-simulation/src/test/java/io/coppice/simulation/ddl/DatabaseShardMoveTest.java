@@ -34,6 +34,7 @@ class DatabaseShardMoveTest {
   }
 
   @Test
+  @Tag("extended")
   void rowsThatGoBackAndForthGetEachMutationOnce() {
     for (long seed = Seeds.seed(); seed < Seeds.seed() + Seeds.count(Sweep.size(1, 8)); seed++) {
       try (DatabaseWorld db = new DatabaseWorld(seed, "")) {

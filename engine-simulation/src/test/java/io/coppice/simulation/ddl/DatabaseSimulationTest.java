@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * recovery loses no row, whatever fails and when.
  */
 @Tag("sweep")
+@Tag("extended")
 class DatabaseSimulationTest {
   private static final long SEED = Seeds.seed();
   private static final int SEEDS = Seeds.count(Sweep.size(1, 12));

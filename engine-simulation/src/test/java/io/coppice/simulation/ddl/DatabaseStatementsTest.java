@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each kind of DDL in a Replicated database reaches all replicas, stays local, or is refused. */
@@ -102,6 +103,7 @@ class DatabaseStatementsTest {
   }
 
   @Test
+  @Tag("extended")
   void definitionsOfEveryKindReachTheReplicasAndOneThatComesLater() {
     List<String> statements =
         List.of(

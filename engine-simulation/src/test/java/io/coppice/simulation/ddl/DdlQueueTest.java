@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -75,6 +76,7 @@ class DdlQueueTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
   void everyKindOfStatementReachesEveryHostInEveryVersion(int version) {
     start();
@@ -533,6 +535,7 @@ class DdlQueueTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"false, 0", "false, 1", "true, 0", "true, 2"})
   void freezeAndDetachPartGetTheMutatedPart(boolean replicated, int sync) {
     start();
@@ -551,6 +554,7 @@ class DdlQueueTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "false, alter_sync = 0, ON CLUSTER grid",
     "true, alter_sync = 0, ON CLUSTER grid",

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** An ON CLUSTER statement takes effect once per host or shard, whatever fails and when. */
 @Tag("sweep")
+@Tag("extended")
 class ExactlyOnceTest {
   private static final long SEED = Seeds.seed();
   private static final int SEEDS = Seeds.count(Sweep.size(3, 60));

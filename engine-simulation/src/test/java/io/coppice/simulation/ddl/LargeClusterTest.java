@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** ON CLUSTER with so many hosts that they read summaries, and the initiator counts statuses. */
+@Tag("extended")
 class LargeClusterTest {
   private static final long SEED = Seeds.seed();
   private static final int HOSTS = 18;

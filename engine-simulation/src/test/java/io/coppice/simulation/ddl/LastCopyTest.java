@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** No statement that removes a replica destroys rows which only that replica has. */
 @Tag("sweep")
+@Tag("extended")
 class LastCopyTest {
   private static final long SEED = Seeds.seed();
   private static final String TABLE = "(k UInt8) ENGINE = ReplicatedMergeTree ORDER BY k";

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A plain table neither loses later rows to a missed statement, nor keeps the earlier ones. */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class MissedRemovalsTest {
   private static final long SEED = Seeds.seed();
   private static final String PLAIN = " (k UInt8, v UInt8) ORDER BY k";

@@ -13,12 +13,14 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** No statement is repeated or skipped after ZooKeeper is restored from a copy. */
+@Tag("extended")
 class OlderQueueTest {
   private static final long SEED = Seeds.seed();
   private static final Duration WHILE = Duration.ofSeconds(20);

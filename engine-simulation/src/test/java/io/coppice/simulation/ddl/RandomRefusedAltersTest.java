@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Random ALTERs of which a shard refuses some, beside inserts, restarts and new servers. */
 @Tag("sweep")
+@Tag("extended")
 class RandomRefusedAltersTest {
   private static final int STEPS = 12;
   private static final List<String> NAMES = List.of("v", "w", "x", "y");

@@ -17,12 +17,14 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One server of a Replicated database refuses an ALTER because of its own rows. */
+@Tag("extended")
 class RefusedAltersTest {
   private static final String LARGE = "9007199254740993";
   private static final String CONVERT = "ALTER TABLE t MODIFY COLUMN v Float64";

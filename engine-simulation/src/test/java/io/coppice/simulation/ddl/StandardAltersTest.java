@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -43,6 +44,7 @@ class StandardAltersTest {
   }
 
   @Test
+  @Tag("extended")
   void eachHostChecksItsOwnDefinitionAndRows() {
     for (String engine : ENGINES) {
       try (DdlWorld grid = new DdlWorld(1)) {
@@ -157,6 +159,7 @@ class StandardAltersTest {
 
   /** Regression: the shard refused the committed ALTER, and its recovery set the table aside. */
   @Test
+  @Tag("extended")
   void aShardFollowsAnAlterThatItWouldHaveRefused() {
     for (String engine : List.of("MergeTree", "ReplicatedMergeTree")) {
       try (DdlWorld grid = new DdlWorld(1)) {
@@ -474,6 +477,7 @@ class StandardAltersTest {
   }
 
   @Test
+  @Tag("extended")
   void aDatabaseCommitsNothingThatAnotherShardWouldHaveToRefuse() {
     try (DdlWorld grid = new DdlWorld(1)) {
       grid.sql(

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The table "Delivery guarantees" of docs/cluster/distributed.md, for every way of sending. */
 @Tag("simulation")
+@Tag("extended")
 class CountsOnceTest {
   private static final Cluster CLUSTER =
       Cluster.of("c", Cluster.Shard.of(Cluster.Replica.at("shard", 9000)));

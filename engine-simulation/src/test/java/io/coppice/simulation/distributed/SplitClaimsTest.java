@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class SplitClaimsTest {
   private static final String INSERT =
       "INSERT INTO d SETTINGS insert_deduplication_token = 'a', max_block_size = 4, min_insert_block_size_rows = 4, distributed_foreground_insert = %s SELECT number FROM numbers(12) ORDER BY number %s";

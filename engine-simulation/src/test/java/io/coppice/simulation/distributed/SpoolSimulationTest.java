@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class SpoolSimulationTest {
   private static final long FIRST = Seeds.seed();
   private static final int SEEDS = Seeds.count(Sweep.size(3, 80));

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("simulation")
+@Tag("extended")
 class HuntTest {
   /** Each kind of story has a million seeds; this is the offset into them. */
   private static final long FIRST = Math.floorMod(Seeds.seed(), 989_999);

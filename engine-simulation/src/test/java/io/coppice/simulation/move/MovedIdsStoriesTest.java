@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * stayed after that too, and an insert of the same rows was acknowledged and stored nowhere.
  */
 @Tag("simulation")
+@Tag("extended")
 class MovedIdsStoriesTest {
   private final MoveWorld grid = new MoveWorld(Seeds.seed(), UnaryOperator.identity());
   private final SimWorld world = grid.world;

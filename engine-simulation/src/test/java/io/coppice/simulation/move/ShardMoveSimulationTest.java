@@ -41,6 +41,7 @@ class ShardMoveSimulationTest {
   }
 
   @Test
+  @Tag("extended")
   void noRowIsLostOrDoubledAndNoneMissesAMutation() {
     run(
         Seeds.seed(),
@@ -88,17 +89,20 @@ class ShardMoveSimulationTest {
   }
 
   @Test
+  @Tag("extended")
   void aSourceThatKeepsItsRowsIsCaught() {
     // The mover may be the first to notice that the source does not get empty.
     caught("each row once|keeps getting rows", without(op -> text(op).contains("\ndrop\n")));
   }
 
   @Test
+  @Tag("extended")
   void aMoveThatQueriesDoNotNoticeIsCaught() {
     caught("a query reads each row once", without(op -> op.path().endsWith("/count")));
   }
 
   @Test
+  @Tag("extended")
   void aSourceThatForgetsItsDeduplicationIdsIsCaught() {
     caught(
         "each row once",
@@ -121,6 +125,7 @@ class ShardMoveSimulationTest {
   }
 
   @Test
+  @Tag("extended")
   void aMoveThatOverlooksStatementsForAllShardsIsCaught() {
     caught(
         "each mutation once",

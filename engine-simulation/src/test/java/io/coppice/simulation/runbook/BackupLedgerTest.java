@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class BackupLedgerTest {
   private static final List<BackupRun.Step> PLANTED =
       List.of(

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class RunbookSimulationTest {
   private static final List<Job> ALL = List.of(Job.values());
 

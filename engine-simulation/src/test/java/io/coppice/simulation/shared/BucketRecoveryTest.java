@@ -110,6 +110,7 @@ class BucketRecoveryTest {
   }
 
   @Test
+  @Tag("extended")
   void insertsAfterTheLastCopyOfTheListAreFoundOnceAlsoIfTheyWereMerged() {
     a.sql("ALTER TABLE t DETACH PARTITION 1 SETTINGS alter_sync = 2");
     world.run(CLEANUP);
@@ -149,6 +150,7 @@ class BucketRecoveryTest {
   }
 
   @Test
+  @Tag("extended")
   void theNewestStateReplacesThatOfALaggingReplicaWhichWasRestoredFirst() {
     b.stop();
     a.sql(insert("t", 3, 0));
@@ -250,6 +252,7 @@ class BucketRecoveryTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       value = {
@@ -271,6 +274,7 @@ class BucketRecoveryTest {
 
   /** Replica b is as old as the copy of ZooKeeper, so its own files tell it nothing. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"list", "orphan", "replica"})
   void noNewerPartIsSweptAfterZooKeeperIsSetBack(String evidence) {
     world.run(CLEANUP);

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * What a bucket keeps for a table, and what an operator sees and can do when it loses an object.
  */
 @Tag("simulation")
+@Tag("extended")
 class LostObjectsTest {
   private static final String CREATE = SharedWorld.create("t", ", old_parts_lifetime = 5");
   private static final String IDS = "SELECT id FROM t WHERE right(a, 1) != '' ORDER BY id";

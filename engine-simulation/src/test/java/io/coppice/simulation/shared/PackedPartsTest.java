@@ -101,6 +101,7 @@ class PackedPartsTest {
   }
 
   @Test
+  @Tag("extended")
   void aMutationInheritsTheObjectsOfAPackedPart() throws IOException {
     join();
     Set<String> before = shared.keys();
@@ -113,6 +114,7 @@ class PackedPartsTest {
   }
 
   @Test
+  @Tag("extended")
   void packedPartsAreMergedDetachedAndAttached() {
     join();
     late.sql("OPTIMIZE TABLE t PARTITION 0 FINAL");
@@ -123,6 +125,7 @@ class PackedPartsTest {
   }
 
   @Test
+  @Tag("extended")
   void copiesOfPackedPartsOutliveTheTableAndAreNoOrphans() {
     join();
     late.sql(
@@ -153,6 +156,7 @@ class PackedPartsTest {
   }
 
   @Test
+  @Tag("extended")
   void aPackedPartMovesToAnotherTable() {
     join();
     late.sql(CREATE.replace(" t ", " u ").replace("'/t'", "'/u'"));
@@ -162,6 +166,7 @@ class PackedPartsTest {
   }
 
   @Test
+  @Tag("extended")
   void tornFilesAreFetchedAgainHoweverManyTheyAre() throws IOException {
     join();
     late.sql("ALTER TABLE t MODIFY SETTING max_suspicious_broken_parts = 0");
@@ -176,6 +181,7 @@ class PackedPartsTest {
   }
 
   @Test
+  @Tag("extended")
   void powerCutsThroughoutAJoinAndAMutationLoseNothing() {
     late.sql(CREATE);
     writer.start();

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Statements after which a cleanup could take objects that another part or replica needs. */
 @Tag("simulation")
+@Tag("extended")
 class SharedObjectLifetimeTest {
   /** Each statement begins with the replica that runs it. */
   @ParameterizedTest

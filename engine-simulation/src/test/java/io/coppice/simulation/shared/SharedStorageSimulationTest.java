@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Test;
 /** Random runs of shared replicas, and planted faults that their checks must catch. */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class SharedStorageSimulationTest {
   private static final long FIRST = Seeds.seed();
   private static final int SEEDS = Seeds.count(Sweep.size(3, 40));

@@ -109,6 +109,7 @@ class SharedStoriesTest {
   }
 
   @Test
+  @Tag("extended")
   void aNewTtlLeavesWhatAPendingUpdateRenews() {
     a.sql("ALTER TABLE t ADD COLUMN d DateTime, UPDATE d = now() + 100 WHERE 1");
     world.everywhere("SYSTEM STOP MERGES t");
@@ -171,6 +172,7 @@ class SharedStoriesTest {
   }
 
   @Test
+  @Tag("extended")
   void aDetachedPartIsComputedAgainAfterAnAliasHasChanged() {
     String sync = " SETTINGS alter_sync = 2, mutations_sync = 2";
     a.sql("ALTER TABLE t ADD COLUMN y Int64 ALIAS id, ADD COLUMN m Int64 MATERIALIZED y" + sync);
@@ -188,6 +190,7 @@ class SharedStoriesTest {
   }
 
   @Test
+  @Tag("extended")
   void aDetachedPartThatHasMissedNoAliasKeepsItsValues() {
     String sync = " SETTINGS alter_sync = 2, mutations_sync = 2";
     a.sql("ALTER TABLE t ADD COLUMN y Int64 ALIAS id, ADD COLUMN m Int64 MATERIALIZED y" + sync);
@@ -272,6 +275,7 @@ class SharedStoriesTest {
   }
 
   @Test
+  @Tag("extended")
   void aRestoreAfterTheLossOfZooKeeperCopiesTheObjects() {
     world.loseZnodes();
     a.start();
@@ -298,6 +302,7 @@ class SharedStoriesTest {
   }
 
   @Test
+  @Tag("extended")
   void aDamagedObjectLeavesTheTableWritable() throws IOException {
     shared.bucket.write(shared.keys().first(), new byte[9100]);
     a.sql("OPTIMIZE TABLE t PARTITION 0 FINAL SETTINGS alter_sync = 0");

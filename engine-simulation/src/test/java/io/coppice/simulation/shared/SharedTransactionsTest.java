@@ -58,6 +58,7 @@ class SharedTransactionsTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void aCommitWithoutAnAnswerKeepsItsObjectsAndCountsOnce(boolean znodesAreLost) {
     try (SharedWorld shared = new SharedWorld(Seeds.seed())) {

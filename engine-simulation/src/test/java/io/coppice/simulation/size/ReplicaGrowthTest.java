@@ -22,6 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** At ten times the size, no work of a replicated table grows faster than its job. */
 @Tag("sweep")
+@Tag("extended")
 class ReplicaGrowthTest {
   @ParameterizedTest
   @EnumSource(Many.class)

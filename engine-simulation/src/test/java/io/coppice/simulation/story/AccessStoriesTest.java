@@ -31,6 +31,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Users in ZooKeeper: the cost of a change, and servers that may have missed one. */
@@ -168,6 +169,7 @@ class AccessStoriesTest {
 
   /** A GRANT once took 6,009 requests with 1,000 users. */
   @Test
+  @Tag("extended")
   void aChangeTakesFewRequestsOnEachServerHoweverManyUsersThereAre() {
     for (int users : List.of(100, 1000)) {
       addUsers(users == 100 ? 0 : 100, users);

@@ -257,6 +257,7 @@ class AttachOnceTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       textBlock =

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
  * timing: a MATERIALIZED column is computed by the definition of the moment.
  */
 @Tag("sweep")
+@Tag("extended")
 class ColumnOrderTest {
   private static final List<String> COMMANDS =
       List.of(

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -88,6 +89,7 @@ class ConversionStoriesTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         INSERT,
@@ -144,6 +146,7 @@ class ConversionStoriesTest {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       quoteCharacter = '"',

@@ -56,6 +56,7 @@ class DamagedMergeStoriesTest {
 
   /** Regression: the restore deleted them, and kept only the damaged part. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"move, false", "move, true", "force, false", "force, true", "peer, false"})
   void aRestoreKeepsTheSources(String remedy, boolean setAsideWhileRead) throws IOException {
     try (SimWorld world = new SimWorld(Seeds.seed())) {
@@ -109,6 +110,7 @@ class DamagedMergeStoriesTest {
   @Tag("simulation")
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void noRowIsLostAmongMutationsMergesAndPowerCuts() {
     SeededRuns.pass(Sweep.size(3, 20), world -> play(world, Duration.ZERO));
   }

@@ -41,6 +41,7 @@ class DedupStoriesTest extends TwoReplicas {
   }
 
   @Test
+  @Tag("extended")
   void afterAPowerCutAtEveryOperationAnIdIsThereExactlyIfItsPartIs() {
     create("max_replicated_merges_in_queue = 0");
     long before = a.disk().operations();
@@ -69,6 +70,7 @@ class DedupStoriesTest extends TwoReplicas {
   }
 
   @Test
+  @Tag("extended")
   void aPlainTableHasIdAndPartTogetherAfterAPowerCutToo() {
     a.sql(
         "CREATE TABLE t "
@@ -97,6 +99,7 @@ class DedupStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "TRUNCATE TABLE t",
@@ -194,6 +197,7 @@ class DedupStoriesTest extends TwoReplicas {
   }
 
   @Test
+  @Tag("extended")
   void aQuorumInsertThatFailsAtAnyPointAndIsSentAgainCountsOnce() {
     SimReplica c = world.add("c");
     create();

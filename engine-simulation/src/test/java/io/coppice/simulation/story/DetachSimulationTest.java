@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 /** DETACH, and ATTACH on any replica, among merges, mutations, TTL, lags, clones and power cuts. */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class DetachSimulationTest {
   private static final String ATTACH = "ALTER TABLE t ATTACH PARTITION ALL";
   private static final String FORCED = " SETTINGS coppice_allow_row_loss = 1";

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which of its detached parts b deletes when a attaches one. */
 @Tag("simulation")
+@Tag("extended")
 class DetachedCopiesTest extends TwoReplicas {
   private static final String DETACH = "ALTER TABLE t DETACH PARTITION 0";
   private static final String ATTACH = "ALTER TABLE t ATTACH PARTITION 0";

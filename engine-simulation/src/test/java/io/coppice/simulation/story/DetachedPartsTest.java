@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.sim.SimEnsemble;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -48,6 +49,7 @@ class DetachedPartsTest extends TwoReplicas {
 
   /** The last two cases change no value, so m keeps what its earlier expression gave. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       textBlock =
@@ -90,6 +92,7 @@ class DetachedPartsTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       textBlock =
@@ -300,6 +303,7 @@ class DetachedPartsTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "escape_index_filenames = 1",

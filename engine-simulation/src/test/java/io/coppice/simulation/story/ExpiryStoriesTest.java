@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,6 +63,7 @@ class ExpiryStoriesTest extends TwoReplicas {
 
   /** Regression: the TTL was applied first. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         EXTEND + "1, MODIFY TTL d",
@@ -81,6 +83,7 @@ class ExpiryStoriesTest extends TwoReplicas {
 
   /** The replaced TTL would find the new values expired. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"MODIFY TTL d", "MODIFY COLUMN v Int32 TTL d"})
   void onlyTheNewTtlJudgesAnUpdateOfItsStatement(String command) {
     fill();
@@ -100,6 +103,7 @@ class ExpiryStoriesTest extends TwoReplicas {
 
   /** Regression: the error came after the earlier TTL was removed. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "UPDATE d = d + 1, v = 9 IN PARTITION (1, 2) WHERE 1, MODIFY TTL d" + PENDING,
@@ -134,6 +138,7 @@ class ExpiryStoriesTest extends TwoReplicas {
 
   /** Regression: the command that sets the TTL was repeated after the later ones. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "MODIFY COLUMN v Int64, `v` Int64 TTL d",
     "MODIFY COLUMN v REMOVE TTL, '`v` Int32,'",
@@ -148,6 +153,7 @@ class ExpiryStoriesTest extends TwoReplicas {
 
   /** The queued merge runs under the new definition. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "MODIFY TTL d",
@@ -169,6 +175,7 @@ class ExpiryStoriesTest extends TwoReplicas {
 
   /** Regression: the merge expired the rows by the definition that was kept for the update. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"ADD COLUMN z Int8", "REMOVE TTL"})
   void aNewTtlFollowsAnUpdateOnAReplicaThatMissesAnotherAlter(String command) {
     fill("old_parts_lifetime = 1");
@@ -260,6 +267,7 @@ class ExpiryStoriesTest extends TwoReplicas {
 
   /** Regression: a read after the ALTER found the rows, and then the older result replaced them. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "MODIFY TTL d, OPTIMIZE TABLE t FINAL, a, REMOVE TTL",
     "MODIFY TTL d, OPTIMIZE TABLE t FINAL, b, MODIFY TTL d + INTERVAL 1 YEAR",
@@ -307,6 +315,7 @@ class ExpiryStoriesTest extends TwoReplicas {
 
   /** Regression: the first mutation had a pass of its own, which went by the time of its plan. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "MODIFY TTL d",
@@ -342,6 +351,7 @@ class ExpiryStoriesTest extends TwoReplicas {
 
   /** Regression: the pass that left the rows stored no times for the new rule, so no merge came. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"UPDATE v = 0 WHERE x = 3", "UPDATE v = v WHERE 1", "DELETE WHERE x = 3"})
   void rowsThatANewRollUpHasLeftAreRolledUpLater(String command) {
     fill();
@@ -370,6 +380,7 @@ class ExpiryStoriesTest extends TwoReplicas {
 
   /** Regression: the part kept its former last time, so each merge rolled the rows up again. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(ints = {0, 200})
   void rowsThatAnUpdateHasMadeDueAreRolledUpOnce(int delay) {
     create("merge_with_ttl_timeout = 100");

@@ -15,6 +15,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.ZoneOffset;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A table that nobody polls still keeps its deadlines, and work for many leaves out nothing. */
@@ -33,6 +34,7 @@ class IdleTableStoriesTest extends TwoReplicas {
   }
 
   @Test
+  @Tag("extended")
   void rowsExpireOnTimeAfterALongRest() {
     world.everywhere(table("t") + " TTL toDateTime(v)");
     a.sql("INSERT INTO t VALUES (0, 1, " + (world.time().wallMillis() / 1000 + 100_000) + ")");
@@ -44,6 +46,7 @@ class IdleTableStoriesTest extends TwoReplicas {
 
   /** Regression: partitions that found the pool full of TTL merges rested for a minute. */
   @Test
+  @Tag("extended")
   void aTtlMergeFollowsAsSoonAsThePoolHasRoom() {
     SimReplica c = addWithSlowMerges();
     c.sql(table("t") + " TTL toDateTime(v)");
@@ -55,6 +58,7 @@ class IdleTableStoriesTest extends TwoReplicas {
 
   /** Regression: all partitions of a statement had to share one time limit. */
   @Test
+  @Tag("extended")
   void aStatementWaitsWhileAReplicaAdvances() {
     SimReplica c = addWithSlowMerges();
     create();
@@ -103,6 +107,7 @@ class IdleTableStoriesTest extends TwoReplicas {
   }
 
   @Test
+  @Tag("extended")
   void aChangedSettingWakesAllPartitions() {
     create("max_bytes_to_merge_at_max_space_in_pool = 0");
     for (int x = 0; x < 2; x++) {

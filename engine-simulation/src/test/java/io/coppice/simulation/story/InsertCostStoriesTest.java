@@ -22,11 +22,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What inserts ask of ZooKeeper, and that asking less changes no result. */
+@Tag("extended")
 class InsertCostStoriesTest extends TwoReplicas {
   private static final String NO_MERGES = "max_replicated_merges_in_queue = 0";
   private static final int STEADY = 10;

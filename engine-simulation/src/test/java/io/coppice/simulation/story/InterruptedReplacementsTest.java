@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Readers see the old or the new rows of a REPLACE PARTITION, wherever it is interrupted. */
 @Tag("sweep")
+@Tag("extended")
 class InterruptedReplacementsTest extends TwoReplicas {
   private static final String NO_MERGES = "max_bytes_to_merge_at_max_space_in_pool = 1";
   private static final String REPLACE =

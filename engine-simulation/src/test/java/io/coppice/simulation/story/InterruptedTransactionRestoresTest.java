@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class InterruptedTransactionRestoresTest extends TwoTables {
   private static final List<String> TABLES = List.of("t", "u");
 

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class LargeDropsSimulationTest {
   private static final int ROWS = 40;
   private static final String CHECK = "each row once";

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica misses mutations and later ALTERs, and has nobody to fetch the results from. */
+@Tag("extended")
 class LateMutationsTest extends TwoReplicas {
   private static final String SCHEMAS = "/t/temp/coppice_v1_former_schemas";
   private static final String ROWS = "SELECT * FROM t ORDER BY x";

@@ -42,6 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The coordinator is restored from a copy. Regression: later rows left the table on all replicas.
  */
 @Tag("simulation")
+@Tag("extended")
 class OlderKeeperStoriesTest extends TwoReplicas {
   private static final String RESTORE = "SYSTEM RESTORE REPLICA t";
 

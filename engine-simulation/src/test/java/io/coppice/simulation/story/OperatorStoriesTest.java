@@ -145,6 +145,7 @@ class OperatorStoriesTest extends TwoReplicas {
   }
 
   @Test
+  @Tag("extended")
   void mutationsFitARequestWhateverTheNumberOfPartitions() {
     a.sql(table("t"));
     a.sql("INSERT INTO t SELECT number, number, 0 FROM numbers(100)");
@@ -159,6 +160,7 @@ class OperatorStoriesTest extends TwoReplicas {
 
   /** Regression: the oldest ids of a batch of partitions were deleted before its commit. */
   @Test
+  @Tag("extended")
   void truncateKeepsTheIdsOfRowsThatItHasNotDroppedYet() {
     create();
     world.everywhere("SYSTEM STOP MERGES t");
@@ -204,6 +206,7 @@ class OperatorStoriesTest extends TwoReplicas {
 
   /** Regression: if it failed after its first deletions, a retried insert counted twice. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "TRUNCATE TABLE t",
@@ -241,6 +244,7 @@ class OperatorStoriesTest extends TwoReplicas {
 
   /** Regression: the ids that did not fit were deleted before the commit. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "TRUNCATE TABLE t",
@@ -261,6 +265,7 @@ class OperatorStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"id", "claim", "recovery"})
   void theIdsThatACommittedDropHasLeftDropNoRows(String firstReader) {
     insertMoreIdsThanFitARequest();

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.coppice.base.error.ErrorCode;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Statements that parts have yet to follow count in the order in which they were sent. */
+@Tag("extended")
 class OrderStoriesTest extends TwoReplicas {
   private static final String ROWS = "SELECT * FROM t ORDER BY x";
 

@@ -341,6 +341,7 @@ class PartitionDedupStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(
       strings = {
         "ADD COLUMN added Int8 DEFAULT 5 FIRST",

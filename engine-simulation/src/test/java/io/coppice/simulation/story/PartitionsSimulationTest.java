@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Merges, deletes and TRUNCATE in many partitions, beside slow inserts and lagging replicas. */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class PartitionsSimulationTest {
   private static final int PARTITIONS = 12;
 

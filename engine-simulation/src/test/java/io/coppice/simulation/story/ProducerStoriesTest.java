@@ -58,6 +58,7 @@ class ProducerStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"MergeTree", "ReplicatedMergeTree('/src/{replica}', 'one')"})
   void theSourcesOfTwoShardsKeepTheirMarksApart(String engine) {
     create();

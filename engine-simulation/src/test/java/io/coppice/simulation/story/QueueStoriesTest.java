@@ -64,6 +64,7 @@ class QueueStoriesTest extends TwoReplicas {
 
   @Tag("sweep")
   @Test
+  @Tag("extended")
   void aThousandReplacementsWhosePartsAreGoneEverywhereLeaveAnEmptyQueue() {
     create();
     a.sql("CREATE TABLE source " + COLUMNS + " ENGINE = MergeTree PARTITION BY p ORDER BY x");
@@ -109,6 +110,7 @@ class QueueStoriesTest extends TwoReplicas {
   }
 
   @Test
+  @Tag("extended")
   void dropsMergesAndFetchesOfOneRangeNeverWaitForEachOther() {
     create();
     world.transport().chance(SimPartTransport.Fault.DELAY, 0.5);
@@ -124,6 +126,7 @@ class QueueStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"unplanned", "queued", "failing"})
   void aKilledMutationLeavesNoPartReservedAndStaysKilled(String state) {
     twoParts();
@@ -280,6 +283,7 @@ class QueueStoriesTest extends TwoReplicas {
   }
 
   @Test
+  @Tag("extended")
   void theLogIsTrimmedAsFarAsLiveReplicasHaveComeAndOneThatIsAwayClones() {
     create(
         "min_replicated_logs_to_keep = 3",

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class QueuedRowsSimulationTest {
   private static final String MISSED = "rows that a statement has missed";
   private static final List<String> REMOVALS =

@@ -90,6 +90,7 @@ class RestoreStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void anInsertWhoseOutcomeIsLostWithTheZnodesIsNotCommittedAgain(boolean inTransaction) {
     create();
@@ -225,6 +226,7 @@ class RestoreStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"false, 0", "false, 1", "true, 0", "true, 1"})
   void aLostPartDoesNotPassForTheQuorumOfADuplicate(boolean inTransaction, int partition) {
     create("max_replicated_merges_in_queue = 0", "remove_empty_parts = 0");
@@ -567,6 +569,7 @@ class RestoreStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"t", "u"})
   void aProducersRetryWaitsForThePartsOfABackup(String lagging) {
     create();
@@ -660,6 +663,7 @@ class RestoreStoriesTest extends TwoReplicas {
 
   /** Regression: the retry's only id had gone with the first part, so the other came twice. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"false, false", "false, true", "true, false", "true, true"})
   void aRetryWithFewerPartitionsPassesOnlyIfAllAreLost(boolean inTransaction, boolean allLost) {
     create();
@@ -689,6 +693,7 @@ class RestoreStoriesTest extends TwoReplicas {
 
   /** Regression: the retry doubled the second block, or was acknowledged without it. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "false, 0, ''",
     "true, 0, ''",
@@ -753,6 +758,7 @@ class RestoreStoriesTest extends TwoReplicas {
 
   /** Regression: without a quorum, or with fewer partitions, the retry was acknowledged. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"false, 100", "false, 100000", "true, 100", "true, 100000"})
   void soDoesARetryWithoutAQuorumOrWithFewerPartitions(boolean inTransaction, int secondsOfTwo) {
     create();
@@ -799,6 +805,7 @@ class RestoreStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void partsThatCommitTogetherAreRetriedBesideMergesAndAStoppedReplica(boolean inTransaction) {
     SimReplica c = world.add("c");
@@ -896,6 +903,7 @@ class RestoreStoriesTest extends TwoReplicas {
 
   @Tag("sweep")
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {false, true})
   void aRestoreSurvivesAPowerCutAtEveryDiskOperation(boolean second) {
     for (int step = 0; ; step += Sweep.size(17, 1)) {
@@ -915,6 +923,7 @@ class RestoreStoriesTest extends TwoReplicas {
 
   @Tag("sweep")
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource
   void aRestoreSurvivesAFaultAtEveryTransaction(Fault fault) {
     for (boolean second : List.of(false, true)) {
@@ -1074,6 +1083,7 @@ class RestoreStoriesTest extends TwoReplicas {
 
   /** Replica b has finished the mutations, and a has not begun. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"a", "b"})
   void unfinishedMutationsChangeTheEarlierRowsOnce(String first) {
     create();

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** SYSTEM RESTORE REPLICA of tables that were written together. */
 @Tag("simulation")
+@Tag("extended")
 class RestoredTransactionsTest extends TwoTables {
   /** The replica b has the parts of t, and lacks that of u, when ZooKeeper loses all. */
   private void loseZnodesBesideHalfATransaction() {

@@ -123,6 +123,7 @@ class ServerStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"24.8", "25.8", "25.11", "26.3"})
   void partsHaveTheOldestFormsUntilTheServerShowsNewerOnes(String release) {
     beside(release);
@@ -292,6 +293,7 @@ class ServerStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "statistics_v.stats, OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 0",
     "p.proj, OPTIMIZE TABLE t FINAL SETTINGS alter_sync = 0",

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class SeveralBlocksSimulationTest {
   private static final int ROWS = 8;
   private static final int INSERTS = 2;

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -63,6 +64,7 @@ class SmallPartStoriesTest extends TwoReplicas {
   }
 
   @Test
+  @Tag("extended")
   void aStreamOfPartsLinksEqualFilesOnBothReplicasWithinALimit() {
     create(NO_MERGES);
     stream(0, 150);
@@ -89,6 +91,7 @@ class SmallPartStoriesTest extends TwoReplicas {
   }
 
   @Test
+  @Tag("extended")
   void linkedFilesSurvivePowerCutsOfBothReplicas() {
     create();
     for (int round = 0; round < 3; round++) {
@@ -118,6 +121,7 @@ class SmallPartStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(Fault.class)
   void aBatchSurvivesEachFaultOfItsTransaction(Fault fault) {
     create(NO_MERGES);
@@ -129,6 +133,7 @@ class SmallPartStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(SimPartTransport.Fault.class)
   void aBatchSurvivesEachFaultOfItsTransfers(SimPartTransport.Fault fault) {
     create(NO_MERGES);

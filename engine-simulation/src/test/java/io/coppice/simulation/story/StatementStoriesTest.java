@@ -11,6 +11,7 @@ import io.coppice.parts.name.PartName;
 import io.coppice.replicated.probe.Probe;
 import io.coppice.simulation.SimReplica;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -55,6 +56,7 @@ class StatementStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource(
       delimiter = '|',
       value = {
@@ -158,6 +160,7 @@ class StatementStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"index_granularity_bytes = 0", "replicated_format_version = 8"})
   void columnsAreConvertedClearedAndDroppedInBothWays(String form) {
     create(form);
@@ -192,6 +195,7 @@ class StatementStoriesTest extends TwoReplicas {
   }
 
   @Test
+  @Tag("extended")
   void aPartThatIsRewrittenUnderItsNameSurvivesAPowerCutAtEveryOperation() {
     b.stop();
     create("index_granularity_bytes = 0");

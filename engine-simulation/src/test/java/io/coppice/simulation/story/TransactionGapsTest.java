@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Queued merges whose results span a block number of a pending transaction. */
 @Tag("simulation")
+@Tag("extended")
 class TransactionGapsTest extends TwoTables {
   /** Leaves a without ZooKeeper, and with a pending transaction that was never committed. */
   private void loseTheCommit(List<String> statements) {

@@ -44,6 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transactions on the replicated tables t and u, beside what else happens to a replica. */
 @Tag("simulation")
+@Tag("extended")
 class TransactionHazardsTest extends TwoTables {
   @Test
   void aReservedNumberThatAMergeHasPassedHidesNoRow() {

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("simulation")
 @Tag("sweep")
+@Tag("extended")
 class TransactionSimulationTest {
   @Test
   void everyReplicaShowsWholeTransactionsAndEachCountsOnce() {

@@ -132,6 +132,7 @@ class TransactionStoriesTest extends TwoReplicas {
 
   /** Regression: the transaction read the rows in its snapshot and in its insert. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"false, false", "false, true", "true, false", "true, true"})
   void rowsThatAreDroppedAndInsertedAgainAreNotReadTwice(boolean producer, boolean lagging) {
     b.sql(named("t", 5, producer));
@@ -258,6 +259,7 @@ class TransactionStoriesTest extends TwoReplicas {
 
   /** Regression: once the empty parts were removed, nothing told of the repeated rows. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({
     "0, OPTIMIZE TABLE t FINAL, 3",
     "0, ALTER TABLE t DELETE WHERE 1, 0",
@@ -459,6 +461,7 @@ class TransactionStoriesTest extends TwoReplicas {
    * read showed the row beside its repeat.
    */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"false, false", "false, true", "true, false", "true, true"})
   void aReplicaMayFetchTheMergeAcrossADroppedPart(boolean clones, boolean reads) {
     world.everywhere(
@@ -496,6 +499,7 @@ class TransactionStoriesTest extends TwoReplicas {
 
   /** Regression: a transaction that began after the clone showed the row beside its repeat. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"true, false", "true, true", "false, false"})
   void aCloneMayStillAwaitTheMergeAcrossADroppedPart(boolean merged, boolean restarts) {
     world.everywhere(
@@ -575,6 +579,7 @@ class TransactionStoriesTest extends TwoReplicas {
 
   /** Regression: the transaction deleted the new view's position, which then got a retry twice. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"t", "former"})
   void aTransactionLeavesThePositionOfALaterViewAlone(String source) {
     withView();
@@ -644,6 +649,7 @@ class TransactionStoriesTest extends TwoReplicas {
 
   /** The names Aa and BB have one hash code, and so one guard. */
   @ParameterizedTest
+  @Tag("extended")
   @CsvSource({"p, q, r", "Aa, q, BB", "Aa, BB, r"})
   void newProducersOfANullTableCommitBesideEachOther(String first, String other, String second) {
     withNullSource("mv", "more");
@@ -848,6 +854,7 @@ class TransactionStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @EnumSource(Fault.class)
   void aCommitWithoutAnAnswerFindsItsOutcome(Fault fault) {
     withView();
@@ -879,6 +886,7 @@ class TransactionStoriesTest extends TwoReplicas {
   }
 
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(strings = {"", "SETTINGS insert_deduplication_token = 'x'"})
   void aRetryIsKnownInsideAndOutsideATransactionAlsoByViews(String settings) {
     withView();
@@ -964,6 +972,7 @@ class TransactionStoriesTest extends TwoReplicas {
   }
 
   @Test
+  @Tag("extended")
   void aTransactionThatFitsNoMultiStoresNothing() {
     String[] inserts =
         IntStream.range(0, 4000)

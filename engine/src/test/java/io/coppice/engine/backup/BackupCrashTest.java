@@ -114,6 +114,7 @@ class BackupCrashTest {
   }
 
   @Test
+  @Tag("extended")
   void aRestoreThatIsRunAgainAfterAPowerCutGivesEachRowOnce() throws IOException {
     SimDisk backups = new SimDisk(0);
     BackupLocation location = BackupLocation.disk("b", "monday");
@@ -170,6 +171,7 @@ class BackupCrashTest {
 
   /** The second attempt is cut too, so that the third finds what a resumed one leaves. */
   @ParameterizedTest
+  @Tag("extended")
   @ValueSource(booleans = {true, false})
   void aBackupThatIsCutAtAnyPointIsFinishedByALaterAttempt(boolean power) throws IOException {
     BackupLocation location = BackupLocation.disk("b", "monday");

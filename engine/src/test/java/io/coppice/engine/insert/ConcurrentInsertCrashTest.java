@@ -86,6 +86,7 @@ class ConcurrentInsertCrashTest {
   }
 
   @Test
+  @Tag("extended")
   void acknowledgedRowsOfGroupedInsertsSurviveAPowerCut() throws IOException {
     assertThat(sweep(Fault.NONE, Seeds.count(Sweep.size(15, 100)), true))
         .as("parts of groups")

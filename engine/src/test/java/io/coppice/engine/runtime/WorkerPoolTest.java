@@ -14,6 +14,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class WorkerPoolTest {
@@ -87,6 +88,7 @@ class WorkerPoolTest {
   }
 
   @Test
+  @Tag("extended")
   void aJobEndsEvenIfThePoolNeverComesFree() throws Exception {
     SharedExecutor statement = pool.forStatement();
     occupy(statement);

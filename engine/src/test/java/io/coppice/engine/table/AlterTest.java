@@ -23,6 +23,7 @@ import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.BigIntVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -83,6 +84,7 @@ class AlterTest {
   }
 
   @Test
+  @Tag("extended")
   void partsThatAreWrittenAnewHaveNoFault() throws IOException {
     try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       for (String settings : List.of("", " SETTINGS min_bytes_for_wide_part = 0")) {

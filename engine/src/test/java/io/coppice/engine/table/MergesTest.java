@@ -31,6 +31,7 @@ import org.apache.arrow.vector.BigIntVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -221,6 +222,7 @@ class MergesTest {
   }
 
   @Test
+  @Tag("extended")
   void theEngineClosesInTheMidstOfMergesAndLosesNothing() throws IOException {
     Path other = directory.resolve("threads");
     EngineConfig config =
@@ -267,6 +269,7 @@ class MergesTest {
   }
 
   @Test
+  @Tag("extended")
   void optimizeWaitsForWhatTheBackgroundBeginsAtTheSameTime() throws IOException {
     EngineConfig config =
         EngineConfig.at(directory.resolve("threads"))

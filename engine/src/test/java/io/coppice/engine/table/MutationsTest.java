@@ -31,6 +31,7 @@ import org.apache.arrow.vector.BigIntVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -290,6 +291,7 @@ class MutationsTest {
   }
 
   @Test
+  @Tag("extended")
   void aMutationThatFindsNoRowStopsAtItsNextStep() throws IOException {
     insert(0, 300_000);
     engine.alterTable("ALTER TABLE t DELETE WHERE sin(a) > 2" + LATER);

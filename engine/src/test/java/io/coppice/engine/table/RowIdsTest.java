@@ -24,6 +24,7 @@ import java.util.concurrent.FutureTask;
 import org.apache.arrow.vector.BigIntVector;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -113,6 +114,7 @@ class RowIdsTest {
   }
 
   @Test
+  @Tag("extended")
   void optimizeSucceedsWhileTheSettingsChange() throws Exception {
     for (int round = 1; round <= 10; round++) {
       enable(0, 0);
