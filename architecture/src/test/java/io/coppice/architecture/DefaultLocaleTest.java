@@ -39,9 +39,9 @@ import org.junit.jupiter.api.io.TempDir;
  * changes of case that lack a locale.
  */
 class DefaultLocaleTest {
-  /** A conversion of {@link java.util.Formatter} that depends on the locale. */
+  /** A conversion that depends on the locale. It counts if it is escaped for a second format. */
   private static final Pattern LOCAL_CONVERSION =
-      Pattern.compile("%(?<!%%)(\\d+\\$)?[-+ 0,(<]*\\d*(\\.\\d+)?[dfegS]");
+      Pattern.compile("%(\\d+\\$)?[-+0,(<]*\\d*(\\.\\d+)?[dfegS]");
 
   private static final Pattern STRING_FORMAT = Pattern.compile("String\\.format\\(\\s*+(?!Locale)");
 
@@ -77,7 +77,7 @@ class DefaultLocaleTest {
         class Planted {
           static final String ROWS = "numbers(%d)";
           void run(String format, Object... values) {
-            "%s %%d %016x".formatted(values);
+            "%s %% d %016x".formatted(values);
             String.format(Locale.ROOT, "%d", 1);
             out.printf(Locale.ROOT, ROWS, 1);
             ("%1$02d" + " rows").formatted(1);
@@ -85,12 +85,13 @@ class DefaultLocaleTest {
             stream.map("%,d"::formatted);
             out.printf("%.1f%n", 1.0);
             String.format(format, values);
+            "%s VALUES (%%d)".formatted(table);
           }
         }
         """;
     assertThat(findings(List.of(Files.writeString(directory.resolve("Planted.java"), source))))
         .map(finding -> finding.replaceAll(".*\\.java:| .*", ""))
-        .containsExactly("7", "8", "9", "10", "11");
+        .containsExactly("7", "8", "9", "10", "11", "12");
   }
 
   private static List<String> findings(List<Path> files) throws IOException {

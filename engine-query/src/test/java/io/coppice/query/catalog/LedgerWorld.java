@@ -434,8 +434,8 @@ final class LedgerWorld implements AutoCloseable {
      */
     void insert(boolean certain) throws IOException {
       long id = ledger.newRow();
-      String withNote = "INSERT INTO db.live (id, v, " + note + ") %s VALUES (%%d, %%d, %%1$d)";
-      String spread = "INSERT INTO db.spread SETTINGS %s VALUES (%%d, %%d)";
+      String withNote = "INSERT INTO db.live (id, v, " + note + ") %s VALUES (%%s, %%s, %%1$s)";
+      String spread = "INSERT INTO db.spread SETTINGS %s VALUES (%%s, %%s)";
       int kind = choice.nextInt(16);
       if (kind < 6) {
         noted.add(id);
