@@ -2,6 +2,7 @@ package io.coppice.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.coppice.base.seed.FixedLocale;
 import io.coppice.bench.embedding.ParquetScans;
 import io.coppice.bench.size.BillionRows;
 import io.coppice.bench.size.ManyParts;
@@ -57,6 +58,7 @@ class BenchmarksRunTest {
   }
 
   @Test
+  @FixedLocale(reason = "Arrow's C interface writes the widths of types in the locale's digits")
   void queriesRunAndPrintARowEach() throws Exception {
     System.setProperty("coppice.bench.dir", data.toString());
     ByteArrayOutputStream out = new ByteArrayOutputStream();

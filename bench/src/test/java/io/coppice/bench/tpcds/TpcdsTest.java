@@ -3,6 +3,7 @@ package io.coppice.bench.tpcds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.coppice.base.seed.FixedLocale;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@FixedLocale(reason = "in Turkish, the generator of TPC-DS finds no table with an i in its name")
 class TpcdsTest {
   @TempDir Path data;
   @TempDir Path folder;
