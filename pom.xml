@@ -652,6 +652,8 @@
             <argLine>${test.jit} ${test.options}</argLine>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excludedGroups}</excludedGroups>
+            <!-- The same on every file system. SqlCasesTest, the longest quick class, thus starts early. -->
+            <runOrder>alphabetical</runOrder>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>false</redirectTestOutputToFile>
             <additionalClasspathElements>
