@@ -447,3 +447,148 @@ ALTER TABLE t UPDATE u = 3 WHERE 1, UPDATE g = v WHERE 1 SETTINGS mutations_sync
 SELECT (g, v) FROM t;
 -- expect:
 -- (5,5)
+
+-- case expired-default-reads-unstored-columns: an expired value becomes its default, also if that reads an ALIAS or EPHEMERAL column
+CREATE TABLE c (k Int32, d Date, x Int32 EPHEMERAL 5, z Int32 EPHEMERAL, e Int64 ALIAS k + 2, a Int64 DEFAULT e + 1, b Int64 DEFAULT x + z) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE w AS c SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO c (k, d, a, b) VALUES (1, '2001-01-01', 70, 80), (2, '2100-01-01', 70, 80);
+INSERT INTO w (k, d, a, b) VALUES (1, '2001-01-01', 70, 80), (2, '2100-01-01', 70, 80);
+ALTER TABLE c MODIFY COLUMN a TTL d + 1, MODIFY COLUMN b TTL d + 1;
+ALTER TABLE w MODIFY COLUMN a TTL d + 1, MODIFY COLUMN b TTL d + 1;
+INSERT INTO c (k, d, a, b) VALUES (3, '2001-01-01', 70, 80);
+OPTIMIZE TABLE c FINAL;
+SELECT k, a, b FROM c ORDER BY k;
+SELECT k, a, b FROM w ORDER BY k;
+-- expect:
+-- 1	4	5
+-- 2	70	80
+-- 3	6	5
+-- 1	4	5
+-- 2	70	80
+
+-- case expired-default-fails-for-ephemeral: that blocks nothing, and an expired value becomes the default of its type
+CREATE TABLE c (k Int8, d Date, x String EPHEMERAL, a IPv4 DEFAULT toIPv4(x) TTL d + 1) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE w AS c SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO c (k, d, x) VALUES (1, '2100-01-01', '1.2.3.4'), (2, '2100-01-01', '5.6.7.8');
+INSERT INTO w (k, d, x) VALUES (1, '2100-01-01', '1.2.3.4'), (2, '2100-01-01', '5.6.7.8');
+ALTER TABLE c MATERIALIZE TTL SETTINGS mutations_sync = 1;
+ALTER TABLE w MATERIALIZE TTL SETTINGS mutations_sync = 1;
+ALTER TABLE c UPDATE d = '2001-01-01' WHERE k = 1 SETTINGS mutations_sync = 1;
+ALTER TABLE w UPDATE d = '2001-01-01' WHERE k = 1 SETTINGS mutations_sync = 1;
+SELECT a FROM c ORDER BY k;
+SELECT a FROM w ORDER BY k;
+ALTER TABLE c UPDATE d = '2001-01-01' WHERE k = 2 SETTINGS mutations_sync = 1;
+ALTER TABLE w UPDATE d = '2001-01-01' WHERE k = 2 SETTINGS mutations_sync = 1;
+OPTIMIZE TABLE c FINAL;
+OPTIMIZE TABLE w FINAL;
+SELECT a FROM c ORDER BY k;
+SELECT a FROM w ORDER BY k;
+-- expect:
+-- 0.0.0.0
+-- 5.6.7.8
+-- 0.0.0.0
+-- 5.6.7.8
+-- 0.0.0.0
+-- 0.0.0.0
+-- 0.0.0.0
+-- 0.0.0.0
+
+-- case expired-rows-beside-a-failing-default: a merge removes them
+CREATE TABLE t (k Int8, d Date, x String EPHEMERAL, a IPv4 DEFAULT toIPv4(x) TTL d + INTERVAL 100 YEAR) ENGINE = MergeTree ORDER BY k TTL d + 1 WHERE k = 1;
+INSERT INTO t (k, d, x) VALUES (1, '2001-01-01', '1.2.3.4'), (2, '2001-01-01', '5.6.7.8');
+OPTIMIZE TABLE t FINAL;
+SELECT k, a FROM t;
+-- expect:
+-- 2	5.6.7.8
+
+-- case expired-default-fails-for-some-rows: the others get its value
+CREATE TABLE c (k Int8, d Date, s String, a Int64 DEFAULT toInt64(s) TTL d + 1) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE w AS c SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO c VALUES (1, '2001-01-01', '5', 70), (2, '2001-01-01', 'x', 70), (3, '2100-01-01', 'x', 70), (4, '2001-01-01', '6', 70);
+INSERT INTO w VALUES (1, '2001-01-01', '5', 70), (2, '2001-01-01', 'x', 70), (3, '2100-01-01', 'x', 70), (4, '2001-01-01', '6', 70);
+OPTIMIZE TABLE c FINAL;
+OPTIMIZE TABLE w FINAL;
+SELECT groupArray(a) FROM (SELECT a FROM c ORDER BY k);
+SELECT groupArray(a) FROM (SELECT a FROM w ORDER BY k);
+-- expect:
+-- [5,0,70,6]
+-- [5,0,70,6]
+
+-- case expired-default-guards-an-ephemeral: a branch that no row takes does not fail, also in a lambda
+CREATE TABLE t (k Int8, d Date, x String EPHEMERAL, a Array(Int64) DEFAULT arrayMap(i -> if(i > 0, i, toInt64(x)), [k])) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t (k, d, a) VALUES (1, '2001-01-01', [9]), (2, '2100-01-01', [9]);
+ALTER TABLE t MODIFY COLUMN a TTL d + 1 SETTINGS mutations_sync = 1;
+SELECT a FROM t ORDER BY k;
+-- expect:
+-- [1]
+-- [9]
+
+-- case expired-default-waits-for-its-dictionary: one that cannot be loaded leaves no other value behind
+CREATE TABLE source ENGINE = MergeTree ORDER BY k AS SELECT toUInt64(1) AS k, toInt64(0) AS v;
+CREATE DICTIONARY numbers (k UInt64, v Int64) PRIMARY KEY k SOURCE(CLICKHOUSE(QUERY 'SELECT k, v + throwIf(v = 0) AS n FROM source')) LAYOUT(HASHED()) LIFETIME(0);
+CREATE TABLE t (k UInt64, d Date, a Int64 DEFAULT dictGet('numbers', 'v', k) TTL d + 1) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t VALUES (1, '2001-01-01', 70);
+OPTIMIZE TABLE t FINAL;
+SELECT a FROM t;
+-- expect:
+-- error 395
+-- 70
+
+-- case expired-default-names-the-user: a TTL has no user
+CREATE TABLE c (k Int8, d Date, e String EPHEMERAL currentUser(), a String DEFAULT e) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE w AS c SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO c (k, d, a) VALUES (1, '2001-01-01', 'x'), (2, '2100-01-01', 'y');
+INSERT INTO w (k, d, a) VALUES (1, '2001-01-01', 'x'), (2, '2100-01-01', 'y');
+ALTER TABLE c MODIFY COLUMN a TTL d + 1 SETTINGS mutations_sync = 1;
+ALTER TABLE w MODIFY COLUMN a TTL d + 1 SETTINGS mutations_sync = 1;
+SELECT k, length(a) FROM c ORDER BY k;
+SELECT k, length(a) FROM w ORDER BY k;
+-- expect:
+-- 1	0
+-- 2	1
+-- 1	0
+-- 2	1
+
+-- case expired-default-reads-ephemeral-nested: the array is as long as the others of its Nested, in every kind of part
+CREATE TABLE c (k Int8, d Date, `n.x` Array(Int64) EPHEMERAL, `n.y` Array(Int64), a Int64 DEFAULT length(n.x) TTL d + 1) ENGINE = MergeTree ORDER BY k;
+CREATE TABLE w AS c SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO c (k, d, `n.y`, a) VALUES (1, '2001-01-01', [1, 2], 70), (2, '2100-01-01', [1, 2, 3], 70);
+INSERT INTO w (k, d, `n.y`, a) VALUES (1, '2001-01-01', [1, 2], 70), (2, '2100-01-01', [1, 2, 3], 70);
+OPTIMIZE TABLE c FINAL;
+OPTIMIZE TABLE w FINAL;
+SELECT a FROM c ORDER BY k;
+SELECT a FROM w ORDER BY k;
+ALTER TABLE c UPDATE d = '2001-01-01' WHERE 1 SETTINGS mutations_sync = 1;
+ALTER TABLE w UPDATE d = '2001-01-01' WHERE 1 SETTINGS mutations_sync = 1;
+SELECT a FROM c ORDER BY k;
+SELECT a FROM w ORDER BY k;
+-- expect:
+-- 2
+-- 70
+-- 2
+-- 70
+-- 2
+-- 3
+-- 2
+-- 3
+
+-- case ttl-set-reads-an-alias: in a merge and in a mutation, also over a column that no part has
+CREATE TABLE c (k Int8, d Date, a Int64, e Int64 ALIAS a + 1) ENGINE = MergeTree ORDER BY k TTL d + 1 GROUP BY k SET a = sum(e);
+CREATE TABLE w AS c SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO c VALUES (1, '2100-01-01', 1), (1, '2100-01-01', 2);
+INSERT INTO w VALUES (1, '2100-01-01', 1), (1, '2100-01-01', 2);
+ALTER TABLE c UPDATE d = '2001-01-01' WHERE 1 SETTINGS mutations_sync = 1;
+ALTER TABLE w UPDATE d = '2001-01-01' WHERE 1 SETTINGS mutations_sync = 1;
+SELECT a FROM c;
+SELECT a FROM w;
+CREATE TABLE t (k Int8, d Date, a Int64, e Int64 ALIAS a + 1) ENGINE = MergeTree ORDER BY k TTL d + 1 GROUP BY k SET a = sum(e);
+SYSTEM STOP MERGES t;
+INSERT INTO t VALUES (1, '2001-01-01', 1), (1, '2001-01-01', 2);
+ALTER TABLE t ADD COLUMN b Int64, MODIFY COLUMN e Int64 ALIAS b + 1;
+SYSTEM START MERGES t;
+OPTIMIZE TABLE t FINAL;
+SELECT count(), max(a) IN (1, 2) FROM t;
+-- expect:
+-- 5
+-- 5
+-- 1	1

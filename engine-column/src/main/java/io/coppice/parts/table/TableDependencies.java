@@ -90,6 +90,30 @@ public final class TableDependencies {
     return closure(named(expression), TableDependencies::alias);
   }
 
+  /** The stored columns that an expression reads, also through ALIAS and EPHEMERAL ones. */
+  public Set<String> storedInputs(Expression expression) {
+    Set<String> stored = new LinkedHashSet<>();
+    for (String name : closure(named(expression), column -> !column.stored())) {
+      ColumnDefinition column = columns.get(name);
+      if (column == null || column.stored()) {
+        stored.add(name);
+      } else if (column.expression().isEmpty()) {
+        storedSibling(column).ifPresent(stored::add);
+      }
+    }
+    return stored;
+  }
+
+  /** The first stored array of an array's Nested. It tells the lengths of one without values. */
+  public Optional<String> storedSibling(ColumnDefinition array) {
+    Optional<String> nested = nestedTable(array.name()).filter(any -> array.type().isArray());
+    return table.storedColumns().stream()
+        .filter(other -> nested.isPresent() && other.type().isArray())
+        .map(ColumnDefinition::name)
+        .filter(name -> nestedTable(name).equals(nested))
+        .findFirst();
+  }
+
   /**
    * Some columns and all that their values come from.
    *

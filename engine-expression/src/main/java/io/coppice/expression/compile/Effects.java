@@ -44,6 +44,11 @@ public final class Effects {
     return calls(expression, name -> has(name, Trait.SIDE_EFFECT));
   }
 
+  /** Whether an expression reads a dictionary or a table. */
+  public static boolean looksUp(Expression expression) {
+    return calls(expression, name -> has(name, Trait.LOOKUP));
+  }
+
   static boolean has(String function, Trait trait) {
     FunctionRegistry.Entry entry = FunctionRegistry.instance().find(function);
     return entry != null && entry.declaration().has(trait);

@@ -551,7 +551,7 @@ record MutationPlan(
       table
           .column(rule.column())
           .flatMap(ColumnDefinition::expression)
-          .ifPresent(value -> names.addAll(dependencies.inputs(value)));
+          .ifPresent(value -> names.addAll(dependencies.storedInputs(value)));
     }
     return names;
   }

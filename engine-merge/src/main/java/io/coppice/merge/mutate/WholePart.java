@@ -83,7 +83,7 @@ final class WholePart implements PartMaker {
             ? Optional.of(
                 Expiring.ofPart(
                     source.part(),
-                    definition,
+                    withUnstoredColumns(definition, table),
                     definition.columns(),
                     plan::applies,
                     plan.dueBySeconds(),
@@ -139,6 +139,16 @@ final class WholePart implements PartMaker {
     } finally {
       Closing.all(open);
     }
+  }
+
+  /**
+   * What takes the place of expired values may read the ALIAS and EPHEMERAL columns of the table.
+   */
+  private static TableDefinition withUnstoredColumns(
+      TableDefinition ofPart, TableDefinition table) {
+    List<ColumnDefinition> columns = new ArrayList<>(ofPart.columns());
+    table.columns().stream().filter(column -> !column.stored()).forEach(columns::add);
+    return ofPart.with(columns, ofPart.indexes());
   }
 
   /** The table as the new part has it. */

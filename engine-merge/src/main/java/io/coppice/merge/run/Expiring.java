@@ -2,7 +2,6 @@ package io.coppice.merge.run;
 
 import io.coppice.language.statement.CreateTable.TtlAction;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.expression.ColumnExpression;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.parts.scan.LoadedPart;
@@ -119,22 +118,18 @@ public final class Expiring implements AutoCloseable {
                 times.keep(known);
               }
               ColumnDefinition column = columns.get(index);
-              Optional<ColumnExpression> otherwise =
-                  column
-                      .expression()
-                      .map(
-                          e ->
-                              ColumnExpression.of(
-                                  column.name(),
-                                  column.defaultKind().name(),
-                                  column.type(),
-                                  e,
-                                  compiler));
+              UnstoredInputs unstored =
+                  new UnstoredInputs(
+                      table,
+                      columns,
+                      column.expression().stream().toList(),
+                      surroundings,
+                      allocator);
               boolean nested =
                   !TableDependencies.of(table).nestedGroups(Set.of(column.name())).isEmpty();
               rules.add(
                   new ExpiredColumn(
-                      index, column, nested, otherwise, expression, due, times, allocator));
+                      index, column, nested, unstored, expression, due, times, allocator));
             }
             case MOVE, RECOMPRESSION -> rules.add(new SeenExpiry(expression, times, allocator));
           }

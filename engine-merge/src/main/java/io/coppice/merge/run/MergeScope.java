@@ -143,7 +143,7 @@ record MergeScope(
       if (rule.action().orElse(null) instanceof TtlAction.GroupBy groupBy) {
         for (Assignment assignment : groupBy.assignments()) {
           columns.add(assignment.column());
-          columns.addAll(dependencies.named(assignment.expression()));
+          columns.addAll(dependencies.storedInputs(assignment.expression()));
         }
       }
     }

@@ -63,6 +63,8 @@ final class RolledUpExpiry implements ExpiryRule {
   /** Null if the new rows have the keys of their first rows. */
   private final RollUpOrder places;
 
+  private final UnstoredInputs unstored;
+
   private static final class Call {
     final AggregateFunctions.Resolved function;
     final List<TypedExpression> arguments;
@@ -93,9 +95,9 @@ final class RolledUpExpiry implements ExpiryRule {
     this.clockSeconds = Math.floorDiv(surroundings.time().wallMillis(), 1000);
     this.times = times;
     this.allocator = allocator;
-    Map<String, DataType> schema = new LinkedHashMap<>();
-    columns.forEach(c -> schema.put(c.name(), c.type()));
-    ExpressionCompiler compiler = ExpressionCompiler.of(schema).in(surroundings);
+    List<Expression> assigned = rule.assignments().stream().map(Assignment::expression).toList();
+    this.unstored = new UnstoredInputs(table, columns, assigned, surroundings, allocator);
+    ExpressionCompiler compiler = unstored.compiler();
     this.places =
         RollUpOrder.isNeeded(table, rule) ? new RollUpOrder(table, compiler, allocator) : null;
     rule.keys().forEach(key -> keys.add(compiler.compile(key)));
@@ -198,7 +200,12 @@ final class RolledUpExpiry implements ExpiryRule {
         }
       }
       if (any) {
-        take(rows, groups);
+        unstored.read(
+            rows,
+            all -> {
+              take(all, groups);
+              return null;
+            });
       }
       rememberKey(keysHere, count - 1);
       if (!any && given == 0 && places == null) {
