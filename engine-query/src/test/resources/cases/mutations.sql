@@ -592,3 +592,22 @@ SELECT count(), max(a) IN (1, 2) FROM t;
 -- 5
 -- 5
 -- 1	1
+
+-- case truncate-of-a-detached-table: it fails if the rows would come back with the table
+CREATE TABLE t ENGINE = MergeTree ORDER BY k AS SELECT 1 AS k;
+DETACH TABLE t;
+TRUNCATE TABLE t;
+TRUNCATE TABLE IF EXISTS t;
+ATTACH TABLE t;
+SELECT k FROM t;
+CREATE TABLE m ENGINE = Memory AS SELECT 1 AS k;
+DETACH TABLE m;
+TRUNCATE TABLE m;
+ATTACH TABLE m;
+SELECT count() FROM m;
+TRUNCATE TABLE IF EXISTS nothing;
+-- expect:
+-- error 60
+-- error 60
+-- 1
+-- 0

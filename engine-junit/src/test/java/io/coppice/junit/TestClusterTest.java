@@ -120,4 +120,19 @@ class TestClusterTest {
     cluster.awaitIdle();
     assertThat(cluster.replica(1, 2).sql("SELECT count() FROM events")).isEqualTo("1");
   }
+
+  @Test
+  void truncateReachesADetachedReplicaOnlyThroughAnother() {
+    TestServer second = cluster.replica(1, 2);
+    cluster.sql("INSERT INTO events (id) VALUES (1)");
+    cluster.awaitIdle();
+    second.sql("DETACH TABLE events");
+    assertThatThrownBy(() -> second.sql("TRUNCATE TABLE events"))
+        .hasMessageContaining("is detached")
+        .hasMessageContaining("ATTACH TABLE");
+    cluster.sql("TRUNCATE TABLE events ON CLUSTER main");
+    second.sql("ATTACH TABLE events");
+    cluster.awaitIdle();
+    assertThat(second.sql("SELECT count() FROM events")).isEqualTo("0");
+  }
 }

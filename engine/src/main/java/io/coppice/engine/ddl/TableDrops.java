@@ -2,11 +2,14 @@ package io.coppice.engine.ddl;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.Replication;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.resources.RunningEntry;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Tables;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
 import java.util.LinkedHashSet;
@@ -163,8 +166,29 @@ public record TableDrops(
         });
   }
 
-  /** Throws unless the name is that of a table, open or not, or {@code ifExists} is set. */
-  void requireKnown(String what, TableName name, boolean ifExists) {
-    lock.change(what, () -> open.known(Tables.inDefault(name), ifExists));
+  /** TRUNCATE of a table that is not open. It fails if rows would come back with ATTACH. */
+  void truncateAbsent(TableName full, boolean ifExists) {
+    lock.change(
+        "truncate table " + full.text(),
+        () -> {
+          if (open.known(full, ifExists)
+              .map(TableEntry::create)
+              .filter(TableDrops::keepsRows)
+              .isPresent()) {
+            throw EngineException.of(
+                ErrorCode.UNKNOWN_TABLE,
+                "table %s is detached and would keep its rows; run ATTACH TABLE before TRUNCATE",
+                full.text());
+          }
+        });
+  }
+
+  /** ON CLUSTER, another replica empties a replicated table, and the detached one follows later. */
+  private static boolean keepsRows(CreateTable create) {
+    if (Replication.of(create)) {
+      return RunningEntry.isOfDatabase() || RunningEntry.currentHosts().size() < 2;
+    }
+    return create.view().map(CreateTable.Source.View::hasInnerTable).orElse(true)
+        && create.engine().filter(engine -> engine.name().matches("Memory|Null")).isEmpty();
   }
 }

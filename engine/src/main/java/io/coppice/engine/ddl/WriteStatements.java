@@ -57,9 +57,7 @@ public record WriteStatements(
       throw registry.missing(Tables.inDefault(name)); // its rows would return when it opens
     }
     if (registry.find(name).isEmpty()) {
-      registry
-          .drops()
-          .requireKnown("truncate table " + Tables.inDefault(name).text(), name, ifExists);
+      registry.drops().truncateAbsent(Tables.inDefault(name), ifExists);
       return;
     }
     write("truncate table", name, table -> table.truncate(settings));
