@@ -611,3 +611,35 @@ TRUNCATE TABLE IF EXISTS nothing;
 -- error 60
 -- 1
 -- 0
+
+-- case truncate-of-a-detached-view: its inner table keeps its rows, also in memory
+CREATE TABLE s ENGINE = Memory AS SELECT 1 AS k;
+CREATE MATERIALIZED VIEW v ENGINE = Memory POPULATE AS SELECT k FROM s;
+DETACH TABLE v;
+TRUNCATE TABLE v;
+ATTACH TABLE v;
+SELECT count() FROM v;
+-- expect:
+-- error 60
+-- 1
+
+-- case expired-default-reads-an-expired-value: a wide part keeps the column, because a read could not compute it
+CREATE TABLE t (k Int8, d Date, e Int64 ALIAS toInt64(s), a Int64 DEFAULT e TTL d + 1, b Int64 DEFAULT toInt64(s) TTL d + 1, s String TTL d + 1) ENGINE = MergeTree ORDER BY k SETTINGS min_bytes_for_wide_part = 0;
+INSERT INTO t (k, d, s) VALUES (1, '2001-01-01', '5');
+OPTIMIZE TABLE t FINAL;
+INSERT INTO t (k, d, s) VALUES (2, '2100-01-01', '6');
+SELECT a, b, length(s) FROM t ORDER BY k;
+OPTIMIZE TABLE t FINAL;
+SELECT count() FROM t;
+-- expect:
+-- 5	5	0
+-- 6	6	1
+-- 2
+
+-- case expired-default-fails-by-chance: the other rows of the block get its value
+CREATE TABLE t (k Int64, d Date, a Int64 DEFAULT 1 + intDiv(100, rand() % 20) TTL d + 1) ENGINE = MergeTree ORDER BY k;
+INSERT INTO t SELECT number, '2001-01-01', 700 FROM numbers(400);
+OPTIMIZE TABLE t FINAL;
+SELECT countIf(a = 0) < 200, countIf(a = 700) FROM t;
+-- expect:
+-- 1	0

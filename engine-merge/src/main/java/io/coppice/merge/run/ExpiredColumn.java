@@ -120,9 +120,12 @@ final class ExpiredColumn implements ExpiryRule {
     }
   }
 
-  /** The column, if a part can do without it: all of its values are the default. */
+  /**
+   * The column, if a part can do without it: all of its values are the default, and no TTL will
+   * change what a read computes them from.
+   */
   Optional<String> emptied() {
-    return left ? Optional.empty() : Optional.of(column.name());
+    return left || unstored.readExpiring() ? Optional.empty() : Optional.of(column.name());
   }
 
   /**

@@ -14,6 +14,7 @@ import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,8 +36,9 @@ final class UnstoredInputs {
   private final Surroundings surroundings;
   private final BufferAllocator allocator;
   private final Map<String, DataType> schema = new LinkedHashMap<>();
-  private final boolean dependOnRows;
+  private boolean dependOnRows;
   private boolean lookUp;
+  private boolean readExpiring;
 
   /** Each comes after those that it reads. */
   private final List<Input> inputs = new ArrayList<>();
@@ -58,11 +60,9 @@ final class UnstoredInputs {
     this.allocator = allocator;
     columns.forEach(column -> schema.put(column.name(), column.type()));
     expressions.forEach(this::addInputs);
-    this.dependOnRows =
-        expressions.stream().anyMatch(one -> !dependencies.storedInputs(one).isEmpty());
   }
 
-  /** Whether the expressions read a stored column, directly or through these. */
+  /** Whether the expressions can have a value for some rows and fail for others. */
   boolean dependOnRows() {
     return dependOnRows;
   }
@@ -72,7 +72,18 @@ final class UnstoredInputs {
     return lookUp;
   }
 
+  /** Whether the expressions read a stored column that has a TTL, directly or through these. */
+  boolean readExpiring() {
+    return readExpiring;
+  }
+
   private void addInputs(Expression expression) {
+    Collection<String> stored = dependencies.storedInputs(expression);
+    dependOnRows |=
+        !stored.isEmpty()
+            || Effects.variesByEvaluation(expression)
+            || Effects.hasSideEffect(expression);
+    readExpiring |= table.ttl().stream().anyMatch(rule -> stored.contains(rule.column()));
     lookUp |= Effects.looksUp(expression);
     for (String name : dependencies.named(expression)) {
       table

@@ -188,7 +188,9 @@ public record TableDrops(
     if (Replication.of(create)) {
       return RunningEntry.isOfDatabase() || RunningEntry.currentHosts().size() < 2;
     }
+    // The inner table of a detached view stays open, so even one in memory keeps its rows.
+    String empty = create.view().isPresent() ? "Null" : "Memory|Null";
     return create.view().map(CreateTable.Source.View::hasInnerTable).orElse(true)
-        && create.engine().filter(engine -> engine.name().matches("Memory|Null")).isEmpty();
+        && create.engine().filter(engine -> engine.name().matches(empty)).isEmpty();
   }
 }
