@@ -88,6 +88,10 @@ final class KeptParts {
     if (earlier.isEmpty()) {
       disk.createDirectories(path);
     } else if (!earlier.get().equals(path)) {
+      // A power cut can bring a deleted directory back, and the clock can repeat a time.
+      if (disk.exists(path)) {
+        disk.deleteRecursively(path);
+      }
       disk.rename(earlier.get(), path);
     }
     return path;
