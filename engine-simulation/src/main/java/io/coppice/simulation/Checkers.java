@@ -91,6 +91,12 @@ final class Checkers {
     return first(this::unfinishedOf);
   }
 
+  /** Whether the replicas of one machine have nothing to do. */
+  boolean isFinished(SimReplica machine) {
+    return copies.stream()
+        .noneMatch(copy -> copy.machine() == machine && unfinishedOf(copy).isPresent());
+  }
+
   private Optional<String> unfinishedOf(Copy copy) {
     if (copy.replica().readOnly() || keeper.get(copy.own().active()).isEmpty()) {
       return Optional.of("is read-only");

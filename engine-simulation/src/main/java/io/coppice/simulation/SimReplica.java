@@ -175,12 +175,21 @@ public final class SimReplica {
 
   /** Starts its engine with what the disk holds; one that runs is stopped first. */
   public void start() {
+    start(SimDisk::reboot);
+  }
+
+  /** Like {@link #start}, if the crash has ended only the process. Its disk has lost nothing. */
+  public void startAfterKill() {
+    start(SimDisk::reopen);
+  }
+
+  private void start(UnaryOperator<SimDisk> afterCrash) {
     if (!disk.crashed() && !process.ended()) {
       stop();
     }
     if (disk.crashed()) {
       process.noticePower();
-      disk = disk.reboot();
+      disk = afterCrash.apply(disk);
     }
     open();
   }

@@ -183,6 +183,11 @@ public final class SimWorld implements AutoCloseable {
     return timeline;
   }
 
+  /** Whether the calling thread is one of the world's, and so may wait in it. */
+  public boolean isInside() {
+    return timeline.inside();
+  }
+
   /** Chance that comes from the seed. */
   public SplittableRandom random() {
     return random;
@@ -251,6 +256,11 @@ public final class SimWorld implements AutoCloseable {
    */
   public void settle() {
     await(() -> new Checkers(this).unfinished());
+  }
+
+  /** Whether the replicas of a running machine are as {@link #settle} leaves them. */
+  public boolean isSettled(SimReplica machine) {
+    return new Checkers(this).isFinished(machine);
   }
 
   /**

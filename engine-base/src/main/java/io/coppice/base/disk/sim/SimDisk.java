@@ -162,6 +162,7 @@ public final class SimDisk implements Disk {
   private long capacityBytes = 1L << 40;
 
   private volatile OptionalLong totalBytes = OptionalLong.empty();
+  private volatile Runnable afterRename = () -> {};
 
   @GuardedBy("lock")
   private long usedBytes;
@@ -288,6 +289,24 @@ public final class SimDisk implements Disk {
             found.usedBytes += file.size;
           }
         }
+      }
+      return found;
+    }
+  }
+
+  /**
+   * Gives the disk as it is found if only the process has died: nothing is lost, but a later power
+   * cut can still take what was not synced. This disk takes no more calls.
+   */
+  public SimDisk reopen() {
+    synchronized (lock) {
+      powerless = true;
+      SimDisk found = new SimDisk(coins, root, rules);
+      synchronized (found.lock) {
+        found.pending.addAll(pending);
+        found.capacityBytes = capacityBytes;
+        found.totalBytes = totalBytes;
+        found.usedBytes = usedBytes;
       }
       return found;
     }
@@ -623,6 +642,12 @@ public final class SimDisk implements Disk {
       }
       move(operation, from, node, target, to);
     }
+    afterRename.run();
+  }
+
+  /** Sets what the renaming thread runs after each {@link #rename}, such as another reader. */
+  public void afterEachRename(Runnable action) {
+    afterRename = action;
   }
 
   @Override
