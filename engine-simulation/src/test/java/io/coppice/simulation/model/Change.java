@@ -1,0 +1,89 @@
+package io.coppice.simulation.model;
+
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/**
+ * One action's effect on one state. Where the outcome is open, the effect asks {@link #either}, and
+ * the model runs it once for each answer.
+ *
+ * @param source the tables that the statement reads
+ * @param scope the bit of its transaction, or 0
+ * @param acknowledged false if its client got no answer, so that it may have been cut off
+ */
+record Change(
+    Step step,
+    Line.Call call,
+    State state,
+    State source,
+    int scope,
+    boolean acknowledged,
+    long nowSeconds,
+    BooleanSupplier choices) {
+  /** Applies all commands of a step. */
+  static void apply(
+      Step step,
+      State state,
+      State source,
+      int scope,
+      boolean acknowledged,
+      long nowSeconds,
+      BooleanSupplier choices) {
+    for (Line.Call call : step.line().calls()) {
+      call.action()
+          .effect
+          .accept(new Change(step, call, state, source, scope, acknowledged, nowSeconds, choices));
+      state.runBackgroundWork(nowSeconds);
+      if (!acknowledged && step.line().commitsInSteps() && choices.getAsBoolean()) {
+        return;
+      }
+    }
+  }
+
+  boolean either() {
+    return choices.getAsBoolean();
+  }
+
+  /** Whether the next piece of a statement that is not atomic has taken effect. */
+  boolean completes() {
+    return acknowledged || either();
+  }
+
+  String get(String placeholder) {
+    return call.get(placeholder);
+  }
+
+  boolean sets(String setting) {
+    return step.line().text().contains(setting);
+  }
+
+  ModelTable table() {
+    return state.table(get("table"));
+  }
+
+  /** Whether the statement names a partition, or all of them. */
+  boolean names(int partition) {
+    String named = call.partition();
+    return (named.isEmpty() || named.equals(Integer.toString(partition)))
+        && (step.piece().orElse(partition) == partition || step.line().has(BackupActions.RESTORES));
+  }
+
+  /** The rows that the statement sees in its partitions. */
+  Predicate<Row> reach() {
+    return row -> row.isIn(scope) && names(row.partition());
+  }
+
+  /** Removes the rows in reach, and their ids. */
+  void drop(ModelTable table) {
+    table.remove(reach());
+    forgetIds(table);
+  }
+
+  void forgetIds(ModelTable table) {
+    table.hasDropped = true;
+    table
+        .ids
+        .entrySet()
+        .removeIf(id -> names(id.getKey().partition()) && id.getValue().isIn(scope));
+  }
+}

@@ -1,0 +1,313 @@
+package io.coppice.simulation.model;
+
+import static io.coppice.simulation.model.InsertActions.PRODUCER;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** The model of an insert: its rows, its deduplication ids, its producer and the view. */
+final class Inserts {
+  /** A position that the model takes from the engine, because it follows rules of its own. */
+  private static final long OPEN_POSITION = -1;
+
+  private static final Pattern TUPLE = Pattern.compile("\\(([^)]*)\\)");
+  private static final List<String> VIEW_COLUMNS = List.of("k", "v", "s");
+
+  private Inserts() {}
+
+  static List<String> columns(Line.Call call) {
+    return call.get("columns").isEmpty() ? VIEW_COLUMNS : List.of(call.get("columns").split(", "));
+  }
+
+  /** The rows after VALUES; none for another statement. */
+  static List<Map<String, Long>> sent(Line.Call call) {
+    List<String> columns = columns(call);
+    List<Map<String, Long>> rows = new ArrayList<>();
+    for (MatchResult tuple :
+        TUPLE.matcher(call.get("rows") + call.get("producedRows")).results().toList()) {
+      String[] values = tuple.group(1).split(", ");
+      Map<String, Long> row = new TreeMap<>();
+      for (int i = 0; i < values.length; i++) {
+        row.put(columns.get(i), Formula.number(values[i]));
+      }
+      rows.add(row);
+    }
+    return rows;
+  }
+
+  static String token(Line.Call call) {
+    return call.get("tokenName") + call.get("andToken").replaceAll(".*= |'", "");
+  }
+
+  static boolean feedsView(State state, String table) {
+    return state.hasView && table.equals("t");
+  }
+
+  // Without deduplication
+
+  static void always(Change change) {
+    always(change, sent(change.call()));
+  }
+
+  static void always(Change change, List<Map<String, Long>> rows) {
+    boolean atomic = !change.table().replicated() && !change.table().deduplicates;
+    for (List<Map<String, Long>> piece : pieces(change, rows)) {
+      if (atomic || change.completes()) {
+        store(change, piece);
+      }
+      if (feedsView(change.state(), change.get("table")) && (atomic || change.completes())) {
+        feed(change, piece);
+      }
+    }
+  }
+
+  static void replacing(Change change, boolean all) {
+    List<Map<String, Long>> rows = sent(change.call());
+    Set<Integer> partitions =
+        rows.stream().map(row -> Row.partitionOf(row.get("k"))).collect(Collectors.toSet());
+    change.table().remove(row -> row.active() && (all || partitions.contains(row.partition())));
+    change.table().ids.keySet().removeIf(id -> all || partitions.contains(id.partition()));
+    store(change, rows);
+  }
+
+  /** The rows of each partition, as far as the step is about it. */
+  private static List<List<Map<String, Long>>> pieces(Change change, List<Map<String, Long>> rows) {
+    List<List<Map<String, Long>>> pieces = new ArrayList<>();
+    for (int partition = 0; partition < Row.PARTITIONS; partition++) {
+      int wanted = partition;
+      List<Map<String, Long>> piece =
+          rows.stream().filter(row -> Row.partitionOf(row.get("k")) == wanted).toList();
+      if (!piece.isEmpty() && change.step().piece().orElse(wanted) == wanted) {
+        pieces.add(piece);
+      }
+    }
+    return pieces;
+  }
+
+  private static void store(Change change, List<Map<String, Long>> rows) {
+    ModelTable table = change.table();
+    // An insert that an ALTER has overtaken may count as the earlier of the two.
+    Optional<Schema> former = change.step().schema().filter(table::hasHad);
+    boolean late = former.isPresent() && change.either();
+    for (Map<String, Long> row : rows) {
+      if (late) {
+        table.addLate(former.get().inserted(row).withSnapshots(change.scope()), former.get());
+      } else {
+        table.add(table.schema.inserted(row).withSnapshots(change.scope()));
+      }
+    }
+    if (table.uniqueKey) {
+      table.require(key -> true, state -> KeyRows.active(state).size() < 2);
+    }
+  }
+
+  private static void feed(Change change, List<Map<String, Long>> rows) {
+    for (Map<String, Long> row : rows) {
+      Map<String, Long> cells = new TreeMap<>(row);
+      cells.keySet().retainAll(VIEW_COLUMNS);
+      change.state().table(State.TARGET).add(Row.of(cells).withSnapshots(change.scope()));
+    }
+  }
+
+  /** A unique key refuses an insert when it is written, and its client is not told. */
+  static void queued(Change change) {
+    ModelTable table = change.table();
+    List<Long> keys = sent(change.call()).stream().map(row -> row.get("k")).toList();
+    boolean mayClash =
+        !change.step().observed().isEmpty()
+            || Set.copyOf(keys).size() < keys.size()
+            || table.rows().anyMatch(row -> row.active() && keys.contains(row.key()));
+    if (table.uniqueKey && mayClash && change.either()) {
+      return;
+    }
+    if (change.sets("async_insert_deduplicate")) {
+      deduplicated(change);
+    } else {
+      always(change);
+    }
+  }
+
+  /** Lets a state lack the rows of an insert that was acknowledged before it was written. */
+  static void mayLose(State state, Line insert) {
+    Set<Long> serials =
+        sent(insert.calls().get(0)).stream().map(row -> row.get("v")).collect(Collectors.toSet());
+    for (ModelTable table : state.tables.values()) {
+      table.move(row -> serials.contains(row.serial()), row -> List.of(row, Row.GONE));
+      table.changeIds(
+          id -> true, use -> serials.containsAll(use.serials()) ? use.uncertain() : use);
+    }
+  }
+
+  // With deduplication
+
+  static void deduplicated(Change change) {
+    ModelTable table = change.table();
+    List<Map<String, Long>> rows = sent(change.call());
+    if (!table.deduplicates) {
+      always(change, rows);
+      return;
+    }
+    String token = token(change.call());
+    String form =
+        change.call().action().name
+            + columns(change.call()).stream()
+                .map(column -> change.step().schema().orElse(table.schema).field(column).type())
+                .toList();
+    String insert = token.isEmpty() ? form + rows : rows.toString();
+    if (!token.isEmpty() && isDroppedWhole(change, token, insert)) {
+      return;
+    }
+    int blockRows =
+        change.get("blockRows").isEmpty() ? rows.size() : change.get("blockRows").charAt(0) - '0';
+    boolean byPartition = table.replicated() && !change.sets("async_insert");
+    for (int from = 0; from < rows.size(); from += blockRows) {
+      List<Map<String, Long>> block = rows.subList(from, Math.min(rows.size(), from + blockRows));
+      for (List<Map<String, Long>> piece : pieces(change, block)) {
+        // A token stands for its rows, however they are divided into blocks.
+        Function<Map<String, Long>, InsertId> idOf =
+            row ->
+                new InsertId(
+                    token.isEmpty()
+                        ? form + (byPartition ? piece : block)
+                        : token + "#" + row.get("v"),
+                    Row.partitionOf(row.get("k")));
+        piece.stream()
+            .collect(
+                Collectors.groupingBy(
+                    row -> Optional.ofNullable(table.ids.get(idOf.apply(row))),
+                    LinkedHashMap::new,
+                    Collectors.toList()))
+            .forEach(
+                (known, some) ->
+                    storeOnce(change, known, insert, some)
+                        .ifPresent(
+                            use -> some.forEach(row -> table.ids.put(idOf.apply(row), use))));
+      }
+    }
+  }
+
+  /** A token that returns with other rows is stored whole or not at all. */
+  private static boolean isDroppedWhole(Change change, String token, String insert) {
+    ModelTable table = change.table();
+    List<InsertId> others =
+        table.ids.keySet().stream()
+            .filter(id -> id.identity().startsWith(token + "#"))
+            .filter(id -> !table.ids.get(id).insert().equals(insert))
+            .filter(id -> table.ids.get(id).writer() == 0)
+            .toList();
+    if (others.isEmpty()) {
+      return false;
+    }
+    if (others.stream().anyMatch(id -> isCertain(table, table.ids.get(id))) || change.either()) {
+      return true;
+    }
+    others.forEach(table.ids::remove);
+    return false;
+  }
+
+  /** Returns what is known of the rows' id afterwards; nothing if the insert has ended before. */
+  private static Optional<InsertId.Use> storeOnce(
+      Change change, Optional<InsertId.Use> known, String insert, List<Map<String, Long>> rows) {
+    InsertId.Use use;
+    if (known.isPresent() && isRetry(change, known.get(), insert)) {
+      use = known.get().confirmed();
+    } else if (change.completes()) {
+      store(change, rows);
+      Set<Long> serials = rows.stream().map(row -> row.get("v")).collect(Collectors.toSet());
+      use = new InsertId.Use(insert, serials, true, false, false, change.scope(), change.scope());
+    } else {
+      return Optional.empty();
+    }
+    if (feedsView(change.state(), change.get("table")) && !use.fed() && change.completes()) {
+      feed(change, rows);
+      use = use.asFed();
+    }
+    return Optional.of(use);
+  }
+
+  private static boolean isRetry(Change change, InsertId.Use use, String insert) {
+    ModelTable table = change.table();
+    if (use.writer() != 0) {
+      // Equal inserts of one transaction all count. The manual leaves open what a token does there.
+      return !token(change.call()).isEmpty() && change.either();
+    }
+    if (use.disturbed() && !use.insert().equals(insert)) {
+      // The id of rows that have been deleted must not drop those of a different insert.
+      return table.rows().anyMatch(row -> row.active() && use.serials().contains(row.serial()))
+          && change.either();
+    }
+    boolean byWholeBlocks =
+        !table.replicated()
+            || change.sets("async_insert")
+            || table.varies
+            || change.state().hasOtherIds;
+    return (isCertain(table, use) && (use.insert().equals(insert) || !byWholeBlocks))
+        || change.either();
+  }
+
+  /** A part that a DELETE or a TTL has emptied may lose its ids. */
+  private static boolean isCertain(ModelTable table, InsertId.Use use) {
+    return use.certain()
+        && !(use.disturbed()
+            && table.mayLack(row -> row.active() && use.serials().contains(row.serial())));
+  }
+
+  // Producers
+
+  static void ofProducer(Change change) {
+    if (hasOpenPosition(change.table())) {
+      change.table().positions.clear();
+      change.step().observed().forEach(row -> change.table().positions.put(PRODUCER, row.get("n")));
+    }
+    if (feedsView(change.state(), change.get("table")) && change.completes()) {
+      ModelTable target = change.state().table(State.TARGET);
+      if (!target.positions.containsKey(PRODUCER)) {
+        target.positions.putAll(change.table().positions);
+      }
+      feed(change, advance(change, target));
+    }
+    if (change.completes()) {
+      store(change, advance(change, change.table()));
+    }
+  }
+
+  /** Moves a table's position behind the rows, and returns those that are new to it. */
+  private static List<Map<String, Long>> advance(Change change, ModelTable table) {
+    List<Map<String, Long>> rows = sent(change.call());
+    long first = Long.parseLong(change.get("sequenceNumber"));
+    long position = table.positions.getOrDefault(PRODUCER, first);
+    Impossible.unless(first <= position, "the producer has left a gap");
+    table.positions.put(PRODUCER, Math.max(position, first + rows.size()));
+    return rows.stream().skip(position - first).toList();
+  }
+
+  static void setPosition(Change change, Map<String, Long> positions) {
+    List<ModelTable> tables = new ArrayList<>(List.of(change.table()));
+    if (feedsView(change.state(), change.get("table"))) {
+      tables.add(change.state().table(State.TARGET));
+    }
+    for (ModelTable table : tables) {
+      if (!hasOpenPosition(table) && change.completes()) {
+        table.positions.clear();
+        table.positions.putAll(positions);
+      }
+    }
+  }
+
+  static void openPosition(ModelTable table) {
+    table.positions.put(PRODUCER, OPEN_POSITION);
+  }
+
+  static boolean hasOpenPosition(ModelTable table) {
+    return table != null && table.positions.containsValue(OPEN_POSITION);
+  }
+}

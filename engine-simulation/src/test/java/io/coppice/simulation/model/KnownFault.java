@@ -1,0 +1,234 @@
+package io.coppice.simulation.model;
+
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The expected failures. Each has a cause, which says whether a line can meet the fault. A failure
+ * is put down to a fault only if its script passes without those lines. Each also has a script in
+ * {@code known-faults/}, which must still fail.
+ */
+enum KnownFault {
+  /** A replica that lacks rows at a DETACH later attaches only those that it had. */
+  ATTACH_OF_AN_INCOMPLETE_COPY(
+      at ->
+          at.line.has("ATTACH PARTITION|ATTACH PART")
+              && ((at.line.has("DETACH PART.*") && !at.isCurrent())
+                  || at.earlier("DETACH PART.*")
+                      .anyMatch(past -> past.lacking().contains(at.line.machine())))),
+
+  /** ATTACH passes over a detached part whose name another detached part has or covers. */
+  DETACHED_PART_KNOWN_BY_NAME(at -> at.line.has("DETACH PART.*") && at.hasDetachedRows()),
+
+  /** A pending mutation runs under a later definition, whose defaults it stores or renews. */
+  MUTATION_UNDER_A_LATER_DEFAULT(
+      at ->
+          at.line.has(
+                  "ADD COLUMN with a default|MODIFY (a default|to MATERIALIZED|an ALIAS)|REMOVE a default")
+              && at.hasPending(
+                  "ALTER UPDATE|ALTER DELETE|UPDATE|DELETE FROM|CLEAR COLUMN|MATERIALIZE COLUMN|MODIFY an ALIAS")),
+
+  /** The rows within imported parts are not checked for a unique key. */
+  IMPORT_WITHOUT_THE_UNIQUE_KEY(
+      at -> at.line.has("PartImport.*") && at.tables().anyMatch(table -> table.uniqueKey)),
+
+  /** The id of deleted rows drops the equal partition of a different insert. */
+  ID_OF_DELETED_ROWS(
+      at ->
+          at.replicated()
+              && at.earlier(".*").anyMatch(past -> at.sharesRowsWith(past.line()))
+              && (at.earlier("ALTER DELETE|DELETE FROM").findAny().isPresent() || at.expires())),
+
+  /** A replica that pulls no log refuses a copy or an ALTER after it has committed it. */
+  REFUSAL_AFTER_THE_COMMIT(
+      at ->
+          at.line.has("STOP PULLING.*")
+              ? !at.run.isAlone()
+              : at.line.has("ATTACH FROM|REPLACE PARTITION|MOVE TO TABLE")
+                  && at.run.machines.stopped.contains("PULLING REPLICATION LOG")),
+
+  /** A token that returns with rows for another partition stores only those. */
+  HALF_STORED_TOKEN(
+      at ->
+          !at.token(at.line).isEmpty()
+              && at.earlier(".*")
+                  .map(ModelRun.Past::line)
+                  .anyMatch(
+                      past ->
+                          at.token(past).equals(at.token(at.line))
+                              && !past.get("rows").equals(at.line.get("rows")))),
+
+  /**
+   * A token that returns in other blocks is stored in part, if it has ClickHouse's ids, rows that
+   * cancel each other, or several partitions.
+   */
+  TOKEN_IN_OTHER_BLOCKS(
+      at ->
+          !at.token(at.line).isEmpty()
+              && (at.earlier("SET the ids").findAny().isPresent()
+                  || at.tables().anyMatch(table -> table.schema.fold().cancels())
+                  || Inserts.sent(at.line.calls().get(0)).stream()
+                          .map(row -> Row.partitionOf(row.get("k")))
+                          .distinct()
+                          .count()
+                      > 1)
+              && at.earlier("INSERT in blocks")
+                  .map(ModelRun.Past::line)
+                  .anyMatch(
+                      past ->
+                          at.token(past).equals(at.token(at.line))
+                              && !past.get("blockRows").equals(at.line.get("blockRows")))),
+
+  /** A replicated table takes a second copy of equal parts for a retry. */
+  SECOND_COPY(
+      at ->
+          at.replicated()
+              && (at.line.has("ATTACH FROM")
+                  ? at.earlier("ATTACH FROM|REPLACE PARTITION|MOVE TO TABLE").findAny().isPresent()
+                  : at.line.has("copy frozen parts|FETCH PARTITION")
+                      && at.earlier("copy frozen parts|FETCH PARTITION").findAny().isPresent())),
+
+  /** A replica that has missed DROP COLUMN and ADD COLUMN stores values in the dropped one. */
+  INSERT_INTO_A_DROPPED_COLUMN(
+      at ->
+          !at.line.get("rows").isEmpty()
+              && at.replicated()
+              && !at.isCurrent()
+              && at.earlier("DROP COLUMN|RENAME COLUMN")
+                  .flatMap(past -> past.line().calls().stream())
+                  .anyMatch(
+                      drop ->
+                          Inserts.columns(at.line.calls().get(0)).contains(drop.get("column")))),
+
+  /** A shared replica attaches parts before it has run their DETACH, and shows both for a while. */
+  ATTACH_BEFORE_THE_DETACH(
+      at ->
+          at.line.has("ATTACH PARTITION|ATTACH PART")
+              && at.run.machines.kind.storage() == Script.Storage.SHARED
+              && !at.isCurrent()),
+
+  /** A target has other ids for a view that needs whole blocks, so it misses the retry. */
+  RETRY_AFTER_MODIFY_QUERY(
+      at ->
+          at.earlier("MODIFY QUERY").findAny().isPresent()
+              && !at.line.get("rows").isEmpty()
+              && at.earlier(".*")
+                  .anyMatch(
+                      past ->
+                          past.line().get("rows").equals(at.line.get("rows"))
+                              || at.sharesRowsWith(past.line()))),
+
+  /** OPTIMIZE FINAL succeeds without merging parts that await different mutations. */
+  OPTIMIZE_BESIDE_A_MUTATION(
+      at ->
+          at.line.has("OPTIMIZE (FINAL|PARTITION)")
+              && !at.line.text().contains("_sync = 0")
+              && at.run.pendingLines().stream()
+                  .anyMatch(
+                      past ->
+                          past.calls().stream()
+                                  .anyMatch(
+                                      call ->
+                                          call.action().is(Action.Trait.COMBINES)
+                                              && !call.action().is(Action.Trait.COMMITS_ALONE))
+                              || past.has("UPDATE|DELETE FROM"))),
+
+  /** A merge trusts the times that a part has stored for an earlier TTL. */
+  TIMES_OF_AN_EARLIER_TTL(
+      at ->
+          at.line.has("OPTIMIZE (FINAL|PARTITION)")
+              && at.earlier("MODIFY.* TTL")
+                  .anyMatch(
+                      past -> past.line().text().contains("materialize_ttl_after_modify = 0"))),
+
+  /**
+   * Frozen parts do not say which definition wrote them, so a name passes for its column or index.
+   */
+  FROZEN_PART_WITHOUT_ITS_DEFINITION(
+      at ->
+          at.line.has("copy frozen parts")
+              && at.earlier("(DROP|RENAME|CLEAR) COLUMN|DROP (INDEX|PROJECTION)|MODIFY an ALIAS")
+                  .findAny()
+                  .isPresent()),
+
+  /** An ALTER runs its commands on parts, on the definition and on rows in an order of its own. */
+  COMMANDS_OUT_OF_ORDER(
+      at ->
+          at.line.calls().size() > 1
+              && at.line.calls().stream()
+                  .anyMatch(call -> SchemaActions.ALL.contains(call.action()))
+              && !at.line.calls().stream()
+                  .allMatch(call -> SchemaActions.ALL.contains(call.action()))),
+
+  /** The subquery of a mutation sees neither pending mutations nor rows that await a fetch. */
+  EARLY_SUBQUERY(
+      at ->
+          at.line.text().contains("IN (SELECT") && (!at.isCurrent() || at.line.calls().size() > 1));
+
+  static final Set<KnownFault> ALL = EnumSet.allOf(KnownFault.class);
+
+  private final Predicate<Situation> cause;
+
+  KnownFault(Predicate<Situation> cause) {
+    this.cause = cause;
+  }
+
+  boolean isMetBy(ModelRun run, Line line) {
+    return cause.test(new Situation(run, line));
+  }
+
+  /** A line that is about to run. */
+  private record Situation(ModelRun run, Line line) {
+    boolean replicated() {
+      return run.machines.kind.replicated();
+    }
+
+    boolean isCurrent() {
+      return run.isCurrent(run.machines.find(line.machine()).orElseThrow());
+    }
+
+    Stream<ModelTable> tables() {
+      return run.model.states().stream().flatMap(state -> state.tables.values().stream());
+    }
+
+    boolean hasDetachedRows() {
+      return tables()
+          .flatMap(ModelTable::rows)
+          .anyMatch(
+              row ->
+                  row.place().startsWith(PartActions.DETACHED)
+                      && Integer.toString(row.partition())
+                          .contains(line.calls().get(0).partition()));
+    }
+
+    /** Whether such an action has run since the machines last had no work. */
+    boolean hasPending(String actions) {
+      return run.pendingLines().stream().anyMatch(past -> past.has(actions));
+    }
+
+    boolean expires() {
+      return tables().anyMatch(table -> table.schema.expires());
+    }
+
+    Stream<ModelRun.Past> earlier(String actions) {
+      return run.history.stream().filter(past -> past.line().has(actions));
+    }
+
+    String token(Line insert) {
+      return Inserts.token(insert.calls().get(0));
+    }
+
+    boolean sharesRowsWith(Line other) {
+      List<Map<String, Long>> own = Inserts.sent(line.calls().get(0));
+      List<Map<String, Long>> others = Inserts.sent(other.calls().get(0));
+      return !line.get("rows").isEmpty()
+          && !own.equals(others)
+          && !Collections.disjoint(own, others);
+    }
+  }
+}

@@ -1,0 +1,171 @@
+package io.coppice.simulation.model;
+
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The states in which the tables can be. Each statement applies at once, however late the engine
+ * does its work. A statement without an answer adds states, and reads take them away.
+ */
+final class Model {
+  private static final int MAX_STATES = 200;
+
+  private List<State> states = List.of(new State());
+
+  /** What a client knows of its statement. */
+  enum Outcome {
+    ACKNOWLEDGED,
+    REFUSED,
+    UNKNOWN
+  }
+
+  List<State> states() {
+    return states;
+  }
+
+  /** Applies a statement outside a transaction, or a COMMIT. */
+  void apply(Step step, Outcome outcome, long nowSeconds) {
+    branch(
+        (state, choices) -> {
+          if (outcome == Outcome.ACKNOWLEDGED
+              || (outcome == Outcome.UNKNOWN && choices.getAsBoolean())) {
+            Change.apply(
+                step, state, state, 0, outcome == Outcome.ACKNOWLEDGED, nowSeconds, choices);
+          }
+        });
+  }
+
+  /** Applies a statement to the view of its transaction, and keeps it for the COMMIT. */
+  void applyInTransaction(Step step, int bit, long nowSeconds) {
+    branch(
+        (state, choices) -> {
+          State.Transaction before = state.transactions.get(bit);
+          State view = before.view().copy();
+          view.runBackgroundWork(nowSeconds);
+          State source = view.copy();
+          Change.apply(step, view, source, bit, true, nowSeconds, choices);
+          List<State.Write> writes =
+              Stream.concat(before.writes().stream(), Stream.of(new State.Write(step, source)))
+                  .toList();
+          state.transactions.put(bit, new State.Transaction(view, writes));
+        });
+  }
+
+  /**
+   * Notes a statement that takes effect at some moment before {@link #resume}.
+   *
+   * @param done the pieces that are known to have taken effect
+   */
+  void pause(List<Step> pieces, List<Step> done, long nowSeconds) {
+    branch(
+        (state, choices) -> {
+          state.paused.addAll(pieces);
+          applyPaused(state, done::contains, nowSeconds, choices);
+        });
+  }
+
+  /** Lets each piece of the paused statement take effect now or later, unless it must wait. */
+  void advancePaused(List<Step> waiting, long nowSeconds) {
+    if (states.stream().anyMatch(state -> !state.paused.isEmpty())) {
+      branch(
+          (state, choices) ->
+              applyPaused(
+                  state,
+                  piece -> !waiting.contains(piece) && choices.getAsBoolean(),
+                  nowSeconds,
+                  choices));
+    }
+  }
+
+  void resume(Outcome outcome, int pieceCount, long nowSeconds) {
+    branch(
+        (state, choices) -> {
+          Impossible.unless(
+              outcome != Outcome.REFUSED || state.paused.size() == pieceCount,
+              "the paused statement was refused, but has taken effect");
+          if (outcome == Outcome.ACKNOWLEDGED) {
+            applyPaused(state, piece -> true, nowSeconds, choices);
+          }
+          for (Step piece : List.copyOf(state.paused)) {
+            if (outcome == Outcome.UNKNOWN && choices.getAsBoolean()) {
+              state.paused.remove(piece);
+              Change.apply(piece, state, state, 0, false, nowSeconds, choices);
+            }
+          }
+          state.paused.clear();
+          state.tables.values().forEach(table -> table.arriving.clear());
+        });
+  }
+
+  private static void applyPaused(
+      State state, Predicate<Step> which, long nowSeconds, BooleanSupplier choices) {
+    for (Step piece : List.copyOf(state.paused)) {
+      if (which.test(piece)) {
+        state.paused.remove(piece);
+        Change.apply(piece, state, state, 0, true, nowSeconds, choices);
+      }
+    }
+  }
+
+  /**
+   * Changes each state, and gives up those for which that is {@link Impossible}.
+   *
+   * @throws Impossible if none is left
+   */
+  void change(Consumer<State> change) {
+    branch((state, choices) -> change.accept(state));
+  }
+
+  private void branch(BiConsumer<State, BooleanSupplier> change) {
+    Set<State> results = new LinkedHashSet<>();
+    Set<String> reasons = new LinkedHashSet<>();
+    for (State state : states) {
+      Choices choices = new Choices();
+      do {
+        State copy = state.copy();
+        try {
+          change.accept(copy, choices);
+          results.add(copy);
+        } catch (Impossible e) {
+          reasons.add(e.getMessage());
+        }
+        if (results.size() > MAX_STATES) {
+          throw new Abandoned("too many outcomes are open");
+        }
+      } while (choices.advance());
+    }
+    Impossible.unless(!results.isEmpty(), String.join("; or ", reasons.stream().limit(4).toList()));
+    states = List.copyOf(results);
+  }
+
+  /** Gives each sequence of answers in turn. */
+  private static final class Choices implements BooleanSupplier {
+    private final List<Boolean> answers = new ArrayList<>();
+    private int asked;
+
+    @Override
+    public boolean getAsBoolean() {
+      if (asked == answers.size()) {
+        answers.add(true);
+      }
+      return answers.get(asked++);
+    }
+
+    boolean advance() {
+      int last = answers.lastIndexOf(true);
+      if (last >= 0) {
+        answers.subList(last, answers.size()).clear();
+        answers.add(false);
+      }
+      asked = 0;
+      return last >= 0;
+    }
+  }
+}

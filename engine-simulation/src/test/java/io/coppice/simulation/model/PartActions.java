@@ -1,0 +1,367 @@
+package io.coppice.simulation.model;
+
+import static io.coppice.simulation.model.Action.Trait.COMBINES;
+import static io.coppice.simulation.model.Action.Trait.COMMITS_ALONE;
+import static io.coppice.simulation.model.Action.Trait.DEFERS;
+import static io.coppice.simulation.model.Action.Trait.FOLLOWS_QUEUED_ROWS;
+import static io.coppice.simulation.model.Action.Trait.HAS_JAVA_FORM;
+import static io.coppice.simulation.model.Action.Trait.PAUSES;
+import static io.coppice.simulation.model.Action.Trait.RESUMES;
+import static io.coppice.simulation.model.Action.Trait.TRANSACTIONAL;
+import static io.coppice.simulation.model.Feature.CATALOG;
+import static io.coppice.simulation.model.Feature.COPIES;
+import static io.coppice.simulation.model.Feature.DETACH;
+import static io.coppice.simulation.model.Feature.DROPS;
+import static io.coppice.simulation.model.Feature.FREEZE;
+
+import io.coppice.base.disk.AtomicFile;
+import io.coppice.base.disk.Disk;
+import io.coppice.engine.catalog.Layout;
+import io.coppice.simulation.SimReplica;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+
+/** The statements that drop, detach, attach, copy and freeze whole parts. */
+final class PartActions {
+  static final String DETACHED = "detached ";
+  private static final String FROZEN = "frozen ";
+
+  /** Stands in a script for the name of a part, which changes when the script shrinks. */
+  private static final String PART = "'with row {rowNumber}'";
+
+  private PartActions() {}
+
+  static List<Action> all() {
+    return List.of(
+        new Action("TRUNCATE", DROPS, 2, "TRUNCATE TABLE {table}")
+            .that(TRANSACTIONAL, DEFERS, PAUSES, FOLLOWS_QUEUED_ROWS, HAS_JAVA_FORM)
+            .does(change -> change.drop(change.table())),
+        command("DROP PARTITION", DROPS, 4, "DROP PARTITION {anyPartition}")
+            .that(COMBINES, COMMITS_ALONE)
+            .that(TRANSACTIONAL, PAUSES, FOLLOWS_QUEUED_ROWS)
+            .does(change -> change.drop(change.table())),
+        command("DROP PART", DROPS, 3, "DROP PART " + PART)
+            .by(PartActions::sendForPart)
+            .does(change -> takePart(change, row -> Row.GONE)),
+        command("FORGET PARTITION", DROPS, 1, "FORGET PARTITION {partition}")
+            .when(Draws::replicated),
+        command("DETACH PARTITION", DETACH, 5, "DETACH PARTITION {anyPartition}")
+            .that(COMBINES, COMMITS_ALONE)
+            .that(PAUSES, FOLLOWS_QUEUED_ROWS)
+            .does(PartActions::detach),
+        command("DETACH PART", DETACH, 2, "DETACH PART " + PART)
+            .by(PartActions::sendForPart)
+            .does(change -> takePart(change, row -> row.at(DETACHED + change.step().number()))),
+        command("ATTACH PARTITION", DETACH, 6, "ATTACH PARTITION {anyPartition}")
+            .that(COMBINES, COMMITS_ALONE)
+            .that(RESUMES)
+            .when(draws -> draws.hasRowsIn(DETACHED))
+            .does(change -> attach(change, change.table().replicated())),
+        command("ATTACH PART", DETACH, 1, "ATTACH PART 'each'")
+            .that(RESUMES)
+            .when(draws -> draws.hasRowsIn(DETACHED))
+            .by(PartActions::attachEach)
+            .does(change -> attach(change, true)),
+        command(
+                "DROP DETACHED",
+                DETACH,
+                1,
+                "DROP DETACHED PARTITION {partition} SETTINGS allow_drop_detached = 1")
+            .when(draws -> draws.hasRowsIn(DETACHED) && !draws.hasOwnCopies())
+            .does(
+                change ->
+                    change
+                        .table()
+                        .remove(
+                            row ->
+                                row.place().startsWith(DETACHED) && change.names(row.partition()))),
+        command("FETCH PARTITION", DETACH, 1, "FETCH PARTITION {partition} FROM '{otherPath}'")
+            .when(Draws::hasOwnCopies)
+            .by(PartActions::fetch)
+            .does(PartActions::fetched),
+        command("ATTACH FROM", COPIES, 3, "ATTACH PARTITION {anyPartition} FROM {otherTable}")
+            .that(COMBINES, COMMITS_ALONE)
+            .does(PartActions::copy),
+        command("REPLACE PARTITION", COPIES, 4, "REPLACE PARTITION {partition} FROM {otherTable}")
+            .that(COMBINES, COMMITS_ALONE)
+            .that(TRANSACTIONAL)
+            .does(
+                change -> {
+                  change.drop(change.table());
+                  copy(change);
+                }),
+        command("MOVE TO TABLE", COPIES, 3, "MOVE PARTITION {partition} TO TABLE {otherTable}")
+            .that(COMBINES, COMMITS_ALONE)
+            .does(
+                change -> {
+                  ModelTable target = change.state().table(change.get("otherTable"));
+                  target.addFrom(change.table(), change.reach(), row -> row.at(Row.ACTIVE));
+                  change.drop(change.table());
+                }),
+        Action.command(
+                "MOVE TO VOLUME", CATALOG, 2, "MOVE PARTITION {partition} TO VOLUME '{volumeName}'")
+            .when(Draws::hasTiers),
+        Action.command("FREEZE", FREEZE, 4, "FREEZE WITH NAME '{newFreezeName}'")
+            .by(PartActions::freeze)
+            .does(PartActions::frozen),
+        new Action(
+                "copy frozen parts",
+                FREEZE,
+                5,
+                "@copy the FREEZE {freezeName} to detached/ of {table}")
+            .by(PartActions::copyFrozen)
+            .does(
+                change ->
+                    change
+                        .table()
+                        .move(
+                            row -> row.place().equals(FROZEN + change.get("freezeName")),
+                            row -> List.of(row.at(ownCopy(change))))),
+        Action.command("UNFREEZE", FREEZE, 1, "UNFREEZE WITH NAME '{freezeName}'")
+            .by(PartActions::unfreeze),
+        new Action("SYSTEM UNFREEZE", FREEZE, 1, "SYSTEM UNFREEZE WITH NAME '{freezeName}'")
+            .by(PartActions::unfreeze));
+  }
+
+  private static Action command(String name, Feature feature, int weight, String template) {
+    Action action = Action.command(name, feature, weight, template);
+    return template.contains(" SETTINGS ") ? action : action.that(DEFERS);
+  }
+
+  // Single parts
+
+  private static void sendForPart(Client client) {
+    for (String part : client.machine.parts(client.get("table"))) {
+      client.observed =
+          client.read("SELECT k, v FROM " + client.get("table") + " WHERE _part = '" + part + "'");
+      if (client.observed.stream().anyMatch(row -> row.get("v") == client.number("rowNumber"))) {
+        client.send(client.line.text().replaceFirst("with row \\d+", part));
+        return;
+      }
+    }
+    client.skipUnless(false);
+  }
+
+  /** The part's rows are known by their serial numbers. A pending mutation may delete some. */
+  private static void takePart(Change change, UnaryOperator<Row> taken) {
+    ModelTable table = change.table();
+    boolean ambiguous = table.hasCopies() && (!change.step().current() || table.schema.expires());
+    Set<Long> serials = new HashSet<>();
+    for (Map<String, Long> seen : change.step().observed()) {
+      serials.add(seen.get("v"));
+      table.keys.computeIfPresent(
+          seen.get("k"),
+          (key, rows) ->
+              rows.flatMap(state -> withOneTaken(state, seen.get("v"), taken, ambiguous)));
+    }
+    int partition = Row.partitionOf(change.step().observed().get(0).get("k"));
+    table.hasDropped = true;
+    boolean exact =
+        !table.varies
+            && !table.hasCopies()
+            && table.schema.fold() == Fold.NONE
+            && !table.schema.expires();
+    table.changeIds(
+        id -> table.varies || id.partition() == partition,
+        use -> exact && !use.disturbed() ? use : use.uncertain());
+    if (!table.hasCopies() && !table.varies) {
+      table.ids.values().removeIf(use -> use.serials().stream().anyMatch(serials::contains));
+    }
+  }
+
+  private static List<List<Row>> withOneTaken(
+      List<Row> state, long serial, UnaryOperator<Row> taken, boolean ambiguous) {
+    List<List<Row>> results = new ArrayList<>();
+    for (int i = 0; i < state.size(); i++) {
+      if (state.get(i).active() && state.get(i).serial() == serial) {
+        List<Row> rows = new ArrayList<>(state);
+        rows.set(i, taken.apply(state.get(i)));
+        results.add(rows);
+      }
+    }
+    if (results.isEmpty() || ambiguous) {
+      results.add(state);
+    }
+    return results;
+  }
+
+  // DETACH and ATTACH
+
+  /** The place of detached parts that only the statement's machine has. */
+  private static String ownCopy(Change change) {
+    return DETACHED + change.step().number() + " on " + change.step().line().machine();
+  }
+
+  private static void detach(Change change) {
+    change.table().move(change.reach(), row -> List.of(row.at(DETACHED + change.step().number())));
+    change.forgetIds(change.table());
+  }
+
+  /** A replica that lags may have yet to run a DETACH. It then attaches none of those rows. */
+  private static void attach(Change change, boolean partByPart) {
+    ModelTable table = change.table();
+    String machine = " on " + change.step().line().machine();
+    Predicate<Row> named = row -> row.place().startsWith(DETACHED) && change.names(row.partition());
+    Map<String, List<Row>> places =
+        table
+            .rows()
+            .filter(named)
+            .collect(
+                Collectors.groupingBy(
+                    PartActions::placeAndPartition, TreeMap::new, Collectors.toList()));
+    places.forEach(
+        (place, rows) -> {
+          boolean own = place.contains(machine);
+          if (!own
+              && !place.startsWith(DETACHED + change.step().number() + ",")
+              && (place.contains(" on ")
+                  || (table.replicated() && !change.step().current() && change.either()))) {
+            return;
+          }
+          boolean all = change.acknowledged() || !partByPart;
+          table.move(
+              row -> placeAndPartition(row).equals(place),
+              row -> all ? List.of(row.at(Row.ACTIVE)) : List.of(row.at(Row.ACTIVE), row));
+        });
+  }
+
+  private static String placeAndPartition(Row row) {
+    return row.place() + ", partition " + row.partition();
+  }
+
+  private static List<String> detachedParts(Client client) {
+    return client.machine.sql(
+        "SELECT name FROM system.detached_parts WHERE table = '"
+            + client.get("table")
+            + "' AND reason = '' ORDER BY min_block_number, name");
+  }
+
+  private static void attachEach(Client client) {
+    for (String part : detachedParts(client)) {
+      if (detachedParts(client).contains(part)) {
+        client.send(client.line.text().replace("'each'", "'" + part + "'"));
+        client.changed = true;
+      }
+    }
+  }
+
+  // Copies
+
+  private static void copy(Change change) {
+    ModelTable source = change.source().table(change.get("otherTable"));
+    change.table().addFrom(source, change.reach(), row -> row.withSnapshots(change.scope()));
+    if (change.call().partition().isEmpty() && !source.positions.isEmpty()) {
+      Inserts.openPosition(change.table());
+    }
+  }
+
+  /** FETCH takes the parts of any replica, so the model knows them only when all agree. */
+  private static void fetch(Client client) {
+    client.skipUnless(client.run.isAtRest() && detachedParts(client).isEmpty());
+    client.send();
+  }
+
+  private static void fetched(Change change) {
+    for (ModelTable source : List.copyOf(change.state().tables.values())) {
+      if (source.path.equals(change.get("otherPath"))) {
+        change.table().addFrom(source.copy(), change.reach(), row -> row.at(ownCopy(change)));
+      }
+    }
+    if (!change.acknowledged()) {
+      change
+          .table()
+          .move(row -> row.place().equals(ownCopy(change)), row -> List.of(row, Row.GONE));
+    }
+  }
+
+  // FREEZE
+
+  /** A FREEZE has the rows that its machine shows, without the pending mutations. */
+  private static void freeze(Client client) {
+    String name = client.get("newFreezeName");
+    Schema schema = Schema.of(client.table().create());
+    String query =
+        "SELECT "
+            + String.join(", ", schema.fields().keySet())
+            + " FROM "
+            + client.get("table")
+            + " ORDER BY ALL";
+    client.skipUnless(client.machines.freezes.add(name));
+    List<Map<String, Long>> before = client.read(query);
+    client.send();
+    if (client.run.model.states().stream()
+            .map(state -> state.tables.get(client.get("table")))
+            .allMatch(table -> table != null && table.schema.equals(schema))
+        && client.run.isAlone()
+        && before.equals(client.read(query))) {
+      client.observed = before;
+      client.machines.knownFreezes.add(name);
+    }
+  }
+
+  /** A read does not tell whether a default is stored. */
+  private static void frozen(Change change) {
+    ModelTable table = change.table();
+    for (Map<String, Long> values : change.step().observed()) {
+      Row row = Row.of(values).at(FROZEN + change.get("newFreezeName"));
+      for (Schema.Field field : table.schema.fields().values()) {
+        if (!List.of("k", "v", "s").contains(field.name())
+            && values.get(field.name()) == table.schema.defaultValue(row, field.name())) {
+          row = row.without(field.name());
+        }
+      }
+      table.add(row);
+    }
+  }
+
+  private static void unfreeze(Client client) {
+    client.machines.knownFreezes.remove(client.get("freezeName"));
+    client.send();
+  }
+
+  /** Does what backup tools do. The parts of a bucket cannot be copied so. */
+  private static void copyFrozen(Client client) {
+    SimReplica machine = client.machine;
+    String store = Layout.store(client.table().uuid());
+    String shadow = "shadow/" + client.get("freezeName") + "/" + store;
+    client.skipUnless(client.machines.kind.storage() != Script.Storage.SHARED);
+    client.skipUnless(client.machines.knownFreezes.contains(client.get("freezeName")));
+    client.skipUnless(client.machines.isCurrent(machine) || !client.machines.kind.replicated());
+    client.call(
+        engine -> {
+          Disk own = client.table().directory();
+          client.skipUnless(!own.exists("detached") || own.list("detached").isEmpty());
+          boolean found = false;
+          for (Disk root : List.of(machine.disk(), machine.disk().within(Machines.COLD_DISK))) {
+            if (root.exists(shadow)) {
+              copyFiles(root, shadow, store + "/detached");
+              root.syncDirectory(store);
+              found = true;
+            }
+          }
+          client.skipUnless(found);
+          client.machines.knownFreezes.remove(client.get("freezeName"));
+        });
+  }
+
+  private static void copyFiles(Disk disk, String from, String to) throws IOException {
+    disk.createDirectories(to);
+    for (Disk.Entry entry : disk.list(from)) {
+      String source = from + "/" + entry.name();
+      if (entry.directory()) {
+        copyFiles(disk, source, to + "/" + entry.name());
+      } else {
+        AtomicFile.write(disk, to + "/" + entry.name(), disk.readAll(source, Integer.MAX_VALUE));
+      }
+    }
+    disk.syncDirectory(to);
+  }
+}
