@@ -232,7 +232,7 @@ final class Draws {
       case "valueColumn" -> column(field -> field.kind() != Kind.ALIAS && !isTime(field.name()));
       case "setColumn" ->
           schema.fold() == Fold.SUMMING && chance(0.3)
-              ? column = "s"
+              ? summedColumn()
               : column(
                   field -> field.kind() == Kind.DEFAULT && (!onlyTimes || isTime(field.name())));
       case "newColumn" -> newColumn();
@@ -439,6 +439,11 @@ final class Draws {
   private String pick(Predicate<Field> which) {
     List<String> names = variable(which).map(Field::name).toList();
     return names.contains(column) && chance(0.5) ? column : any(names);
+  }
+
+  private String summedColumn() {
+    column = "s";
+    return column;
   }
 
   private String column(Predicate<Field> which) {

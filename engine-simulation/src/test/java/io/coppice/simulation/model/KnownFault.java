@@ -90,6 +90,12 @@ enum KnownFault {
           at.replicated()
               && (at.line.has("ATTACH FROM")
                   ? at.earlier("ATTACH FROM|REPLACE PARTITION|MOVE TO TABLE").findAny().isPresent()
+                      || at.line.calls().stream()
+                              .filter(
+                                  call ->
+                                      call.action().name.matches("ATTACH FROM|REPLACE PARTITION"))
+                              .count()
+                          > 1
                   : at.line.has("copy frozen parts|FETCH PARTITION")
                       && at.earlier("copy frozen parts|FETCH PARTITION").findAny().isPresent())),
 
@@ -165,6 +171,20 @@ enum KnownFault {
               && !at.line.calls().stream()
                   .allMatch(call -> SchemaActions.ALL.contains(call.action()))),
 
+  /** DROP TABLE takes the last replica that is not marked as lost, and no other can start again. */
+  DROP_OF_THE_LAST_CURRENT_REPLICA(at -> at.line.has("replace the replica") && at.hasLostReplica()),
+
+  /**
+   * After a mutation, a transaction commits although the rows that it repeats have been dropped.
+   */
+  REPEAT_OF_DROPPED_ROWS(
+      at ->
+          at.line.session() != 0
+              && at.line.has("ALTER UPDATE|ALTER DELETE|UPDATE|DELETE FROM")
+              && at.earlier(".*")
+                  .map(ModelRun.Past::line)
+                  .anyMatch(past -> past.session() == at.line.session() && at.isRepeat(past))),
+
   /** The subquery of a mutation sees neither pending mutations nor rows that await a fetch. */
   EARLY_SUBQUERY(
       at ->
@@ -172,6 +192,7 @@ enum KnownFault {
 
   static final Set<KnownFault> ALL = EnumSet.allOf(KnownFault.class);
 
+  @SuppressWarnings("ImmutableEnumChecker") // a cause has no state
   private final Predicate<Situation> cause;
 
   KnownFault(Predicate<Situation> cause) {
@@ -209,6 +230,20 @@ enum KnownFault {
     /** Whether such an action has run since the machines last had no work. */
     boolean hasPending(String actions) {
       return run.pendingLines().stream().anyMatch(past -> past.has(actions));
+    }
+
+    boolean hasLostReplica() {
+      var keeper = run.machines.world.keeper();
+      return keeper.paths().stream()
+          .filter(path -> path.endsWith("/is_lost"))
+          .anyMatch(path -> keeper.get(path).orElseThrow().text().equals("1"));
+    }
+
+    /** Whether the rows of an insert have been sent more than once. */
+    boolean isRepeat(Line insert) {
+      String rows = insert.get("rows");
+      return !rows.isEmpty()
+          && earlier(".*").filter(past -> past.line().get("rows").equals(rows)).count() > 1;
     }
 
     boolean expires() {
