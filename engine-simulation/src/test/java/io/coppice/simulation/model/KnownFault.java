@@ -185,6 +185,12 @@ enum KnownFault {
                   .map(ModelRun.Past::line)
                   .anyMatch(past -> past.session() == at.line.session() && at.isRepeat(past))),
 
+  /** A mutation misses acknowledged rows whose replica loses its session while it writes them. */
+  QUEUED_ROWS_OF_A_LOST_SESSION(
+      at ->
+          (at.line.has(InsertActions.QUEUED) && at.isSinceRest("lost request"))
+              || (at.line.has("lost request") && at.hasPending(InsertActions.QUEUED))),
+
   /** The subquery of a mutation sees neither pending mutations nor rows that await a fetch. */
   EARLY_SUBQUERY(
       at ->
@@ -230,6 +236,15 @@ enum KnownFault {
     /** Whether such an action has run since the machines last had no work. */
     boolean hasPending(String actions) {
       return run.pendingLines().stream().anyMatch(past -> past.has(actions));
+    }
+
+    /** Whether such an action has run since a line last finished all work. */
+    boolean isSinceRest(String actions) {
+      boolean found = false;
+      for (Line past : run.lines) {
+        found = past.has(actions) || (found && !past.text().equals(WorkActions.REST));
+      }
+      return found;
     }
 
     boolean hasLostReplica() {

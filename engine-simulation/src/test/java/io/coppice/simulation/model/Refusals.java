@@ -81,7 +81,7 @@ final class Refusals {
               "allow_suspicious_ttl_expressions",
               "A roll-up that computes a key column must be asked for."),
           lasting("the retry could lose or double rows", "A token has come back in other blocks."),
-          lasting("there is no index", "The index is gone."),
+          lasting("(there is|has) no index", "The index is gone."),
           lasting(
               "must finish first, in a statement of its own",
               "The commands of an ALTER do not yet run in order."),
