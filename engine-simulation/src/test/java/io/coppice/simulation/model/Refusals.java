@@ -70,6 +70,9 @@ final class Refusals {
           lasting(
               "^ARGUMENT_OUT_OF_BOUND producer",
               "The rows are not those after the producer's position."),
+          lasting(
+              "holds a lightweight UPDATE that cannot be applied here",
+              "A frozen patch knows its parts by their former names, so the update would be lost."),
           lasting("an index is of columns", "An index needs a column."),
           lasting("^NO_SUCH_PROJECTION_IN_TABLE ", "The projection is gone."),
           lasting("uses column \\w+, which is not stored", "A TTL reads only stored columns."),
