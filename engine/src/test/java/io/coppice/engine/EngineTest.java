@@ -128,7 +128,8 @@ public class EngineTest {
 
   @Test
   void aScanGoesOnOverATableThatIsDropped() throws IOException {
-    try (Engine engine = Engine.open(directory)) {
+    // The last user of a table deletes its files, and a search for merges is a user too.
+    try (Engine engine = Engine.open(EngineConfig.at(directory).withBackgroundThreads(0))) {
       Table table = engine.createTable(CREATE);
       insert(table, engine.allocator(), 1, 2, 3);
       Path store = store(table);
