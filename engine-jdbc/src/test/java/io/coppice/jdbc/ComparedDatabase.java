@@ -1,5 +1,6 @@
 package io.coppice.jdbc;
 
+import io.coppice.fixtures.peer.PostgresPeer;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.sql.Connection;
@@ -22,7 +23,11 @@ final class ComparedDatabase implements AutoCloseable {
   private SQLException lastError;
 
   private ComparedDatabase(String url) throws SQLException {
-    connection = DriverManager.getConnection(url);
+    this(DriverManager.getConnection(url));
+  }
+
+  private ComparedDatabase(Connection connection) {
+    this.connection = connection;
   }
 
   static ComparedDatabase coppice() throws SQLException {
@@ -33,6 +38,10 @@ final class ComparedDatabase implements AutoCloseable {
     ComparedDatabase database = new ComparedDatabase("jdbc:duckdb:");
     database.run("SET threads = 1");
     return database;
+  }
+
+  static ComparedDatabase postgres(PostgresPeer peer) throws SQLException {
+    return new ComparedDatabase(peer.connect());
   }
 
   static ComparedDatabase h2() throws SQLException {
