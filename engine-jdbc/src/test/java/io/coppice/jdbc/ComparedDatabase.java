@@ -3,11 +3,13 @@ package io.coppice.jdbc;
 import io.coppice.fixtures.peer.PostgresPeer;
 import java.math.BigDecimal;
 import java.math.MathContext;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -75,7 +77,9 @@ final class ComparedDatabase implements AutoCloseable {
         while (result.next()) {
           List<String> values = new ArrayList<>();
           for (int i = 1; i <= result.getMetaData().getColumnCount(); i++) {
-            values.add(text(result.getObject(i)));
+            boolean zoned = result.getMetaData().getColumnTypeName(i).equals("timestamptz");
+            values.add(
+                text(zoned ? result.getObject(i, OffsetDateTime.class) : result.getObject(i)));
           }
           rows.add(String.join(", ", values));
         }
@@ -97,6 +101,12 @@ final class ComparedDatabase implements AutoCloseable {
         elements.add(text(element));
       }
       return elements.toString();
+    } else if (value instanceof java.sql.Blob blob) {
+      return text(blob.length() == 0 ? new byte[0] : blob.getBytes(1, (int) blob.length()));
+    } else if (value instanceof byte[] bytes) {
+      return text(new String(bytes, StandardCharsets.UTF_8));
+    } else if (value instanceof OffsetDateTime time) {
+      return time.toInstant().toString();
     } else if (value instanceof java.sql.Timestamp time) {
       return time.toLocalDateTime().toString();
     } else if (value instanceof java.sql.Time time) {

@@ -9,6 +9,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.parts.expression.Values;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -72,6 +73,21 @@ public final class ValueChecks {
   public static Expression failingIf(Expression condition, ErrorCode code, String reason) {
     Literal error = new Literal.StringLiteral("error " + code.number() + ": " + reason);
     return FunctionCall.of("toUInt8", FunctionCall.of("if", condition, error, PASSED));
+  }
+
+  /** The condition under which a check fails; empty for another expression. */
+  public static Optional<Expression> condition(Expression check) {
+    return check instanceof FunctionCall call
+            && call.name().equals("toUInt8")
+            && call.arguments().size() == 1
+            && call.arguments().get(0) instanceof FunctionCall choice
+            && choice.name().equals("if")
+            && choice.arguments().size() == 3
+            && choice.arguments().get(2).equals(PASSED)
+            && choice.arguments().get(1) instanceof Literal.StringLiteral text
+            && ERROR.matcher(text.value()).matches()
+        ? Optional.of(choice.arguments().get(0))
+        : Optional.empty();
   }
 
   /** Whether an expression fails where an array, a map or a tuple should be NULL. */

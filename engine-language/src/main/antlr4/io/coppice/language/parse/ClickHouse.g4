@@ -16,7 +16,8 @@ options {
 }
 
 // QueryWords tells them from names.
-tokens { RECURSIVE, ESCAPE, MODIFIER, NATURAL }
+// Those from SIMILAR on exist only in the standard dialect; StandardLexer makes most of them.
+tokens { RECURSIVE, ESCAPE, MODIFIER, NATURAL, SIMILAR, GLOB, NULL_TEST, POWER, QUOTIENT, TILDE, OPERATOR }
 
 @parser::members {
   /** Whether the next word is a later one of a type's name, as in DOUBLE PRECISION. */
@@ -610,10 +611,12 @@ columnUpdate: (identifier '.')* assignment;
 
 // Types, by extent
 
-dataType: typeName typeWord* parenthesized? TIME_ZONE?;
+dataType: typeName typeWord* parenthesized? TIME_ZONE? (dimension | ARRAY)*;
 
 // Any other word behind it is an alias.
-castType: typeName ({continuesType()}? typeWord)* parenthesized? TIME_ZONE?;
+castType: typeName ({continuesType()}? typeWord)* parenthesized? TIME_ZONE? dimension*;
+
+dimension: '[' ']';
 
 typeName: ID | QUOTED_ID | ARRAY | DATE | TIMESTAMP | SET | UUID;
 
@@ -640,12 +643,14 @@ value
   | '-' value                                                                  # negateValue
   | '+' value                                                                  # plusValue
   | value AT_TIME_ZONE value                                                   # zoneValue
-  | value op=('*' | '/' | '%' | MOD | DIV) value                               # binaryValue
+  | value op=POWER value                                                       # signValue
+  | value op=('*' | '/' | '%' | MOD | DIV | QUOTIENT) value                    # binaryValue
   | value op=('+' | '-') value                                                 # binaryValue
-  | value '||' value                                                           # concatValue
+  | value op=('||' | OPERATOR | TILDE) value                                   # signValue
+  | TILDE value                                                                # complementValue
   | value
     ( op=('=' | '==' | '!=' | '<>' | '<=>' | '<' | '<=' | '>' | '>=')
-    | NOT? op=(LIKE | ILIKE | REGEXP)
+    | NOT? op=(LIKE | ILIKE | REGEXP | SIMILAR | GLOB)
     // UPDATE a = 1 IN PARTITION (2) WHERE …: no function of that name.
     | {_input.LA(2) != PARTITION || !_input.LT(3).getText().equals("(")}? GLOBAL? NOT? op=IN
     ) value                                                                    # comparisonValue
@@ -653,6 +658,7 @@ value
   | value NOT? BETWEEN MODIFIER? value AND value                               # betweenValue
   | value IS NOT? DISTINCT FROM value                                          # distinctValue
   | value IS NOT? (NULL | TRUE | FALSE | unknown=ID)                           # isNullValue
+  | value NULL_TEST                                                            # nullTestValue
   | NOT value                                                                  # notValue
   | primary                                                                    # primaryValue
   ;
@@ -668,7 +674,7 @@ primary
   | SUBSTRING '(' expression (FROM expression (FOR expression)? | (',' expression)*) ')'
                                                                                # substringPrimary
   | TRIM '(' (kind=(BOTH | LEADING | TRAILING) (FROM | expression FROM) expression
-             | expression (FROM expression)?) ')'                              # trimPrimary
+             | expression ((FROM | comma=',') expression)?) ')'                # trimPrimary
   | INTERVAL value unit=ID                                                     # intervalPrimary
   | INTERVAL STRING                                                            # intervalTextPrimary
   | (DATE | TIMESTAMP) STRING                                                  # datePrimary
@@ -731,7 +737,7 @@ anyName
   | TEMPORARY | VIEW | DICTIONARY
   | ANTI | ANY | ARRAY | ASOF | CROSS | INNER | JOIN | LEFT | OUTER | OVER | QUALIFY | RIGHT
   | SEMI | USING | WINDOW | INTERPOLATE | STALENESS | STEP
-  | NATURAL | PLACING | REFERENCES | UNIQUE
+  | NATURAL | PLACING | REFERENCES | UNIQUE | NULL_TEST
   ;
 
 // Words

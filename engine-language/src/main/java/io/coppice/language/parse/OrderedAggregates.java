@@ -29,6 +29,7 @@ final class OrderedAggregates {
   private final List<Expression> arguments;
   private final boolean distinct;
   private final List<Window.Order> order;
+  private final boolean standard;
   private final UnaryOperator<Expression> suffix;
 
   /**
@@ -39,7 +40,9 @@ final class OrderedAggregates {
       List<Expression> arguments,
       boolean distinct,
       List<Window.Order> order,
+      boolean standard,
       UnaryOperator<Expression> suffix) {
+    this.standard = standard;
     this.name = name;
     this.arguments = arguments;
     this.distinct = distinct;
@@ -52,6 +55,14 @@ final class OrderedAggregates {
     String function = TreeBuilder.named(name);
     return switch (function.toLowerCase(Locale.ROOT)) {
       case "array_agg" -> values(1);
+      case "list" -> standardOnly(values(1));
+      case "group_concat" -> standardOnly(joined());
+      case "mode" -> {
+        require(
+            withinGroup && arguments.isEmpty() && order.size() == 1, "WITHIN GROUP with one key");
+        Expression descending = new Literal.BoolLiteral(order.get(0).descending());
+        yield standardOnly(suffix.apply(call("mode", order.get(0).expression(), descending)));
+      }
       case "grouparray" -> withoutNulls(values(1));
       case "string_agg", "listagg" -> joined();
       case "percentile_cont" -> continuous(withinGroup);
@@ -63,6 +74,13 @@ final class OrderedAggregates {
       }
       default -> throw UnservedWords.error("an order for the rows of " + function, name);
     };
+  }
+
+  private Expression standardOnly(Expression call) {
+    if (!standard) {
+      throw UnservedWords.error("an order for the rows of " + name.getText(), name);
+    }
+    return call;
   }
 
   private Expression joined() {
@@ -95,17 +113,19 @@ final class OrderedAggregates {
             "quantileExactInclusiveOrNull",
             List.of(level),
             // The product refuses a time or a text, which would come back as a number.
-            List.of(call("toFloat64", call("multiply", order.get(0).expression(), number(1)))),
+            List.of(real(call("multiply", order.get(0).expression(), number(1)))),
             false));
   }
 
   private Expression discrete(boolean withinGroup) {
     requirePercentile(withinGroup);
     Expression level = arguments.get(0);
+    String sort = order.get(0).descending() ? "arrayReverseSort" : "arraySort";
+    Expression values = suffix.apply(call("groupArray", order.get(0).expression()));
     Expression sorted =
-        call(
-            order.get(0).descending() ? "arrayReverseSort" : "arraySort",
-            suffix.apply(call("groupArray", order.get(0).expression())));
+        standard
+            ? call(sort, new Lambda(List.of(ROW.name()), sortKey(ROW)), values)
+            : call(sort, values);
     Expression outside =
         call(
             "throwIf",
@@ -116,6 +136,16 @@ final class OrderedAggregates {
         "arrayElementOrNull",
         sorted,
         call("plus", call("greatest", call("toInt64", place), number(1)), outside));
+  }
+
+  private Expression sortKey(Expression value) {
+    return standard ? call(StandardNodes.SORT_KEY, value) : value;
+  }
+
+  private Expression real(Expression number) {
+    return standard
+        ? call(StandardNodes.CAST, number, new Literal.StringLiteral("Float64"))
+        : call("toFloat64", number);
   }
 
   private void requirePercentile(boolean withinGroup) {
@@ -162,7 +192,7 @@ final class OrderedAggregates {
     for (int i = start; i < end; i++) {
       boolean nullIsGreatest = order.get(i).nullsFirst().orElse(false) == descending;
       keys.add(call(nullIsGreatest ? "isNull" : "isNotNull", element(i + 2)));
-      keys.add(element(i + 2));
+      keys.add(sortKey(element(i + 2)));
     }
     if (stable) {
       keys.add(descending ? call("negate", PLACE) : PLACE);

@@ -24,7 +24,7 @@ final class Placeholder extends CommonToken {
   /** The tokens behind which an operand begins, so that a question mark is no operator. */
   private static final Pattern BEFORE_OPERAND =
       Pattern.compile(
-          "(?i)[-(\\[,?:=<>!+*/%|]+|SELECT|DISTINCT|WITH|(PRE)?WHERE|HAVING|AND|OR|NOT|IN|I?LIKE"
+          "(?i)[-(\\[,?:=<>!+*/%|~^&@#]+|SIMILAR|GLOB|SELECT|DISTINCT|WITH|(PRE)?WHERE|HAVING|AND|OR|NOT|IN|I?LIKE"
               + "|REGEXP|BETWEEN|CASE|WHEN|THEN|ELSE|BY|LIMIT|OFFSET|INTERVAL|FROM|FOR|DIV|MOD"
               + "|ESCAPE|PARTITION|BOTH|LEADING|TRAILING");
 

@@ -98,6 +98,15 @@ final class QueryWords implements TokenSource {
           ClickHouseLexer.RIGHT,
           ClickHouseLexer.FULL);
 
+  private static final Set<Integer> OPERANDS =
+      Set.of(
+          ClickHouseLexer.ID,
+          ClickHouseLexer.QUOTED_ID,
+          ClickHouseLexer.STRING,
+          ClickHouseLexer.NULL,
+          ClickHouseLexer.NOT,
+          ClickHouseLexer.NAME);
+
   private final ClickHouseLexer lexer;
   private Token ahead;
   private boolean behindDot;
@@ -163,6 +172,15 @@ final class QueryWords implements TokenSource {
       if (BEHIND_NATURAL.contains(ahead.getType())) {
         ((WritableToken) token).setType(ClickHouseParser.NATURAL);
       }
+    } else if (type == ClickHouseLexer.ID && !member && !beforeColumn && isPatternWord(token)) {
+      ahead = lexer.nextToken();
+      boolean similar = token.getText().equalsIgnoreCase("SIMILAR");
+      if (similar && ahead.getType() == ClickHouseLexer.TO && previous != ClickHouseLexer.TABLE) {
+        ((WritableToken) token).setType(ClickHouseParser.SIMILAR);
+        ahead = null;
+      } else if (!similar && isPattern(ahead)) {
+        ((WritableToken) token).setType(ClickHouseParser.GLOB);
+      }
     } else if (previous == ClickHouseLexer.EXPLAIN && token.getText().equalsIgnoreCase("QUERY")) {
       ahead = lexer.nextToken();
       if (ahead.getText().equalsIgnoreCase("TREE")) { // the two words become one kind of EXPLAIN
@@ -190,6 +208,19 @@ final class QueryWords implements TokenSource {
     return token;
   }
 
+  private boolean isPatternWord(Token word) {
+    return lexer instanceof StandardLexer
+        && (word.getText().equalsIgnoreCase("SIMILAR") || word.getText().equalsIgnoreCase("GLOB"));
+  }
+
+  /** Whether the token behind GLOB shows that the word is no name. */
+  private boolean isPattern(Token next) {
+    return next.getType() == ClickHouseLexer.STRING
+        || next.getText().equals("?")
+        || OPERANDS.contains(previous)
+            && (OPERANDS.contains(next.getType()) || next.getText().equals("("));
+  }
+
   /** Before a sign that may also be an operator, only the word in capitals is a keyword. */
   private static boolean modifies(Token word, Token next) {
     if (Set.of("+", "-", "*", "[").contains(next.getText())) {
@@ -215,6 +246,7 @@ final class QueryWords implements TokenSource {
 
   private static boolean mayBeginExpression(Token token) {
     return token.getType() != Token.EOF
+        && token.getType() != ClickHouseParser.OPERATOR
         && switch (token.getText()) {
           case ")", "]", ",", ";", ".", ":", "::", "?", "->", "||", "/", "%" -> false;
           case "=", "==", "!=", "<>", "<=>", "<", "<=", ">", ">=" -> false;

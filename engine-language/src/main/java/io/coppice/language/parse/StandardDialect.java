@@ -1,5 +1,7 @@
 package io.coppice.language.parse;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -19,10 +21,12 @@ import java.util.regex.Pattern;
 /** What {@link Dialect#STANDARD} reads otherwise than ClickHouse. Stateless. */
 final class StandardDialect {
   private static final Pattern TYPE =
-      Pattern.compile("([A-Z][A-Z0-9 ]*?) ?(?:\\( ?([0-9]{1,9}) ?\\))?");
+      Pattern.compile("([A-Z][A-Z0-9_ ]*?) ?(?:\\( ?([0-9]{1,9}) ?\\))?");
   private static final Pattern CHARACTERS =
       Pattern.compile("(NATIONAL |N)?(VARCHAR2?|CHAR(ACTER)?( VARYING)?)");
   private static final Pattern DECIMAL = Pattern.compile("[0-9]*\\.[0-9]*|[0-9]{19,}");
+  private static final Pattern DIMENSION =
+      Pattern.compile("(?i)(\\[\\s*+]|(?<=[\\s)\\]])ARRAY)(?=[\\s\\[\\]ARY]{0,200}+$)");
   private static final int MAX_DIGITS = 38;
 
   /** Those of the largest 128-bit integers. */
@@ -57,7 +61,7 @@ final class StandardDialect {
   /** ClickHouse's name for a type. */
   static String typeName(String written) {
     Matcher parts = parts(written);
-    if (!parts.matches() || written.equals("Int8")) {
+    if (!parts.matches() || written.equals("Int8") || written.startsWith("DateTime")) {
       return written;
     }
     Optional<String> size = Optional.ofNullable(parts.group(2));
@@ -67,16 +71,56 @@ final class StandardDialect {
       case "TIMESTAMP" -> "DateTime64(" + digits + ", 'UTC')";
       case "TIMESTAMPTZ" -> "DateTime64(" + digits + ")";
       case "TIME" -> "Time64(" + digits + ")";
-      case "INT2" -> "Int16";
-      case "INT4" -> "Int32";
-      case "INT8" -> "Int64";
-      case "HUGEINT" -> "Int128";
+      case "DATETIME", "TIMESTAMP_US" -> typeName("TIMESTAMP(" + digits + ")");
+      case "TIMESTAMP_S" -> typeName("TIMESTAMP(0)");
+      case "TIMESTAMP_MS" -> typeName("TIMESTAMP(3)");
+      case "TIMESTAMP_NS" -> typeName("TIMESTAMP(9)");
+      case "INT2", "INT16", "SHORT" -> "Int16";
+      case "INT4", "INT32" -> "Int32";
+      case "INT8", "INT64", "LONG" -> "Int64";
+      case "HUGEINT", "INT128" -> "Int128";
+      case "UTINYINT" -> "UInt8";
+      case "USMALLINT" -> "UInt16";
+      case "UINTEGER" -> "UInt32";
+      case "UBIGINT" -> "UInt64";
+      case "UHUGEINT" -> "UInt128";
+      case "STRING" -> "String";
+      case "UUID" -> "UUID";
       case "FLOAT4" -> "Float32";
       case "FLOAT8" -> "Float64";
       case "FLOAT" -> Integer.parseInt(digits) > FLOAT32_BITS ? "Float64" : "Float32";
       case "DECIMAL", "NUMERIC", "DEC" -> size.isEmpty() ? "Decimal(18, 3)" : written;
       default -> written;
     };
+  }
+
+  /** The number of times that {@code []} or ARRAY ends a type. */
+  static int dimensions(String written) {
+    return (int) DIMENSION.matcher(written).results().count();
+  }
+
+  /** The type before the {@code []} or ARRAY of an array type. */
+  static String elementName(String written) {
+    String name = DIMENSION.matcher(written).replaceAll("").strip();
+    if (length(name).isPresent()) {
+      throw EngineException.of(
+          ErrorCode.NOT_IMPLEMENTED,
+          "%s: the length of an array's elements is not checked; write TEXT[]",
+          written);
+    }
+    return name;
+  }
+
+  /** An array of some dimensions, whose elements may be NULL. */
+  static DataType arrayOf(DataType element, int dimensions) {
+    return dimensions == 0
+        ? element
+        : TypeParser.parse(
+            "Array(".repeat(dimensions)
+                + (element.canBecomeNullable() && !element.isContainer()
+                    ? "Nullable(" + element.bare().text() + ")"
+                    : element.text())
+                + ")".repeat(dimensions));
   }
 
   /** The most characters that a type holds, if its name says so. CHAR alone holds one. */
@@ -94,17 +138,27 @@ final class StandardDialect {
     return TYPE.matcher(type.toUpperCase(Locale.ROOT).replaceAll("\\s+", " "));
   }
 
-  static Expression cast(Expression value, DataType type, String written) {
+  /** A call of {@link StandardNodes#CAST} or {@link StandardNodes#TRY_CAST}. */
+  static Expression cast(String function, Expression value, DataType type, String written) {
+    if (written.equalsIgnoreCase("BIT")) { // to ClickHouse, a number
+      throw new EngineException(
+          ErrorCode.NOT_IMPLEMENTED,
+          "a CAST to a string of bits is not supported; write BOOLEAN or BIGINT");
+    }
     List<Expression> arguments =
         new ArrayList<>(List.of(value, new Literal.StringLiteral(type.text())));
     length(written).ifPresent(arguments::add);
-    return new FunctionCall(StandardNodes.CAST, List.of(), arguments, false);
+    return new FunctionCall(function, List.of(), arguments, false);
   }
 
   /** A literal of DATE, TIME or TIMESTAMP. It keeps the digits beyond a microsecond. */
   static Expression time(String text, String word) {
     String type = text.matches(".*\\.\\d{6}0*[1-9].*") ? word + "(9)" : word;
-    return cast(new Literal.StringLiteral(text), TypeParser.parse(typeName(type)), type);
+    return cast(
+        StandardNodes.CAST,
+        new Literal.StringLiteral(text),
+        TypeParser.parse(typeName(type)),
+        type);
   }
 
   /** An INSERT with the query that its rows of VALUES are. */

@@ -8,6 +8,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Lambda;
 import io.coppice.language.expression.Expression.Subquery;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.rewrite.TimeFields;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
@@ -60,7 +61,7 @@ final class StandardForms {
    * of every day.
    */
   static String timestamp(ParserRuleContext type, TerminalNode zone) {
-    String written = type.getText().substring(0, type.getText().length() - zone.getText().length());
+    String written = type.getText().substring(0, type.getText().lastIndexOf(zone.getText()));
     boolean local = zone.getText().toUpperCase(Locale.ROOT).startsWith("WITHOUT");
     if (local && written.matches("(?i)TIME(\\(\\d\\))?")) {
       return "Time64" + (written.endsWith(")") ? written.substring("TIME".length()) : "(6)");
@@ -192,13 +193,15 @@ final class StandardForms {
   }
 
   /** {@code IS [NOT] NULL}, TRUE, FALSE or UNKNOWN. */
-  static Expression tested(Expression value, ClickHouseParser.IsNullValueContext node) {
+  static Expression tested(
+      Expression value, ClickHouseParser.IsNullValueContext node, boolean standard) {
     boolean not = node.NOT() != null;
     if (node.TRUE() != null || node.FALSE() != null) {
       Literal truth = new Literal.BoolLiteral(node.TRUE() != null);
+      Expression tested = standard ? FunctionCall.of(StandardNodes.TRUTH, value) : value;
       return not
-          ? FunctionCall.of("isDistinctFrom", value, truth)
-          : FunctionCall.operator("isNotDistinctFrom", value, truth);
+          ? FunctionCall.of("isDistinctFrom", tested, truth)
+          : FunctionCall.operator("isNotDistinctFrom", tested, truth);
     }
     if (node.unknown != null) {
       require(node.unknown, "UNKNOWN", "NULL, TRUE, FALSE or UNKNOWN");

@@ -1,5 +1,8 @@
 package io.coppice.language.parse;
 
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
 import org.antlr.v4.runtime.CharStream;
 import org.antlr.v4.runtime.CharStreams;
 import org.antlr.v4.runtime.Token;
@@ -7,13 +10,23 @@ import org.antlr.v4.runtime.WritableToken;
 import org.antlr.v4.runtime.misc.Interval;
 
 /**
- * A lexer for which a backslash escapes nothing. It reads a text without backslashes, and gives a
- * quoted token the text that means the same in ClickHouse's dialect.
+ * A lexer that knows the operators of DuckDB and PostgreSQL, and for which a backslash escapes
+ * nothing. It reads a text without backslashes, and gives a quoted token the text that means the
+ * same in ClickHouse's dialect.
  */
 final class StandardLexer extends ClickHouseLexer {
-  private static final char STAND_IN = '~';
+  private static final char STAND_IN = '\u0001';
+
+  /** Each comes before its prefixes. */
+  private static final List<String> OPERATORS =
+      List.of(
+          "!~~*", "!~~", "!~*", "!~", "~~~", "~~*", "~~", "~*", "~", "^@", "^", "**", "//", "&&",
+          "&", "|", "<<", ">>", "@>", "<@");
+
+  private static final Set<Integer> OPERAND_ENDS = Set.of(ID, QUOTED_ID, NUMBER, NULL, END);
 
   private final CharStream written;
+  private Token previous;
 
   /**
    * @param masked the result of {@link #masked} for the written text
@@ -35,6 +48,76 @@ final class StandardLexer extends ClickHouseLexer {
       boolean quoted = "'\"`".indexOf(text.charAt(0)) >= 0;
       ((WritableToken) token).setText(quoted ? text.replace("\\", "\\\\") : text);
     }
+    previous = token;
     return token;
+  }
+
+  /** Behind an operand on the same line, a number sign is an operator and begins no comment. */
+  @Override
+  public void skip() {
+    if (!beginsWith("# ")
+        || previous == null
+        || previous.getLine() != _tokenStartLine
+        || !(OPERAND_ENDS.contains(previous.getType()) || previous.getText().equals(")"))) {
+      super.skip();
+      return;
+    }
+    _input.seek(_tokenStartCharIndex + 1);
+    setCharPositionInLine(_tokenStartCharPositionInLine + 1);
+    setType(UNEXPECTED);
+  }
+
+  @Override
+  public Token emit() {
+    int length = _input.index() - _tokenStartCharIndex;
+    if (_type == ID) {
+      _type = wordType(getText().toUpperCase(Locale.ROOT));
+    } else if (length == 1
+        && "!~^*/&|<>@#".contains(getText())
+        && (previous == null || !previous.getText().equals("."))) { // as in json.^path
+      operator();
+    }
+    return super.emit();
+  }
+
+  private int wordType(String word) {
+    return switch (word) {
+      case "TRY_CAST" -> isCall() ? CAST : ID;
+      case "ISNULL", "NOTNULL" -> isCall() ? ID : ClickHouseParser.NULL_TEST;
+      default -> ID;
+    };
+  }
+
+  private boolean isCall() {
+    int ahead = 1;
+    while (Character.isWhitespace(_input.LA(ahead))) {
+      ahead++;
+    }
+    return _input.LA(ahead) == '(';
+  }
+
+  /** Extends a sign to the longest operator that begins with it. */
+  private void operator() {
+    String sign =
+        beginsWith("#") ? "#" : OPERATORS.stream().filter(this::beginsWith).findFirst().orElse("");
+    if (sign.isEmpty() || sign.length() == 2 && sign.endsWith("/") && _input.LA(2) == '*') {
+      return; // in a //* comment */ b, the comment begins at the second slash
+    }
+    for (int i = 1; i < sign.length(); i++) {
+      getInterpreter().consume(_input);
+    }
+    _type =
+        switch (sign) {
+          case "^", "**" -> ClickHouseParser.POWER;
+          case "//" -> ClickHouseParser.QUOTIENT;
+          case "~" -> ClickHouseParser.TILDE;
+          default -> ClickHouseParser.OPERATOR;
+        };
+  }
+
+  /** Whether the text from the present token's start begins with a sign. */
+  private boolean beginsWith(String sign) {
+    int start = _tokenStartCharIndex;
+    return _input.getText(Interval.of(start, start + sign.length() - 1)).equals(sign);
   }
 }

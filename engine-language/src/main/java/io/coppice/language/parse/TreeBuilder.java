@@ -19,6 +19,7 @@ import io.coppice.language.expression.Literal.NullLiteral;
 import io.coppice.language.expression.Literal.StringLiteral;
 import io.coppice.language.expression.QueryParameter;
 import io.coppice.language.expression.Window;
+import io.coppice.language.rewrite.StandardNames;
 import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.text.Identifiers;
@@ -192,9 +193,13 @@ final class TreeBuilder {
     return value(((ClickHouseParser.ValueExpressionContext) node).value());
   }
 
-  private Expression between(Expression operand, ClickHouseParser.BetweenValueContext between) {
+  private Expression between(
+      Expression operand,
+      ClickHouseParser.BetweenValueContext between,
+      Deque<ClickHouseParser.ValueContext> chain) {
     Expression low = value(between.value(1));
-    Expression high = value(between.value(2));
+    Expression high =
+        value(standard ? StandardPrecedence.upperBound(between.value(2), chain) : between.value(2));
     boolean inside = between.NOT() == null;
     Expression range = between(operand, low, high, inside);
     return between.MODIFIER() != null && between.MODIFIER().getText().equalsIgnoreCase("SYMMETRIC")
@@ -256,19 +261,18 @@ final class TreeBuilder {
     Joined joined = new Joined(first(leftmost(tree, chain), chain));
     while (!chain.isEmpty()) {
       ClickHouseParser.ValueContext next = chain.pop();
-      if (next instanceof ClickHouseParser.ConcatValueContext concat) {
-        joined.add(standard ? StandardNodes.CONCAT : "concat", false, value(concat.value(1)));
-      } else if (next instanceof ClickHouseParser.ComparisonValueContext comparison) {
-        joined.set(compared(joined.get(), comparison, chain));
+      if (next instanceof ClickHouseParser.SignValueContext sign
+          && sign.op.getText().equals("||")) {
+        joined.add(standard ? StandardNodes.CONCAT : "concat", false, value(sign.value(1)));
       } else {
-        joined.set(applied(joined.get(), next));
+        joined.set(applied(joined.get(), next, chain));
       }
     }
     return joined.get();
   }
 
   /** The first operand of a tree. Pushes the operators that follow it onto {@code chain}. */
-  private static ClickHouseParser.ValueContext leftmost(
+  static ClickHouseParser.ValueContext leftmost(
       ClickHouseParser.ValueContext tree, Deque<ClickHouseParser.ValueContext> chain) {
     ClickHouseParser.ValueContext node = tree;
     while (node.getChild(0) instanceof ClickHouseParser.ValueContext left) {
@@ -285,6 +289,9 @@ final class TreeBuilder {
     }
     if (node instanceof ClickHouseParser.PlusValueContext plus) {
       return value(plus.value());
+    }
+    if (node instanceof ClickHouseParser.ComplementValueContext complement) {
+      return StandardNodes.operator("~", value(complement.value()));
     }
     return node instanceof ClickHouseParser.NotValueContext not
         ? FunctionCall.operator("not", value(not.value()))
@@ -323,22 +330,37 @@ final class TreeBuilder {
     return literal;
   }
 
-  /** An infix or postfix operator other than a comparison and {@code ||}. */
-  private Expression applied(Expression left, ClickHouseParser.ValueContext node) {
+  /** An infix or postfix operator other than {@code ||}. The chain has those behind it. */
+  private Expression applied(
+      Expression left,
+      ClickHouseParser.ValueContext node,
+      Deque<ClickHouseParser.ValueContext> chain) {
+    if (node instanceof ClickHouseParser.ComparisonValueContext comparison) {
+      return compared(left, comparison, chain);
+    }
+    if (node instanceof ClickHouseParser.SignValueContext sign) {
+      return StandardNodes.operator(sign.op.getText(), left, value(sign.value(1)));
+    }
+    if (node instanceof ClickHouseParser.NullTestValueContext test) {
+      boolean isNull = test.NULL_TEST().getText().equalsIgnoreCase("ISNULL");
+      return FunctionCall.operator(isNull ? "isNull" : "isNotNull", left);
+    }
     if (node instanceof ClickHouseParser.BinaryValueContext binary) {
       Expression right = value(binary.value(1));
       String sign = binary.op.getText().toUpperCase(Locale.ROOT);
+      if (binary.QUOTIENT() != null) {
+        return StandardNodes.operator(sign, left, right);
+      }
       return sign.equals("DIV")
           ? FunctionCall.of("intDiv", left, right)
           : FunctionCall.operator(BINARY.get(sign), left, right);
     }
     if (node instanceof ClickHouseParser.BetweenValueContext between) {
-      return between(left, between);
+      return between(left, between, chain);
     }
     if (node instanceof ClickHouseParser.EscapeValueContext escape) {
       if (!(left instanceof FunctionCall like
-          && like.operator()
-          && like.name().matches("(?i)(not)?i?like"))) {
+          && like.name().matches(like.operator() ? "(?i)(not)?i?like" : ".* SIMILAR TO"))) {
         throw SyntaxErrors.error(escape.ESCAPE().getSymbol(), "LIKE before ESCAPE");
       }
       Expression mark = stringValue(escape.STRING().getSymbol());
@@ -372,7 +394,7 @@ final class TreeBuilder {
           ? FunctionCall.of("isDistinctFrom", left, right)
           : FunctionCall.operator("isNotDistinctFrom", left, right);
     }
-    return StandardForms.tested(left, (ClickHouseParser.IsNullValueContext) node);
+    return StandardForms.tested(left, (ClickHouseParser.IsNullValueContext) node, standard);
   }
 
   /**
@@ -389,13 +411,22 @@ final class TreeBuilder {
       if (quantified) {
         StandardForms.requireFewQuantifiers(node);
       }
-      Expression right = value(quantified ? leftmost(node.value(1), chain) : node.value(1));
+      Expression operand = value(quantified ? leftmost(node.value(1), chain) : node.value(1));
+      while (standard && !quantified && StandardPrecedence.bindsBeforeComparison(chain.peek())) {
+        operand = applied(operand, chain.pop(), chain);
+      }
+      Expression right = operand;
       return StandardForms.quantified(function, left, right)
           .orElseGet(() -> FunctionCall.operator(function, left, right));
     }
-    Expression right = value(node.value(1));
+    boolean endsInBrackets = standard && node.IN() != null;
+    Expression right =
+        value(endsInBrackets ? StandardPrecedence.set(node.value(1), chain) : node.value(1));
     boolean not = node.NOT() != null;
     return switch (node.op.getType()) {
+      case ClickHouseParser.SIMILAR, ClickHouseParser.GLOB ->
+          StandardNodes.operator(
+              (not ? "NOT " : "") + (node.GLOB() != null ? "GLOB" : "SIMILAR TO"), left, right);
       case ClickHouseParser.LIKE -> FunctionCall.operator(not ? "notLike" : "like", left, right);
       case ClickHouseParser.ILIKE -> FunctionCall.operator(not ? "notILike" : "ilike", left, right);
       case ClickHouseParser.REGEXP -> {
@@ -480,7 +511,8 @@ final class TreeBuilder {
   private Expression castOf(
       Expression operand, ClickHouseParser.CastValueContext cast, String sign) {
     if (standard) {
-      return StandardDialect.cast(operand, type(cast.castType()), source(cast.castType()));
+      return StandardDialect.cast(
+          StandardNodes.CAST, operand, type(cast.castType()), source(cast.castType()));
     }
     boolean textual =
         !(operand instanceof StringLiteral
@@ -548,9 +580,15 @@ final class TreeBuilder {
       return choice(choice);
     }
     if (node instanceof ClickHouseParser.CastPrimaryContext cast) {
+      boolean isTry = cast.CAST().getText().equalsIgnoreCase("TRY_CAST");
       if (standard && cast.dataType() != null) {
         return StandardDialect.cast(
-            logical(cast.expression(0)), type(cast.dataType()), source(cast.dataType()));
+            isTry ? StandardNodes.TRY_CAST : StandardNodes.CAST,
+            logical(cast.expression(0)),
+            type(cast.dataType()),
+            source(cast.dataType()));
+      } else if (isTry) {
+        throw SyntaxErrors.error(cast.getStop(), "AS and a type in TRY_CAST");
       }
       Expression target =
           cast.dataType() == null ? logical(cast.expression(1)) : typeLiteral(cast.dataType());
@@ -577,8 +615,9 @@ final class TreeBuilder {
             case ClickHouseParser.LEADING -> "trimLeft";
             default -> "trimRight";
           };
-      return trim.expression().size() == 1
-          ? FunctionCall.of(function, logical(trim.expression(0)))
+      return trim.expression().size() == 1 || trim.comma != null
+          ? new FunctionCall(
+              function, List.of(), trim.expression().stream().map(this::logical).toList(), false)
           : FunctionCall.of(function, logical(trim.expression(1)), logical(trim.expression(0)));
     }
     if (node instanceof ClickHouseParser.TimePrimaryContext time) {
@@ -683,7 +722,8 @@ final class TreeBuilder {
     List<Window.Order> order =
         (inside != null ? inside : suffix.sortedBy())
             .orderElement().stream().map(new WindowBuilder(this)::order).toList();
-    return new OrderedAggregates(name, arguments, distinct, order, call -> suffixed(call, suffix))
+    return new OrderedAggregates(
+            name, arguments, distinct, order, standard, call -> suffixed(call, suffix))
         .expression(inside == null);
   }
 
@@ -760,20 +800,12 @@ final class TreeBuilder {
     return parts;
   }
 
-  private static Expression named(ClickHouseParser.NamePrimaryContext node) {
-    List<String> parts = parts(node.compoundName());
-    if (parts.size() == 1 && node.getStart().getType() == ClickHouseParser.ID) {
-      switch (parts.get(0).toLowerCase(Locale.ROOT)) {
-        case "nan" -> {
-          return new FloatLiteral(Double.NaN);
-        }
-        case "inf", "infinity" -> {
-          return new FloatLiteral(Double.POSITIVE_INFINITY);
-        }
-        default -> {}
-      }
-    }
-    return new Identifier(parts);
+  /** In the standard dialect, inf and nan are numbers only where no column has the name. */
+  private Expression named(ClickHouseParser.NamePrimaryContext node) {
+    Identifier name = new Identifier(parts(node.compoundName()));
+    return standard || node.getStart().getType() != ClickHouseParser.ID
+        ? name
+        : StandardNames.number(name).orElse(name);
   }
 
   private Expression tuple(ClickHouseParser.TuplePrimaryContext node) {
@@ -1001,8 +1033,14 @@ final class TreeBuilder {
 
   DataType type(ParserRuleContext node) {
     TerminalNode zone = node.getToken(ClickHouseParser.TIME_ZONE, 0);
-    String name = zone == null ? source(node) : StandardForms.timestamp(node, zone);
-    return TypeParser.parse(standard ? StandardDialect.typeName(name) : name);
+    String written = source(node);
+    int dimensions = standard ? StandardDialect.dimensions(written) : 0;
+    String name =
+        zone != null
+            ? StandardForms.timestamp(node, zone)
+            : dimensions > 0 ? StandardDialect.elementName(written) : written;
+    DataType type = TypeParser.parse(standard ? StandardDialect.typeName(name) : name);
+    return StandardDialect.arrayOf(type, dimensions);
   }
 
   private StringLiteral typeLiteral(ParserRuleContext node) {

@@ -3,6 +3,7 @@ package io.coppice.language.rewrite;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Column;
 import java.util.Locale;
 import java.util.Map;
@@ -40,6 +41,15 @@ public final class StandardNames {
             && !isKnown.test(name)
         ? Optional.of(FunctionCall.operator("array", element.arguments().get(1)))
         : Optional.empty();
+  }
+
+  /** The number that a name such as {@code inf} stands for. */
+  public static Optional<Expression> number(Identifier name) {
+    return switch (name.name().toLowerCase(Locale.ROOT)) {
+      case "nan" -> Optional.of(new Literal.FloatLiteral(Double.NaN));
+      case "inf", "infinity" -> Optional.of(new Literal.FloatLiteral(Double.POSITIVE_INFINITY));
+      default -> Optional.empty();
+    };
   }
 
   /** An expression with calls in the place of all those words that are no columns. */

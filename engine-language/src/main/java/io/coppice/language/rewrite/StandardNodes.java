@@ -1,5 +1,8 @@
 package io.coppice.language.rewrite;
 
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+
 /**
  * The names by which a tree of the standard dialect has what ClickHouse's text cannot say. Binding
  * the statement removes all of them.
@@ -10,6 +13,15 @@ public final class StandardNodes {
 
   /** A call with a value, the name of a type and, for VARCHAR(n), its length. */
   public static final String CAST = "standard cast";
+
+  /** As {@link #CAST}, but NULL where that fails. */
+  public static final String TRY_CAST = "standard try_cast";
+
+  /** A call with a value, which is taken as a condition. */
+  public static final String TRUTH = "standard truth";
+
+  /** A call with a value. ClickHouse sorts its result as the standard sorts the value. */
+  public static final String SORT_KEY = "standard sort key";
 
   /** The operator {@code ||}. */
   public static final String CONCAT = "standard concat";
@@ -26,10 +38,22 @@ public final class StandardNodes {
   /** A column's setting: it says neither NULL nor NOT NULL. */
   public static final String MAY_BE_NULL = "standard nullable";
 
+  private static final String PREFIX = "standard ";
+
   private StandardNodes() {}
+
+  /** An operator that ClickHouse lacks, such as {@code ~} or {@code SIMILAR TO}. */
+  public static Expression operator(String sign, Expression... operands) {
+    return FunctionCall.of(PREFIX + sign, operands);
+  }
+
+  /** The sign of such an operator. Another name stays as it is. */
+  public static String sign(String name) {
+    return isOne(name) ? name.substring(PREFIX.length()) : name;
+  }
 
   /** Whether the name of a function or a setting is one of these. */
   public static boolean isOne(String name) {
-    return name.startsWith("standard ");
+    return name.startsWith(PREFIX);
   }
 }

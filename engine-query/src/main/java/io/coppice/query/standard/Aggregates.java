@@ -9,6 +9,7 @@ import io.coppice.language.expression.Window;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.aggregate.AggregateFunctions;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -45,28 +46,34 @@ final class Aggregates {
   /** A sum of fewer than 2^32 decimals with no more digits cannot overflow 38. */
   private static final int SAFE_DIGITS = 28;
 
+  /** The further digits to which a mean of decimals is computed. */
+  private static final int MEAN_DIGITS = 26;
+
   /** The greatest ratio of a squared mean to a variance. It costs 9 of a double's 16 digits. */
   private static final double MAX_CANCELLATION = 1e9;
 
+  private final Binding binding;
   private final Calls calls;
   private final Conversions conversions;
   private final NullContainers containers;
 
-  Aggregates(Calls calls, NullContainers containers) {
-    this.containers = containers;
-    this.calls = calls;
-    this.conversions = new Conversions(calls);
+  Aggregates(Binding binding) {
+    this.binding = binding;
+    this.calls = binding.calls;
+    this.conversions = binding.conversions;
+    this.containers = binding.containers;
   }
 
   /** Whether a written name is that of an aggregate function. */
-  static boolean isAggregate(String name) {
-    Matcher parts = NAME.matcher(name);
-    String base = parts.matches() ? parts.group(1).toLowerCase(Locale.ROOT) : name;
-    return !AddedFunctions.has(name)
-            && (STATISTICS.containsKey(base)
-                || base.matches(
-                    "count|sum|avg|min|max|median|every|bool_and|bool_or|string_agg|listagg|array_agg|any_value"))
+  static boolean isAggregate(String name, Calls calls) {
+    return FunctionTable.isAggregate(base(name)) && !calls.isDefined(name)
         || AggregateFunctions.known(name);
+  }
+
+  /** A name without what the parser has added for DISTINCT and FILTER. */
+  static String base(String name) {
+    Matcher parts = NAME.matcher(name);
+    return parts.matches() ? parts.group(1) : name;
   }
 
   /**
@@ -103,7 +110,6 @@ final class Aggregates {
     }
     List<Value> arguments =
         given.subList(0, given.size() - (filtered ? 1 : 0)).stream()
-            .map(one -> one.isNull() ? conversions.to(one, PlainType.INT32) : one)
             .map(one -> parts.group(2) != null ? conversions.grouped(one) : one)
             .toList();
     Call call =
@@ -114,6 +120,45 @@ final class Aggregates {
                 : Optional.empty(),
             window,
             grouped && !filtered && window.isEmpty());
+    return declared(call, base, arguments);
+  }
+
+  private Optional<Value> declared(Call call, String name, List<Value> arguments) {
+    Optional<FunctionTable.Form> form = FunctionTable.form(name, arguments);
+    FunctionTable.Meaning meaning =
+        form.map(FunctionTable.Form::meaning).orElse(FunctionTable.Meaning.TRANSLATED);
+    if (meaning == FunctionTable.Meaning.FORMULA) {
+      if (call.distinct() && name.startsWith("regr_")) {
+        throw Refusals.unsupported("DISTINCT in " + name);
+      }
+      return Optional.of(Formula.of(binding, form.get(), arguments, inFormula(call)));
+    } else if (meaning != FunctionTable.Meaning.TRANSLATED) {
+      return Optional.empty();
+    }
+    Optional<Value> translation = translated(call, name, arguments);
+    if (translation.isEmpty() && form.isPresent()) {
+      throw FunctionTable.mismatch(name, arguments);
+    }
+    return translation;
+  }
+
+  private Formula.Aggregation inFormula(Call call) {
+    return (name, standard, parameters, arguments) -> {
+      if (standard) {
+        return FunctionTable.isAggregate(name) ? declared(call, name, arguments) : Optional.empty();
+      }
+      return AggregateFunctions.known(name)
+          ? Optional.of(
+              apply(call, name, parameters, arguments.stream().map(conversions::exact).toList()))
+          : Optional.empty();
+    };
+  }
+
+  private Optional<Value> translated(Call call, String base, List<Value> given) {
+    List<Value> arguments =
+        given.stream()
+            .map(one -> one.isNull() ? conversions.to(one, PlainType.INT32) : one)
+            .toList();
     if (base.equals("count")) {
       List<Value> counted =
           call.distinct() ? arguments : arguments.stream().map(containers::presence).toList();
@@ -132,8 +177,12 @@ final class Aggregates {
     return Optional.ofNullable(
         switch (base + "/" + arguments.size()) {
           case "sum/1" -> sum(call, value);
-          case "avg/1" -> orNull(call, "avg", averaged(value));
-          case "min/1", "max/1" -> orNull(call, base, value);
+          case "avg/1" ->
+              value.type().isDecimal() ? mean(call, value) : orNull(call, "avg", averaged(value));
+          case "min/1", "max/1" ->
+              Conversions.needsSortKey(value.type())
+                  ? translated(call, base + "_by", List.of(value, value)).orElseThrow()
+                  : orNull(call, base, value);
           case "bit_and/1", "bit_or/1", "bit_xor/1" -> orNull(call, base, value);
           case "min_by/2", "max_by/2" ->
               nullWithout(
@@ -143,7 +192,7 @@ final class Aggregates {
                       call,
                       base,
                       List.of(),
-                      List.of(conversions.nullable(value), arguments.get(1))));
+                      List.of(conversions.nullable(value), conversions.sortKey(arguments.get(1)))));
           case "any_value/1" -> orNull(call, "any", value);
           case "every/1", "bool_and/1" ->
               orNull(call, "min", conversions.to(value, PlainType.BOOL));
@@ -181,6 +230,28 @@ final class Aggregates {
     return type.isInteger() && type.widthBytes() == Long.BYTES
         ? conversions.to(value, PlainType.INT128)
         : real(value);
+  }
+
+  /** The mean of decimals, which is rounded once where ClickHouse's is rounded thrice. */
+  private Value mean(Call call, Value value) {
+    DataType.DecimalType type = (DataType.DecimalType) value.type();
+    if (type.precision() > Types.MAX_DIGITS) {
+      return orNull(call, "avg", real(value));
+    }
+    Value count =
+        calls.call("greatest", apply(call, "count", List.of(), List.of(value)), Value.of(1));
+    if (type.precision() > Conversions.DOUBLE_DIGITS) {
+      DataType wide = new DataType.DecimalType(Types.WORKING_DIGITS, type.scale());
+      Value sum = orNull(call, "sum", isNarrow(type) ? value : conversions.to(value, wide));
+      DataType fine = new DataType.DecimalType(Types.WORKING_DIGITS, type.scale() + MEAN_DIGITS);
+      return real(calls.call("divide", Calls.cast("CAST", sum, fine), count));
+    }
+    Value unit = Value.of(BigInteger.TEN.pow(type.scale()));
+    Value units = calls.call("multiply", orNull(call, "sum", value), unit);
+    return calls.call(
+        "divide",
+        Calls.cast("CAST", Calls.cast("CAST", units, PlainType.INT128), PlainType.FLOAT64),
+        calls.call("multiply", count, real(unit)));
   }
 
   private Value real(Value value) {

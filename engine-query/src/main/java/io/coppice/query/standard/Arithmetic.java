@@ -1,6 +1,7 @@
 package io.coppice.query.standard;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.math.BigDecimal;
@@ -155,9 +156,23 @@ final class Arithmetic {
               ? value.type()
               : PlainType.INT128);
     }
-    return value.type().isIntegerOrBool() || value.type().isFloat() || value.isNull()
+    if (value.sql() instanceof Literal.FloatLiteral literal) {
+      return Value.of(-literal.value());
+    }
+    return value.type().isIntegerOrBool() || value.isNull()
         ? binary("minus", Value.of(0), value)
         : calls.call("negate", value);
+  }
+
+  /** The bits of an integer, in at least 64. */
+  static Value unsigned(Value integer) {
+    int bytes = integer.type().widthBytes();
+    return Calls.cast(
+        "CAST",
+        integer,
+        bytes <= Long.BYTES
+            ? PlainType.UINT64
+            : bytes == 16 ? PlainType.UINT128 : PlainType.UINT256);
   }
 
   Value absolute(Value given) {
@@ -175,7 +190,7 @@ final class Arithmetic {
     return in(value, value.isNull() ? PlainType.INT32 : value.type());
   }
 
-  /** One of round, trunc, floor and ceil. A half is rounded away from zero. */
+  /** One of round, roundBankers, trunc, floor and ceil. The first rounds a half away from zero. */
   Value rounded(String function, Value given, Value places) {
     Value value = number(function, given);
     int digits =

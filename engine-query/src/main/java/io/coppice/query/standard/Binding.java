@@ -15,10 +15,12 @@ import io.coppice.parts.expression.Surroundings;
 import io.coppice.query.analyze.KnownColumns;
 import io.coppice.query.context.Context;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -45,6 +47,7 @@ final class Binding {
   int correlations;
 
   private final List<Translations.Fact> facts = new ArrayList<>();
+  private final Set<String> warnings = new HashSet<>();
   private boolean repeatable = true;
   private long columnCount;
   private int nameCount;
@@ -59,8 +62,19 @@ final class Binding {
     this.calls = new Calls(surroundings);
     this.conversions = new Conversions(calls);
     this.comparisons = new Comparisons(calls);
-    this.functions = new ScalarFunctions(calls);
     this.containers = new NullContainers(calls);
+    this.functions = new ScalarFunctions(this);
+  }
+
+  /** Gives the statement a warning, also when its translation is used again. */
+  void warn(String sentence) {
+    if (context.isPresent() && warnings.add(sentence)) {
+      ask(
+          statement -> {
+            statement.formats().note("standard_sql", sentence);
+            return true;
+          });
+    }
   }
 
   /** The statement, for a use that {@link #ask} cannot repeat. */

@@ -1,6 +1,7 @@
 package io.coppice.query.standard;
 
 import io.coppice.base.error.ErrorCode;
+import io.coppice.expression.call.AddedFunctions;
 import io.coppice.expression.compile.FunctionRegistry;
 import io.coppice.expression.compile.ValueChecks;
 import io.coppice.language.expression.Expression;
@@ -56,6 +57,12 @@ final class Calls {
 
   ZoneId zone() {
     return surroundings.zone();
+  }
+
+  /** Whether a program has a function of this name, in Java or by CREATE FUNCTION. */
+  boolean isDefined(String function) {
+    return AddedFunctions.has(function)
+        || surroundings.objects().flatMap(objects -> objects.function(function)).isPresent();
   }
 
   /** A call whose type depends on the values of literals at most. Nothing is computed. */

@@ -47,6 +47,12 @@ final class Comparisons {
     }
     Value a = adapted(left, right.type());
     Value b = adapted(right, left.type());
+    if (function.matches("(less|greater).*")
+        && (Conversions.needsSortKey(a.type()) || Conversions.needsSortKey(b.type()))) {
+      List<Value> both = conversions.unified(List.of(a, b));
+      return calls.test(
+          function, conversions.sortKey(both.get(0)), conversions.sortKey(both.get(1)));
+    }
     Optional<DataType> type = comparedAs(a.type(), b.type());
     return type.isPresent()
         ? calls.test(function, conversions.to(a, type.get()), conversions.to(b, type.get()))
@@ -221,6 +227,23 @@ final class Comparisons {
     return unified.size() == 1
         ? unified.get(0)
         : calls.call(function, unified).as(unified.get(0).type());
+  }
+
+  /** The function greatest or least, which skips NULL. */
+  Value extreme(String function, List<Value> arguments) {
+    if (!Conversions.needsSortKey(conversions.common(arguments))) {
+      return oneOf(function, arguments);
+    }
+    List<Value> values = conversions.unified(arguments);
+    List<Value> keys = values.stream().map(conversions::sortKey).toList();
+    Value best = oneOf(function, keys);
+    List<Value> branches = new ArrayList<>();
+    for (int i = 0; i < values.size() - 1; i++) {
+      branches.add(calls.test("equals", keys.get(i), best));
+      branches.add(values.get(i));
+    }
+    branches.add(values.get(values.size() - 1));
+    return values.size() == 1 ? values.get(0) : choice(branches);
   }
 
   /** ClickHouse's coalesce computes all its arguments, so one that may fail needs a CASE. */

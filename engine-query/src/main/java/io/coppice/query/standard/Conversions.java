@@ -24,6 +24,9 @@ import java.util.stream.IntStream;
 final class Conversions {
   private static final int MAX_EXPONENT = 400;
 
+  /** A double holds each whole number of so many digits. */
+  static final int DOUBLE_DIGITS = 15;
+
   private final Calls calls;
   private final Times times;
 
@@ -98,6 +101,34 @@ final class Conversions {
         : value;
   }
 
+  /** Whether ClickHouse sorts a type otherwise. It begins with the second half of a UUID. */
+  static boolean needsSortKey(DataType type) {
+    return type.contains(one -> one == PlainType.UUID) && !type.isAggregate();
+  }
+
+  /** A value that ClickHouse sorts as the standard sorts the given one. */
+  Value sortKey(Value value) {
+    DataType type = value.type();
+    if (!needsSortKey(type)) {
+      return value;
+    } else if (type == PlainType.UUID) {
+      return calls.call("toUInt128", value);
+    } else if (type.isArray()) {
+      return mapped(value, this::sortKey);
+    } else if (type.isTuple() && !value.nullable()) {
+      return withEach(value, this::sortKey);
+    }
+    throw Refusals.unsupported("the order of values of " + value.actual().text());
+  }
+
+  private Value withEach(Value tuple, UnaryOperator<Value> change) {
+    return calls.call(
+        "tuple",
+        IntStream.rangeClosed(1, tuple.type().children().size())
+            .mapToObj(i -> change.apply(calls.call("tupleElement", tuple, Value.of(i))))
+            .toList());
+  }
+
   private static boolean mayHoldFloats(DataType type) {
     return type.contains(
         one ->
@@ -119,11 +150,7 @@ final class Conversions {
           grouped(calls.call("mapKeys", value)),
           grouped(calls.call("mapValues", value)));
     } else if (type.isTuple() && !value.nullable()) {
-      return calls.call(
-          "tuple",
-          IntStream.rangeClosed(1, type.children().size())
-              .mapToObj(i -> grouped(calls.call("tupleElement", value, Value.of(i))))
-              .toList());
+      return withEach(value, this::grouped);
     } else if (!type.contains(DataType::isFloat)) {
       return Value.of(FloatKeys.withoutHiddenSignedZero(value.sql()), value.actual());
     }
@@ -281,6 +308,8 @@ final class Conversions {
       throw Refusals.types("a conversion to " + type.text(), value);
     } else if (type == PlainType.BOOL) {
       return calls.test("notEquals", value, Value.of(0));
+    } else if (type.isFloat() && from.isDecimal()) {
+      return nearest(value, type);
     } else if (type.isFloat()) {
       Value result = Calls.cast("CAST", value, type);
       return from != PlainType.FLOAT64
@@ -309,6 +338,24 @@ final class Conversions {
                 && Types.signedBytes(from) <= type.widthBytes()
             || type.isDecimal() && fits(from, type);
     return Calls.cast(widens ? "CAST" : "accurateCast", value, type);
+  }
+
+  /**
+   * The float that is nearest to a decimal. ClickHouse rounds its digits and then their quotient by
+   * a power of ten. That is right only while a double holds both; a text is always rounded once.
+   */
+  private Value nearest(Value decimal, DataType type) {
+    DataType.DecimalType from = (DataType.DecimalType) decimal.type();
+    Value direct = Calls.cast("CAST", decimal, type);
+    if (from.precision() <= DOUBLE_DIGITS) {
+      return direct;
+    }
+    Value read = Calls.cast("CAST", calls.call("toString", decimal), type);
+    if (from.scale() > DOUBLE_DIGITS / 2) {
+      return read;
+    }
+    Value limit = literal(BigDecimal.TEN.pow(DOUBLE_DIGITS - from.scale()), from);
+    return calls.call("if", calls.test("less", calls.call("abs", decimal), limit), direct, read);
   }
 
   private Value ofText(Value text, DataType type) {

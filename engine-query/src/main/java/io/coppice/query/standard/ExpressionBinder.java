@@ -11,7 +11,9 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.expression.QueryParameter;
 import io.coppice.language.expression.Window;
 import io.coppice.language.parse.Parser;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.rewrite.StandardNames;
+import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.statement.Query;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -24,6 +26,7 @@ import io.coppice.query.context.Context;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -55,6 +58,11 @@ final class ExpressionBinder {
 
   /** Those of them that are floats, or NULL in a subtotal. An aggregate's arguments have none. */
   private Map<Expression, Value> changedKeys = Map.of();
+
+  /** The tables that outer joins may lack, and whether only a missing row has nothing but NULL. */
+  private final IdentityHashMap<Scope.Source, Boolean> lackedRows = new IdentityHashMap<>();
+
+  private final List<Expression> unnested = new ArrayList<>();
 
   private boolean grouped;
   private boolean afterGrouping;
@@ -181,7 +189,7 @@ final class ExpressionBinder {
     }
   }
 
-  private static Value literal(Literal literal) {
+  static Value literal(Literal literal) {
     if (literal instanceof Literal.IntegerLiteral number) {
       return Value.of(number.value());
     } else if (literal instanceof Literal.NullLiteral) {
@@ -290,6 +298,7 @@ final class ExpressionBinder {
         .functions
         .word(name.name())
         .or(() -> StandardNames.call(name, any -> false).map(this::bind))
+        .or(() -> StandardNames.number(name).map(this::bind))
         .orElseThrow(
             () ->
                 EngineException.of(ErrorCode.UNKNOWN_IDENTIFIER, "unknown column %s", name.text()));
@@ -386,7 +395,7 @@ final class ExpressionBinder {
       return new InBinder(binding, this, call).bind(false);
     } else if (Comparisons.NAMES.contains(call.name()) && written.size() == 2) {
       return comparison(call);
-    } else if (Aggregates.isAggregate(call.name())) {
+    } else if (Aggregates.isAggregate(call.name(), calls)) {
       return aggregate(call, Optional.empty());
     } else if (call.name().equalsIgnoreCase("grouping")) {
       Value[] keys =
@@ -399,15 +408,89 @@ final class ExpressionBinder {
       throw EngineException.of(
           ErrorCode.BAD_ARGUMENTS, "%s is a window function; it needs OVER", call.name());
     }
+    refuseWholeRows(call);
     List<Expression> items = written.stream().flatMap(one -> expand(one).stream()).toList();
-    return binding.containers.call(
-        call.name(),
-        arguments(items),
-        arguments ->
-            binding
-                .functions
-                .call(call.name(), arguments)
-                .orElseGet(() -> ofClickHouse(call, items, arguments)));
+    // As a function, divide is DuckDB's division of integers.
+    String name = call.operator() && call.name().equals("divide") ? "/" : call.name();
+    Value result =
+        binding.containers.call(
+            name,
+            arguments(items),
+            arguments ->
+                binding
+                    .functions
+                    .call(name, arguments)
+                    .orElseGet(() -> ofClickHouse(call, items, arguments)));
+    if (name.equalsIgnoreCase("unnest")) {
+      noteUnnest(result.sql());
+    }
+    return result;
+  }
+
+  /** Elsewhere, the elements of two arrays stand side by side. ClickHouse gives each pair. */
+  private void noteUnnest(Expression call) {
+    if (unnested.stream()
+        .anyMatch(
+            other ->
+                !ExpressionRewriter.any(call, other::equals)
+                    && !ExpressionRewriter.any(other, call::equals))) {
+      throw Refusals.unsupported("unnest of two arrays in one SELECT list");
+    }
+    unnested.add(call);
+  }
+
+  private static boolean isWholeRow(Expression argument) {
+    return argument.bare() instanceof Expression.Columns columns && columns.qualifier().isPresent();
+  }
+
+  /** To PostgreSQL's functions, {@code t.*} is one value. ClickHouse's get its columns. */
+  private static void refuseWholeRows(FunctionCall call) {
+    if (call.arguments().stream().anyMatch(ExpressionBinder::isWholeRow)
+        && (FunctionTable.has(Aggregates.base(call.name()))
+            || call.name().matches("(?i)coalesce|is(Not)?Null"))) {
+      throw Refusals.unsupported(
+          "a whole row as an argument of "
+              + Aggregates.base(call.name())
+              + ", instead of its columns,");
+    }
+  }
+
+  /**
+   * What {@code count(t.*)} counts: the row, even with NULL in it, unless an outer join lacks it.
+   */
+  private Value countedRow(Expression.Columns row) {
+    List<Value> columns = bindAll(expand(row));
+    Value whole =
+        calls.call(
+            "tuple",
+            columns.stream()
+                .map(binding.containers::filled)
+                .map(binding.conversions::exact)
+                .toList());
+    Boolean known =
+        lackedRows.get(own.source(List.of(row.qualifier().orElseThrow())).orElseThrow());
+    if (known == null) {
+      return whole;
+    }
+    Value absent =
+        binding.comparisons.chain("and", columns.stream().map(binding.containers::isNull).toList());
+    return binding.containers.nullIf(
+        known
+            ? absent
+            : Calls.check(
+                absent,
+                ErrorCode.ARGUMENT_OUT_OF_BOUND,
+                "a row of an outer join has only NULLs, and may be missing; count a key of the join"),
+        whole);
+  }
+
+  /** Notes that an outer join may lack the row of a table. Its keys are not NULL in a match. */
+  void mayLackRow(Scope.Source table, List<Expression> keys) {
+    lackedRows.putIfAbsent(
+        table,
+        table.fields().stream()
+            .filter(field -> !field.hidden() && field.value().orNull().nullable())
+            .anyMatch(field -> !field.value().nullable() || keys.contains(field.value().sql())));
   }
 
   /** A value as a key of GROUP BY or ORDER BY, where an integer literal would be a position. */
@@ -518,6 +601,9 @@ final class ExpressionBinder {
           throw Refusals.types(quantifier.name(), value, element);
         }
         if (Comparisons.lacksUnit(value, element)
+            || call.name().matches("(less|greater).*")
+                && (Conversions.needsSortKey(value.type())
+                    || Conversions.needsSortKey(element.type()))
             || Types.isText(element.type()) && value.type().isTimeOrTime64()) {
           throw Refusals.types(quantifier.name(), value, element);
         }
@@ -541,15 +627,25 @@ final class ExpressionBinder {
 
   private Value aggregate(FunctionCall call, Optional<Window> window) {
     boolean counts = call.name().toLowerCase(Locale.ROOT).startsWith("count");
+    boolean countsRows = Aggregates.base(call.name()).equalsIgnoreCase("count");
+    if (!countsRows) {
+      refuseWholeRows(call);
+    }
     List<Expression> written =
         call.arguments().stream()
             .filter(one -> !(counts && one instanceof Expression.Asterisk))
-            .flatMap(one -> expand(one).stream())
+            .flatMap(one -> countsRows && isWholeRow(one) ? Stream.of(one) : expand(one).stream())
             .toList();
     int ownBefore = ownUses;
     int outerBefore = outerUses;
-    List<Value> arguments =
-        new ArrayList<>(window.isPresent() ? bindAll(written) : ofRows(() -> bindAll(written)));
+    Supplier<List<Value>> bound =
+        () ->
+            written.stream()
+                .map(
+                    one ->
+                        isWholeRow(one) ? countedRow((Expression.Columns) one.bare()) : bind(one))
+                .toList();
+    List<Value> arguments = new ArrayList<>(window.isPresent() ? bound.get() : ofRows(bound));
     if (call.name().endsWith("If") && arguments.size() > 1) {
       Value filter = arguments.get(arguments.size() - 1);
       // A window's argument may hold keys and aggregates, which must stay as they are.
@@ -568,7 +664,7 @@ final class ExpressionBinder {
             "an aggregate function of nothing but the columns of an outer query");
       }
     }
-    Aggregates aggregates = new Aggregates(calls, binding.containers);
+    Aggregates aggregates = new Aggregates(binding);
     return window
         .flatMap(one -> aggregates.window(call.name(), arguments, one))
         .or(
@@ -580,7 +676,20 @@ final class ExpressionBinder {
   }
 
   Window window(Window written) {
-    Window bound = written.withExpressions(this::plain);
+    Window sorted =
+        new Window(
+            written.parent(),
+            written.partitionBy(),
+            written.orderBy().stream()
+                .map(
+                    key ->
+                        new Window.Order(
+                            FunctionCall.of(StandardNodes.SORT_KEY, key.expression()),
+                            key.descending(),
+                            key.nullsFirst()))
+                .toList(),
+            written.frame());
+    Window bound = sorted.withExpressions(this::plain);
     return new Window(
         written.parent().map(name -> name.toLowerCase(Locale.ROOT)),
         bound.partitionBy(),

@@ -8,6 +8,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.rewrite.StandardNames;
 import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Query;
@@ -114,8 +115,8 @@ final class FromBinder {
       return new ExpressionBinder(binding, scope).plain(written);
     } else if (written instanceof Identifier name) {
       return Names.find(scope.fields, Field::name, name.name())
-          .filter(field -> !field.name().equals(name.name()))
-          .map(field -> field.value().sql())
+          .map(field -> field.name().equals(name.name()) ? name : field.value().sql())
+          .or(() -> StandardNames.number(name))
           .orElse(name);
     }
     return written instanceof Expression.Lambda lambda
@@ -296,6 +297,7 @@ final class FromBinder {
   }
 
   private void makeNullable(int from, int to, List<Scope.Source> sources, List<Expression> keys) {
+    sources.forEach(source -> expressions.mayLackRow(source, keys));
     NullContainers containers = binding.containers;
     List<Field> side = sources.stream().flatMap(source -> source.fields().stream()).toList();
     UnaryOperator<Field> change =

@@ -100,7 +100,11 @@ final class Names {
           case StandardNodes.EXTRACT -> new FunctionCall("date_part", List.of(), arguments, false);
           case StandardNodes.CONCAT -> new FunctionCall("concat", List.of(), arguments, false);
           case StandardNodes.AT_ZONE -> new FunctionCall("toTimeZone", List.of(), arguments, false);
-          default -> call;
+          case StandardNodes.TRUTH, StandardNodes.SORT_KEY -> arguments.get(0);
+          default ->
+              StandardNodes.isOne(call.name())
+                  ? new FunctionCall(StandardNodes.sign(call.name()), List.of(), arguments, false)
+                  : call;
         };
       }
     }.expression(written, NameScope.of(source -> Optional.empty()))

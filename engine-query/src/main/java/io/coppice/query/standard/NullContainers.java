@@ -19,7 +19,8 @@ import java.util.function.Function;
  */
 final class NullContainers {
   private static final String STRICT =
-      "arrayelement|tupleelement|length|cardinality|empty|notempty|has|hasany|hasall|mapcontains|arraysum|arrayavg|arraymin|arraymax|arrayuniq|indexof";
+      "arrayelement|tupleelement|length|cardinality|empty|notempty|has|hasany|hasall|mapcontains|arraysum|arrayavg|arraymin|arraymax|arrayuniq|indexof"
+          + "|len|array_length|array_to_string|(array_|list_)?contains|(array|list)_position";
 
   /**
    * @param filled has default values where it should be NULL
@@ -143,7 +144,8 @@ final class NullContainers {
 
   /** Keys that sort as a value does. */
   List<Value> sortKeys(Value value) {
-    return has(value) ? List.of(presence(value), filled(value)) : List.of(value);
+    Value key = new Conversions(calls).sortKey(filled(value));
+    return has(value) ? List.of(presence(value), key) : List.of(key);
   }
 
   Value coalesce(List<Value> values) {

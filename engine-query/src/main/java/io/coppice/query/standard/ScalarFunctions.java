@@ -1,7 +1,6 @@
 package io.coppice.query.standard;
 
 import io.coppice.base.error.ErrorCode;
-import io.coppice.expression.call.AddedFunctions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -16,14 +15,16 @@ import java.util.Optional;
 
 /** Chooses the translation of a call that has no aggregate, lambda or query. */
 final class ScalarFunctions {
+  private final Binding binding;
   private final Calls calls;
   private final Conversions conversions;
   private final Arithmetic arithmetic;
   private final Comparisons comparisons;
   private final Texts texts;
 
-  ScalarFunctions(Calls calls) {
-    this.calls = calls;
+  ScalarFunctions(Binding binding) {
+    this.binding = binding;
+    this.calls = binding.calls;
     this.conversions = new Conversions(calls);
     this.arithmetic = new Arithmetic(calls);
     this.comparisons = new Comparisons(calls);
@@ -32,9 +33,53 @@ final class ScalarFunctions {
 
   /** The translation; empty for a function that has ClickHouse's meaning. */
   Optional<Value> call(String name, List<Value> arguments) {
-    if (AddedFunctions.has(name)) {
+    if (name.startsWith("_") || calls.isDefined(name)) {
       return Optional.empty();
-    } else if (arguments.isEmpty()) {
+    }
+    String sign = StandardNodes.sign(name);
+    return declared(sign.matches("[^a-z]+") ? sign : name, arguments);
+  }
+
+  /** A standard function in a formula, or a step that only formulas have. */
+  Optional<Value> inFormula(String name, List<Value> arguments) {
+    Value first = arguments.isEmpty() ? Value.NULL : arguments.get(0);
+    return switch (name) {
+      case "regex" ->
+          Optional.of(new Patterns(calls).regex(first, arguments.get(1).text().orElseThrow()));
+      case "wholeMatch" -> Optional.of(new Patterns(calls).wholeMatch(first));
+      case "notEmpty" -> Optional.of(Patterns.notEmpty(first));
+      case "sortKey" -> Optional.of(conversions.sortKey(first));
+      case "grouped" -> Optional.of(conversions.grouped(first));
+      case "unsigned" -> Optional.of(Arithmetic.unsigned(first));
+      case "roundHalfEven" ->
+          Optional.of(arithmetic.rounded("roundBankers", first, arguments.get(1)));
+      default -> declared(name, arguments);
+    };
+  }
+
+  private Optional<Value> declared(String name, List<Value> arguments) {
+    Optional<FunctionTable.Form> found = FunctionTable.form(name, arguments);
+    if (found.isEmpty()) {
+      return translated(name, arguments);
+    }
+    FunctionTable.Form form = found.get();
+    return switch (form.meaning()) {
+      case FORMULA -> Optional.of(Formula.of(binding, form, arguments, Formula.NO_AGGREGATION));
+      case TRANSLATED ->
+          Optional.of(
+              translated(name, arguments)
+                  .orElseThrow(() -> FunctionTable.mismatch(name, arguments)));
+      case SAME, OWN, REFUSED -> {
+        if (!form.text().isEmpty()) {
+          binding.warn(form.text());
+        }
+        yield Optional.empty();
+      }
+    };
+  }
+
+  private Optional<Value> translated(String name, List<Value> arguments) {
+    if (arguments.isEmpty()) {
       return word(name);
     }
     Value first = arguments.get(0);
@@ -43,7 +88,12 @@ final class ScalarFunctions {
     return Optional.ofNullable(
             switch (lower) {
               case StandardNodes.DECIMAL -> decimal(new BigDecimal(first.text().orElseThrow()));
-              case StandardNodes.CAST -> cast(arguments);
+              case StandardNodes.CAST -> cast(first, arguments);
+              case StandardNodes.TRY_CAST ->
+                  new TryCasts(calls)
+                      .of(first, type(arguments).bare(), one -> cast(one, arguments));
+              case StandardNodes.TRUTH -> comparisons.truth(first);
+              case StandardNodes.SORT_KEY -> conversions.sortKey(first);
               case StandardNodes.CONCAT -> texts.joined(arguments);
               case "concat" -> texts.concat(arguments);
               case "concat_ws" -> texts.separated(first, arguments.subList(1, arguments.size()));
@@ -57,14 +107,20 @@ final class ScalarFunctions {
                       ? comparisons.choiceBy(first, arguments.subList(1, arguments.size()))
                       : null;
               case "coalesce", "ifnull" -> comparisons.coalesce(arguments);
-              case "greatest", "least" -> comparisons.oneOf(lower, arguments);
+              case "greatest", "least" -> comparisons.extreme(lower, arguments);
               case "array" -> calls.call(lower, conversions.unified(arguments));
               default ->
                   arguments.size() == 1
                       ? unary(name, first)
                       : arguments.size() == 2 ? binary(name, first, last) : null;
             })
-        .or(() -> texts.call(lower, arguments));
+        .or(() -> texts.call(lower, arguments))
+        .or(
+            () ->
+                FunctionTable.has(name)
+                    ? new Patterns(calls).call(lower, arguments)
+                    : Optional.empty())
+        .or(() -> new TimeFunctions(calls).call(lower, arguments));
   }
 
   private static Value decimal(BigDecimal number) {
@@ -73,14 +129,18 @@ final class ScalarFunctions {
         : Value.decimal(number);
   }
 
+  private static DataType type(List<Value> ofCast) {
+    return Parser.type(ofCast.get(1).text().orElseThrow());
+  }
+
   /** A CAST to VARCHAR(n) cuts a string off, and fails for another value that is too long. */
-  private Value cast(List<Value> arguments) {
-    DataType type = Parser.type(arguments.get(1).text().orElseThrow());
-    Value value = conversions.cast(arguments.get(0), type.bare());
+  private Value cast(Value operand, List<Value> arguments) {
+    DataType type = type(arguments);
+    Value value = conversions.cast(operand, type.bare());
     if (arguments.size() == 3) {
       Value most = arguments.get(2);
       value =
-          Types.isText(arguments.get(0).type())
+          Types.isText(operand.type())
               ? calls.call("substringUTF8", value, Value.of(1), most)
               : calls.failingIf(
                   calls.test("greater", calls.call("lengthUTF8", value), most),
@@ -129,12 +189,11 @@ final class ScalarFunctions {
       case "sqrt" -> arithmetic.partial(lower, "less", value);
       case "ln" -> arithmetic.partial("log", "lessOrEquals", value);
       case "log", "log10" -> arithmetic.partial("log10", "lessOrEquals", value);
-      case "exp", "sin", "cos", "tan", "asin", "acos", "atan", "sinh", "cosh", "tanh" ->
+      case "exp", "atan", "sinh", "cosh", "tanh" ->
           calls.call(lower, arithmetic.real(lower, value));
       case "last_day" -> new TimeParts(calls).lastDayOfMonth(value);
       case "current_timestamp", "localtimestamp", "current_time", "localtime" ->
           value.number().flatMap(any -> now(name, value)).orElse(null);
-      case "cardinality" -> Calls.cast("CAST", calls.call("length", value), PlainType.INT64);
       default -> null;
     };
   }
@@ -145,18 +204,24 @@ final class ScalarFunctions {
     }
     String lower = name.toLowerCase(Locale.ROOT);
     return switch (lower) {
-      case "plus", "minus", "multiply", "divide", "modulo" -> arithmetic.binary(lower, left, right);
+      case "plus", "minus", "multiply", "modulo" -> arithmetic.binary(lower, left, right);
+      case "/" -> arithmetic.binary("divide", left, right);
       case "mod" -> arithmetic.binary("modulo", left, right);
       case "round", "trunc" -> arithmetic.rounded(lower, left, right);
       case "power", "pow" -> arithmetic.power(left, right);
       case "log" -> arithmetic.binary("divide", unary(lower, right), unary(lower, left));
       case "arraystringconcat" -> left.type().isArray() ? texts.elements(left, right) : null;
       case "nullif" -> comparisons.nullIf(left, right);
-      case "date_trunc" -> new TimeParts(calls).truncated(left, right);
-      case "date_part", StandardNodes.EXTRACT -> new TimeParts(calls).extracted(left, right);
+      case "date_trunc", "datetrunc" ->
+          new TimeParts(calls).truncated(TimeFunctions.unit(left), right);
+      case "date_part", "datepart", StandardNodes.EXTRACT ->
+          new TimeParts(calls).extracted(TimeFunctions.unit(left), right);
+      case "timezone" -> atZone(ArgumentKind.TIMESTAMP.converted(right, conversions), left);
       case StandardNodes.AT_ZONE -> atZone(left, right);
       case "arrayelement" ->
-          left.type().isArray() ? calls.call("arrayElementOrNull", left, right) : null;
+          left.type().isArray() || left.type().isMap()
+              ? calls.call("arrayElementOrNull", left, right)
+              : null;
       default -> null;
     };
   }

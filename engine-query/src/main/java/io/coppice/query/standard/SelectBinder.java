@@ -12,6 +12,7 @@ import java.math.BigInteger;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -80,10 +81,11 @@ final class SelectBinder {
                         one.name().toLowerCase(Locale.ROOT), expressions.window(one.window())))
             .toList();
     Optional<Expression> qualify = condition(select.qualify());
-    List<Select.OrderElement> order =
+    boolean orderByAll =
         select.orderByAll()
-            ? select.orderBy()
-            : select.orderBy().stream().flatMap(this::order).toList();
+            && fields.stream().noneMatch(field -> Conversions.needsSortKey(field.value().type()));
+    List<Select.OrderElement> order =
+        orderByAll ? select.orderBy() : writtenOrder().flatMap(this::order).toList();
     boolean grouped =
         !groups.keys().isEmpty() || select.groupByAll() || expressions.hasAggregates();
     if (!grouped
@@ -105,7 +107,7 @@ final class SelectBinder {
             select.withTotals(),
             having,
             order,
-            select.orderByAll(),
+            orderByAll,
             select
                 .limitBy()
                 .map(
@@ -190,6 +192,23 @@ final class SelectBinder {
             .or(() -> named.stream().findFirst())
             .orElseGet(() -> expressions.bind(written));
     return expressions.key(binding.conversions.exact(value));
+  }
+
+  /** The elements of ORDER BY, with a position for each column that ALL stands for. */
+  private Stream<Select.OrderElement> writtenOrder() {
+    if (!select.orderByAll()) {
+      return select.orderBy().stream();
+    }
+    Optional<Select.OrderElement> all = select.orderBy().stream().findFirst();
+    return IntStream.rangeClosed(1, fields.size())
+        .mapToObj(
+            place ->
+                new Select.OrderElement(
+                    Literal.IntegerLiteral.of(place),
+                    all.filter(Select.OrderElement::descending).isPresent(),
+                    all.flatMap(Select.OrderElement::nullsFirst),
+                    all.flatMap(Select.OrderElement::collation),
+                    Optional.empty()));
   }
 
   private Stream<Select.OrderElement> order(Select.OrderElement element) {

@@ -28,17 +28,14 @@ final class Texts {
     }
     Value text = string(arguments.get(0));
     List<Value> rest = arguments.subList(1, arguments.size());
+    if (name.equals("format") || name.equals("printf")) {
+      return Optional.of(formatted(name, text, rest));
+    }
     return Optional.ofNullable(
         switch (name + "/" + arguments.size()) {
           case "length/1", "char_length/1", "character_length/1" ->
               count(calls.call("lengthUTF8", text));
           case "octet_length/1" -> count(calls.call("length", text));
-          case "ascii/1" ->
-              calls.failingIf(
-                  calls.call("match", text, Value.of("^[^\\x00-\\x7F]")),
-                  ErrorCode.ARGUMENT_OUT_OF_BOUND,
-                  "ascii of another character is not supported",
-                  calls.call("ascii", text));
           case "upper/1", "ucase/1" -> calls.call("upperUTF8", text);
           case "lower/1", "lcase/1" -> calls.call("lowerUTF8", text);
           case "bit_length/1" ->
@@ -75,6 +72,21 @@ final class Texts {
 
   private Value withArguments(String function, Value text, List<Value> rest) {
     return calls.any(function, List.of(), Stream.concat(Stream.of(text), rest.stream()).toList());
+  }
+
+  /** DuckDB prints a decimal as a DOUBLE there. */
+  private Value formatted(String function, Value pattern, List<Value> values) {
+    Stream<Value> printed =
+        values.stream()
+            .map(one -> one.type().isDecimal() ? conversions.to(one, PlainType.FLOAT64) : one)
+            .map(
+                one ->
+                    function.equals("printf")
+                            && one.type().isNumber()
+                            && one.type() != PlainType.BOOL
+                        ? conversions.exact(one)
+                        : string(one));
+    return withArguments(function, pattern, printed.toList());
   }
 
   private Value string(Value value) {
