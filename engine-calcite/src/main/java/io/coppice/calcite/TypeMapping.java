@@ -134,7 +134,7 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
               .withZone(ZoneOffset.UTC);
       return new TypeMapping(
           types.createSqlType(SqlTypeName.VARCHAR),
-          value -> format.format((Instant) value),
+          value -> format.format(instant(value)),
           value -> value instanceof String text ? utc(text) : value);
     }
     boolean utc =
@@ -142,8 +142,13 @@ record TypeMapping(RelDataType type, UnaryOperator<Object> reading, UnaryOperato
     return new TypeMapping(
         types.createSqlType(
             utc ? SqlTypeName.TIMESTAMP : SqlTypeName.TIMESTAMP_WITH_LOCAL_TIME_ZONE, scale),
-        value -> ((Instant) value).toEpochMilli(),
+        value -> instant(value).toEpochMilli(),
         value -> value instanceof Long millis ? Instant.ofEpochMilli(millis) : value);
+  }
+
+  /** Calcite counts the ticks of a time without a zone as those of UTC. */
+  private static Instant instant(Object value) {
+    return value instanceof LocalDateTime local ? local.toInstant(ZoneOffset.UTC) : (Instant) value;
   }
 
   private static Instant utc(String text) {

@@ -25,14 +25,11 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
-import java.time.OffsetDateTime;
-import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.Calendar;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.apache.arrow.vector.ipc.ArrowReader;
 
 /**
@@ -283,17 +280,15 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
     return type.isStringOrFixedString();
   }
 
-  /** Whether a column is a TIMESTAMP of standard SQL, which is a day and a time in no zone. */
   private boolean isWithoutZone(int column) throws SQLException {
-    DataType type = type(column).type().bare();
-    return standard && type.isDateTime64() && type.zone().equals(Optional.of("UTC"));
+    return type(column).type().bare().isWithoutZone();
   }
 
   private ZonedDateTime local(int column, Calendar calendar) throws SQLException {
     if (isWithoutZone(column)) {
-      return get(column, Instant.class)
-          .atZone(ZoneOffset.UTC)
-          .withZoneSameLocal(JdbcValues.zone(calendar));
+      return get(column, LocalDateTime.class)
+          .atZone(JdbcValues.zone(calendar))
+          .withLaterOffsetAtOverlap();
     }
     return isText(column)
         ? JdbcValues.parse(getString(column).replace("\0", ""), calendar)
@@ -314,7 +309,7 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
       return new Timestamp(getDate(column, calendar).getTime());
     }
     if (calendar == null && isWithoutZone(column)) {
-      return Timestamp.valueOf(LocalDateTime.ofInstant(get(column, Instant.class), ZoneOffset.UTC));
+      return Timestamp.valueOf(get(column, LocalDateTime.class));
     }
     return Timestamp.from(
         isText(column) || isWithoutZone(column)
@@ -396,15 +391,6 @@ final class CoppiceResultSet extends ForwardOnlyResultSet {
       return type.cast(getDate(column));
     } else if (type == Time.class) {
       return type.cast(getTime(column));
-    }
-    if ((type == Instant.class || type == OffsetDateTime.class || type == ZonedDateTime.class)
-        && isWithoutZone(column)
-        && !isNull(column)) {
-      ZonedDateTime time = get(column, LocalDateTime.class).atZone(batches.zone);
-      return type.cast(
-          type == Instant.class
-              ? time.toInstant()
-              : type == ZonedDateTime.class ? time : time.toOffsetDateTime());
     }
     return type == Array.class ? type.cast(getArray(column)) : get(column, type);
   }

@@ -60,9 +60,9 @@ final class ColumnSchema {
     return Types.primitive(type, repetition).named(name);
   }
 
-  private static Type timestamp(String name, TimeUnit unit, Repetition repetition) {
+  private static Type timestamp(String name, DataType type, Repetition repetition) {
     return Types.primitive(PrimitiveTypeName.INT64, repetition)
-        .as(LogicalTypeAnnotation.timestampType(true, unit))
+        .as(LogicalTypeAnnotation.timestampType(!type.isWithoutZone(), unit(type.scale())))
         .named(name);
   }
 
@@ -120,7 +120,7 @@ final class ColumnSchema {
           Types.primitive(PrimitiveTypeName.BINARY, repetition)
               .as(LogicalTypeAnnotation.enumType())
               .named(name);
-      case DATE_TIME, DATE_TIME64 -> timestamp(name, unit(type.scale()), repetition);
+      case DATE_TIME, DATE_TIME64 -> timestamp(name, type, repetition);
       case ARRAY ->
           Types.requiredList()
               .setElementType(of("element", ((ArrayType) type).element()))

@@ -105,7 +105,8 @@ final class FooterSchema {
             case MICROS -> TimeUnit.MICROS(new MicroSeconds());
             case NANOS -> TimeUnit.NANOS(new NanoSeconds());
           };
-      element.setLogicalType(LogicalType.TIMESTAMP(new TimestampType(true, unit)));
+      element.setLogicalType(
+          LogicalType.TIMESTAMP(new TimestampType(time.isAdjustedToUTC(), unit)));
     } else if (logical instanceof LogicalTypeAnnotation.TimeLogicalTypeAnnotation time) {
       element.setLogicalType(
           LogicalType.TIME(

@@ -42,7 +42,7 @@ final class LocalTimes {
 
   /** Whether the numbers of a file's type differ from the stored ones. */
   static boolean shifts(DataType type) {
-    return type.isDateTime64() && !type.zone().orElse("UTC").equals("UTC");
+    return type.isDateTime64() && !type.isWithoutZone() && !type.zone().orElse("UTC").equals("UTC");
   }
 
   /** The first instant that has a wall time. Throws for one that the zone skips. */

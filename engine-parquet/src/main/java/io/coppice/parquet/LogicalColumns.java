@@ -25,7 +25,11 @@ final class LogicalColumns {
   /** Spark's times have microseconds, and reach the year 9999. */
   private final boolean ofSpark;
 
-  LogicalColumns(FileMetaData footer, ZoneId zone) {
+  /** Whether times get the types of standard SQL. */
+  private final boolean standard;
+
+  LogicalColumns(FileMetaData footer, ZoneId zone, boolean standard) {
+    this.standard = standard;
     this.zone = nameOf(zone);
     this.ofSpark =
         footer.isSetKey_value_metadata()
@@ -64,12 +68,19 @@ final class LogicalColumns {
             node, node.children().stream().map(one -> withNullableFields(one, mayLack)).toList());
   }
 
-  /** A column whose local times are in the session's zone wherever a declared type is. */
+  /**
+   * A column whose local times are in the session's zone wherever a declared type is. So are its
+   * instants wherever a declared type has no zone.
+   */
   static Node inZonesOf(Node node, DataType declared, ZoneId session) {
     DataType wanted = declared.bare();
     DataType own = node.type().bare();
     String name = nameOf(session);
     if (node.leaf().isPresent()) {
+      if (own.isDateTime64() && wanted.isWithoutZone()) {
+        DataType type = standardType(own, node.leaf().get().element());
+        return node.with(node.kind(), nullableAs(node, type), List.of(), node.leaf());
+      }
       if (!own.isDateTime64()
           || !LocalTimes.isLocal(node.leaf().get().element())
           || !wanted.isInstant()
@@ -91,6 +102,13 @@ final class LogicalColumns {
       }
     }
     return children.equals(node.children()) ? node : withChildren(node, children);
+  }
+
+  /** TIMESTAMP for local times, and TIMESTAMP WITH TIME ZONE for instants. */
+  private static DataType standardType(DataType time, SchemaElement element) {
+    return LocalTimes.isLocal(element)
+        ? DataType.DateTime64Type.withoutZone(time.scale())
+        : new DataType.DateTime64Type(time.scale(), Optional.empty());
   }
 
   private static String nameOf(ZoneId zone) {
@@ -130,6 +148,9 @@ final class LogicalColumns {
       type = new DataType.Time64Type(LeafTypes.timeScale(element).get());
     } else if (element.getType() == Type.INT96) {
       type = ofSpark ? new DataType.DateTime64Type(6, Optional.empty()) : type;
+      type = standard ? standardType(type, element) : type;
+    } else if (type.isDateTime64() && standard) {
+      type = standardType(type, element);
     } else if (type.isDateTime64() && LocalTimes.isLocal(element)) {
       type = new DataType.DateTime64Type(type.scale(), Optional.of(zone));
     }

@@ -7,6 +7,7 @@ import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.stream.DirectMemory;
+import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import io.coppice.rowformat.columnar.ByteRanges;
 import io.coppice.rowformat.columnar.ColumnarFile;
@@ -112,7 +113,7 @@ final class RowGroups implements ColumnarFile {
     List<Node> stored = List.copyOf(nodes.values());
     List<Node> logical =
         stored.stream()
-            .map(new LogicalColumns(footer, zone)::of)
+            .map(new LogicalColumns(footer, zone, settings.is(FormatSetting.STANDARD_TIMES))::of)
             .map(node -> LogicalColumns.withNullableFields(node, false))
             .toList();
     boolean former = !logical.equals(stored) && !settings.infersNewTypes();

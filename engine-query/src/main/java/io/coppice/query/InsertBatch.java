@@ -209,7 +209,8 @@ public final class InsertBatch {
   /** Standard SQL has rounded the values to the types that the batch began with. */
   private void requireSameType(ColumnDefinition now) {
     for (ColumnDefinition column : columns) {
-      if (column.name().equals(now.name()) && !column.type().bare().equals(now.type().bare())) {
+      if (column.name().equals(now.name())
+          && !StandardValues.haveSameValues(column.type(), now.type())) {
         throw EngineException.of(
             ErrorCode.ABORTED,
             "column %s has another type than when the batch began; add the rows to a new batch",

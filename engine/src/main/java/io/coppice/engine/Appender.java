@@ -19,7 +19,6 @@ import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.ZoneOffset;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -121,8 +120,8 @@ public final class Appender implements AutoCloseable {
     time = resources.config().time();
     schema = schemaOf(table, settings.columns());
     names = schema.getFields().stream().map(Field::getName).toList();
-    filling = new RowBuffer(schema, ZoneOffset.UTC);
-    spare = new RowBuffer(schema, ZoneOffset.UTC);
+    filling = new RowBuffer(schema, settings.insert()::zoneOf);
+    spare = new RowBuffer(schema, settings.insert()::zoneOf);
   }
 
   @Internal
@@ -478,10 +477,11 @@ public final class Appender implements AutoCloseable {
       }
       return;
     }
+    InsertSettings how = settings.insert().forProgram(table.definition());
     try (StorageInsert insert =
         sequence
-            .map(numbers -> table.insert(settings.insert(), numbers))
-            .orElseGet(() -> table.insert(settings.insert()).withoutDeduplication())) {
+            .map(numbers -> table.insert(how, numbers))
+            .orElseGet(() -> table.insert(how).withoutDeduplication())) {
       try (VectorSchemaRoot batch = rows.toBatch(resources.allocator())) {
         insert.add(batch);
       }
@@ -491,9 +491,10 @@ public final class Appender implements AutoCloseable {
   }
 
   private StorageInsert begin(InsertRoute route) {
+    InsertSettings how = settings.insert().forProgram(route.definition());
     return sequence
-        .map(numbers -> route.begin(settings.insert(), numbers))
-        .orElseGet(() -> route.begin(settings.insert()).withoutDeduplication());
+        .map(numbers -> route.begin(how, numbers))
+        .orElseGet(() -> route.begin(how).withoutDeduplication());
   }
 
   private void follow(StorageInsert finished) {

@@ -10,6 +10,7 @@ import io.coppice.base.error.IoFailures;
 import io.coppice.base.object.ObjectDisk;
 import io.coppice.engine.access.AccessControl;
 import io.coppice.engine.backup.EngineBackupHost;
+import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.engine.catalog.DatabaseEntry;
 import io.coppice.engine.catalog.Layout;
 import io.coppice.engine.catalog.Unserved;
@@ -253,6 +254,12 @@ public final class Engine implements AutoCloseable {
   @Internal
   public DdlQueue ddl() {
     return ddl;
+  }
+
+  /** The columns of 1.0.0 that may hold either kind of time. */
+  @Internal
+  public AmbiguousTimes ambiguousTimes() {
+    return registry().ambiguousTimes();
   }
 
   /** The replicas of dropped tables that it keeps for other replicas. */

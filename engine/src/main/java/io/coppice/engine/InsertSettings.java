@@ -4,11 +4,16 @@ import io.coppice.base.check.Internal;
 import io.coppice.expression.compile.InsertingUser;
 import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.setting.TypeKeys;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Surroundings;
+import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.BlockLimits;
 import io.coppice.parts.write.PartitionLimit;
 import io.coppice.replicated.insert.ReplicatedInsert;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -207,6 +212,34 @@ public record InsertSettings(
         replicated,
         user,
         other);
+  }
+
+  /**
+   * The zone in which Java's local times and instants become each other for a column. Without
+   * {@code session_timezone} it is UTC. For a time without a zone it is the JVM's, as in JDBC.
+   */
+  ZoneId zoneOf(DataType column) {
+    String named = QueryKeys.SESSION_TIMEZONE.in(conversions);
+    return !named.isEmpty()
+        ? ZoneId.of(named)
+        : column.contains(DataType::isWithoutZone) ? ZoneId.systemDefault() : ZoneOffset.UTC;
+  }
+
+  /**
+   * The settings of an insert without a session. If the table has times without a zone, its
+   * defaults and instants are in the JVM's zone, unless these settings name another.
+   */
+  InsertSettings forProgram(TableDefinition table) {
+    if (!QueryKeys.SESSION_TIMEZONE.in(conversions).isEmpty()
+        || table.columns().stream()
+            .noneMatch(one -> one.type().contains(DataType::isWithoutZone))) {
+      return this;
+    }
+    Map<String, Literal> zoned = new HashMap<>(conversions);
+    zoned.put(
+        QueryKeys.SESSION_TIMEZONE.name(),
+        new Literal.StringLiteral(ZoneId.systemDefault().getId()));
+    return withConversions(zoned);
   }
 
   /** Surroundings that know the user and the settings. */

@@ -191,12 +191,12 @@ public final class Table {
    *     rows
    */
   public TableInsert insert(InsertSettings settings) {
-    return storage.insert(settings);
+    return storage.insert(settings.forProgram(definition()));
   }
 
   /** As {@link Storage#insert(InsertSettings, ProducerSequence)}. */
   public StorageInsert insert(InsertSettings settings, ProducerSequence sequence) {
-    return storage.insert(settings, sequence);
+    return storage.insert(settings.forProgram(definition()), sequence);
   }
 
   /** Fences all earlier writers of a producer with a new epoch, and tells where to resume. */
@@ -273,7 +273,7 @@ public final class Table {
             List.of(copy),
             BatchCopy.sizeBytes(copy),
             Optional.empty(),
-            settings,
+            settings.forProgram(definition()),
             when);
   }
 

@@ -117,7 +117,7 @@ public final class Transaction implements AutoCloseable {
     }
     insert(
         Tables.inDefault(Engine.tableName(table)),
-        route -> route.begin(InsertSettings.DEFAULT),
+        route -> route.begin(InsertSettings.DEFAULT.forProgram(route.definition())),
         batch);
   }
 

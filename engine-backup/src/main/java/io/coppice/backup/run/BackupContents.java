@@ -202,6 +202,11 @@ final class BackupContents implements Selection.Listing {
     return ByteText.of(bytes(chain.find(paths.definition(table)).orElseThrow()));
   }
 
+  /** Whether it names the server that made it, as Coppice does since 1.0.0. */
+  boolean hasOrigin() {
+    return !chain.manifest().scope().origin().isEmpty();
+  }
+
   boolean hasData(TableName table) {
     return !chain.filesBelow(paths.data(table)).isEmpty();
   }

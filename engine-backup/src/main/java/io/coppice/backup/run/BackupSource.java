@@ -118,6 +118,11 @@ public interface BackupSource {
 
     /** A selected table. Its parts may have to be rewritten first. */
     TableCopy table(TableName name) throws IOException;
+
+    /** A line of SQL comment with what the definition of a table cannot say; mostly empty. */
+    default String comment(CreateTable table) {
+      return "";
+    }
   }
 
   /**

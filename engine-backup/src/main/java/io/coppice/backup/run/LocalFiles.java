@@ -63,7 +63,11 @@ final class LocalFiles {
                   .text()
               : Definitions.rewritten(
                   table.text(), "CREATE", name.text(), Definitions.uuid(table.text()), renaming);
-      definitions.add(text(paths.definition(name), ByteText.bytes(text)));
+      String comment = table.create().map(snapshot::comment).orElse("");
+      definitions.add(
+          text(
+              paths.definition(name),
+              ByteText.bytes(comment.isEmpty() ? text : text + "\n" + comment)));
       // Two tables of one host can be replicas of each other, and be selected in different parts.
       String replicaOf =
           table.replicaOf().isEmpty()

@@ -362,6 +362,9 @@ final class RestorePlan {
     if (missing && settings.storagePolicy().isPresent()) {
       create = target.withStoragePolicy(create, settings.storagePolicy().get());
     }
+    if (missing && backup.hasOrigin()) {
+      target.expectTable(create, text);
+    }
     List<Part> parts = settings.withData() ? parts(item, create) : List.of();
     if (!parts.isEmpty() && settings.requiresChecks()) {
       target.requireChecks(create);

@@ -271,6 +271,13 @@ public interface RestoreTarget {
   /** Creates a table unless it exists. */
   void createTable(CreateTable create);
 
+  /**
+   * Announces a table from a backup of Coppice 1.0.0 or later.
+   *
+   * @param text its definition there, which ends with the comment that the source gave it
+   */
+  default void expectTable(CreateTable create, String text) {}
+
   /** Stores the ATTACH statement of a view, which the engine does not run. */
   void keepDefinition(TableName name, String text);
 

@@ -1,5 +1,6 @@
 package io.coppice.parts.table;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.parse.Parser;
@@ -18,10 +19,13 @@ import io.coppice.language.type.DataType.Time64Type;
 import io.coppice.language.type.DataType.TupleType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.state.StateLayout;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.arrow.vector.types.DateUnit;
 import org.apache.arrow.vector.types.FloatingPointPrecision;
@@ -140,7 +144,7 @@ public final class ArrowMapping {
       case BOOL -> ArrowType.Bool.INSTANCE;
       case STRING -> ArrowType.Utf8.INSTANCE;
       case DATE, DATE32 -> new ArrowType.Date(DateUnit.DAY);
-      case DATE_TIME64 -> timestamp(type.scale(), type.zone().orElse("UTC"));
+      case DATE_TIME64 -> timestamp(type.scale(), zone(type));
       case NOTHING -> ArrowType.Null.INSTANCE;
       case ARRAY -> ArrowType.List.INSTANCE;
       case TUPLE -> ArrowType.Struct.INSTANCE;
@@ -153,6 +157,12 @@ public final class ArrowMapping {
         yield ArrowType.Binary.INSTANCE;
       }
     };
+  }
+
+  /** Arrow's zone for a time, which is null for a time without one. */
+  @Internal
+  public static String zone(DataType time) {
+    return time.isWithoutZone() ? null : time.zone().orElse("UTC");
   }
 
   private static ArrowType timestamp(int scale, String zone) {
@@ -210,13 +220,35 @@ public final class ArrowMapping {
     return switch (from.structure()) {
       case SCALAR ->
           from.isEnum() || from.isInstant()
-              ? from.widthBytes() == to.widthBytes() && from.scale() == to.scale()
+              ? from.widthBytes() == to.widthBytes()
+                  && from.scale() == to.scale()
+                  && (from.isWithoutZone() == to.isWithoutZone() || (isInUtc(from) && isInUtc(to)))
               : from.equals(to);
       case AGGREGATE, OPAQUE, VARIANT, DYNAMIC, JSON -> from.equals(to);
       case TUPLE ->
           names((TupleType) from).equals(names((TupleType) to)) && childrenReadAs(from, to);
       case NULLABLE, LOW_CARDINALITY, ARRAY, MAP, ALIAS -> childrenReadAs(from, to);
     };
+  }
+
+  /**
+   * Whether two types differ at most in the name by which a DateTime64 is in UTC. Keys, indexes and
+   * merges compute the same from both.
+   */
+  @Internal
+  public static boolean equalInUtc(DataType one, DataType other) {
+    UnaryOperator<DataType> unnamed =
+        part ->
+            part.isDateTime64() && isInUtc(part)
+                ? new DateTime64Type(part.scale(), Optional.empty())
+                : part;
+    return one.equals(other) || one.rewrite(unnamed).equals(other.rewrite(unnamed));
+  }
+
+  private static boolean isInUtc(DataType time) {
+    return time.zone()
+        .map(name -> ZoneId.of(name).normalized().equals(ZoneOffset.UTC))
+        .orElse(true);
   }
 
   private static List<String> names(TupleType tuple) {
@@ -234,7 +266,7 @@ public final class ArrowMapping {
    * a column from one to the other and leaves parts as they are. Reading them converts.
    */
   public static boolean sameBytes(DataType from, DataType to) {
-    if (from.equals(to)) {
+    if (equalInUtc(from, to)) {
       return true;
     }
     return switch (from.kind()) {
@@ -283,6 +315,26 @@ public final class ArrowMapping {
     }
     DataType named = typeOf(field);
     return readable(named) && named.contains(DataType::isSemiStructured) ? named : given;
+  }
+
+  /**
+   * The type of a field with the times of standard SQL. A Timestamp of another program without a
+   * zone has none, and one in UTC names none.
+   *
+   * @param type which the field has otherwise
+   */
+  @Internal
+  public static DataType withStandardTimes(Field field, DataType type) {
+    return field.getMetadata().containsKey(TYPE_KEY)
+        ? type
+        : type.rewrite(
+            part ->
+                !part.isDateTime64()
+                    ? part
+                    : part.zone().isEmpty()
+                        ? DateTime64Type.withoutZone(part.scale())
+                        : new DateTime64Type(
+                            part.scale(), part.zone().filter(zone -> !zone.equals("UTC"))));
   }
 
   private static ArrowType storage(Field field) {

@@ -305,7 +305,24 @@ public record TableDefinition(
       String column,
       Expression expression,
       Optional<Expression> where,
-      Optional<CreateTable.TtlAction> action) {}
+      Optional<CreateTable.TtlAction> action,
+      long waitSeconds) {
+    /** A rule that applies as soon as its time has come. */
+    public TtlRule(
+        TtlKind kind,
+        String column,
+        Expression expression,
+        Optional<Expression> where,
+        Optional<CreateTable.TtlAction> action) {
+      this(kind, column, expression, where, action, 0);
+    }
+
+    /** The same rule, which changes rows only some seconds after their time. */
+    @Internal
+    public TtlRule waiting(long seconds) {
+      return new TtlRule(kind, column, expression, where, action, seconds);
+    }
+  }
 
   private static List<TtlRule> ttl(CreateTable create) {
     List<TtlRule> rules = new ArrayList<>();
@@ -483,6 +500,28 @@ public record TableDefinition(
   /** The same table with other settings. */
   public TableDefinition with(TableSettings other) {
     return with(other, created);
+  }
+
+  /** The same table with other rules of expiry. */
+  @Internal
+  public TableDefinition withTtl(List<TtlRule> rules) {
+    return new TableDefinition(
+        name,
+        columns,
+        kind,
+        engineArguments,
+        sortingKey,
+        descending,
+        primaryKeySize,
+        partitionKey,
+        indexes,
+        projections,
+        oldSyntax,
+        rules,
+        constraints,
+        settings,
+        created,
+        declaredProjections);
   }
 
   /** The same table as if it had no partitions and no skip indexes. */

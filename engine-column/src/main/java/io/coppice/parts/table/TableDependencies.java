@@ -214,7 +214,7 @@ public final class TableDependencies {
       return reinterpreted(from.children().get(0), to.children().get(0));
     }
     boolean longerEnum = from.isEnum() && to.isEnum();
-    return !from.equals(to) && !longerEnum && ArrowMapping.sameBytes(from, to);
+    return !ArrowMapping.equalInUtc(from, to) && !longerEnum && ArrowMapping.sameBytes(from, to);
   }
 
   /**

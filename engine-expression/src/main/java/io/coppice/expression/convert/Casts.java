@@ -80,6 +80,9 @@ public final class Casts {
   }
 
   private static MonotonicityRule order(DataType from, DataType to, Call call) {
+    if (call.stores() && ZonelessTimes.shifts(from, to, call.defaultZone())) {
+      return MonotonicityRule.NONE;
+    }
     MonotonicityRule rule = rule(from, to, call);
     return from.isInstant() && to.isDateOrDate32()
         ? TimeOrder.ofDays(from, TimeConversions.calendar(from, call), rule)

@@ -28,6 +28,7 @@ import java.util.function.IntPredicate;
  * <ul>
  *   <li>A value outside the range of the column is refused. Only an integer wraps round into a
  *       narrower integer, as in ClickHouse.
+ *   <li>An instant and a time without a zone become each other as {@link ZonelessTimes} says.
  *   <li>A float becomes the decimal that it prints as.
  *   <li>An element of an enum keeps its name, if the column has that name.
  * </ul>
@@ -50,6 +51,11 @@ final class StoredValues {
     }
     if (from.isFloat() && to instanceof DecimalType decimal) {
       return decimals((Values.Doubles) values, from, decimal);
+    }
+    if (ZonelessTimes.shifts(from, to, call.defaultZone())) {
+      Values shifted = ZonelessTimes.shifted((Values.Longs) values, from, to, call.defaultZone());
+      DataType type = ZonelessTimes.shiftedType(from, to);
+      return type.equals(to) ? shifted : convert(shifted, type, to, call);
     }
     Values converted = Conversions.inner(values, from, to, call);
     IntPredicate kept;

@@ -168,6 +168,18 @@ public final class Calendar {
   }
 
   /**
+   * The last moment whose wall clock shows {@code local}; a time that a change of clocks skips is
+   * taken with the offset before the change, as standard SQL does.
+   */
+  public long laterUtc(long local) {
+    return local - offset(local - offset(local + 86400));
+  }
+
+  public boolean isUtc() {
+    return steps.length == 0 && offsets[0] == 0;
+  }
+
+  /**
    * As {@link #utc}, but for a time that a change of clocks skips it is the moment of that change.
    */
   public long notBefore(long local) {

@@ -33,6 +33,7 @@ import java.util.function.Predicate;
  *
  * <ul>
  *   <li>A cast to a time without a zone names the zone of its argument.
+ *   <li>An instant beside a time without a zone becomes one, as {@link MixedTimes} says.
  *   <li>{@code toUnixTimestamp} becomes a conversion that refuses a time beyond 32 bits.
  *   <li>An operand of a tuple or array is converted so that NULL is refused, as the result holds
  *       none.
@@ -210,7 +211,8 @@ public final class CorrectedCalls {
 
   /** Corrects a call and its lambda. The other arguments are corrected already. */
   public FunctionCall one(FunctionCall call) {
-    return corrected(call, CorrectedCalls::mayChange);
+    return corrected(
+        new MixedTimes(columns, this::typeOf).unified(call), CorrectedCalls::mayChange);
   }
 
   private FunctionCall corrected(FunctionCall call, Predicate<FunctionCall> wanted) {

@@ -71,6 +71,7 @@ public final class ColumnExpression {
         "column " + column + " " + kind + " " + expression.text(),
         Expression.FunctionCall.of(
             TypeKeys.CAST_KEEP_NULLABLE.in(compiler.surroundings().settings())
+                    || type.contains(DataType::isWithoutZone)
                 ? ExpressionCompiler.STORING_CAST
                 : "CAST",
             kind.matches("DEFAULT|MATERIALIZED|EPHEMERAL")
@@ -81,7 +82,8 @@ public final class ColumnExpression {
   }
 
   /** As in ClickHouse, the zone of an insert reads its texts, and is not that of the columns. */
-  private static Expression withColumnsInUtc(Expression expression, ExpressionCompiler compiler) {
+  @Internal
+  public static Expression withColumnsInUtc(Expression expression, ExpressionCompiler compiler) {
     if (QueryKeys.SESSION_TIMEZONE.in(compiler.surroundings().settings()).isEmpty()
         || PinnedSettings.isUtc(compiler.surroundings().zone())) {
       return expression;

@@ -7,6 +7,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.convert.ExactNumbers;
 import io.coppice.expression.convert.ExactTexts;
+import io.coppice.expression.convert.ZonelessTimes;
 import io.coppice.expression.vector.ArrowValues;
 import io.coppice.expression.vector.DefaultValues;
 import io.coppice.expression.vector.ResultVectors;
@@ -334,6 +335,10 @@ public final class ExactConversion {
     }
     if (from.isEnum() && to.isEnum()) {
       return cast(cast(values, from, PlainType.STRING), PlainType.STRING, to);
+    }
+    if (ZonelessTimes.differ(from, to)) {
+      DataType other = new DataType.DateTime64Type(from.scale(), to.zone());
+      return keepingNulls(cast(values, from, other), other, to);
     }
     if (ExactNumbers.converts(from, to)) {
       return new ExactNumbers(from, to).convert(values);

@@ -68,7 +68,7 @@ final class StandardDialect {
     String digits = size.orElse("6");
     return switch (parts.group(1)) {
       case "DATE" -> "Date32";
-      case "TIMESTAMP" -> "DateTime64(" + digits + ", 'UTC')";
+      case "TIMESTAMP" -> "DateTime64(" + digits + ", '" + DataType.DateTime64Type.NO_ZONE + "')";
       case "TIMESTAMPTZ" -> "DateTime64(" + digits + ")";
       case "TIME" -> "Time64(" + digits + ")";
       case "DATETIME", "TIMESTAMP_US" -> typeName("TIMESTAMP(" + digits + ")");

@@ -14,6 +14,7 @@ import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.text.LikePatterns;
+import io.coppice.language.type.DataType.DateTime64Type;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -56,10 +57,7 @@ final class StandardForms {
         new Literal.StringLiteral(digits == 0 ? "Time" : "Time64(" + digits + ")"));
   }
 
-  /**
-   * The type for TIMESTAMP WITH or WITHOUT TIME ZONE. One without is in UTC, which has every time
-   * of every day.
-   */
+  /** The type for TIMESTAMP WITH or WITHOUT TIME ZONE. */
   static String timestamp(ParserRuleContext type, TerminalNode zone) {
     String written = type.getText().substring(0, type.getText().lastIndexOf(zone.getText()));
     boolean local = zone.getText().toUpperCase(Locale.ROOT).startsWith("WITHOUT");
@@ -72,7 +70,7 @@ final class StandardForms {
     }
     return "DateTime64("
         + Objects.requireNonNullElse(precision.group(1), "6")
-        + (local ? ", 'UTC')" : ")");
+        + (local ? ", '" + DateTime64Type.NO_ZONE + "')" : ")");
   }
 
   /** A LIKE with ESCAPE. A literal pattern gets backslashes instead, so that indexes can use it. */

@@ -254,7 +254,7 @@ public abstract class StatementRewriter {
         column.comment(),
         all(column.codecs(), this::definition),
         all(column.statistics(), this::definition),
-        column.ttl().map(this::expression),
+        column.ttl().map(this::expiry),
         column.settings(),
         column.saysNotNull());
   }
@@ -281,8 +281,13 @@ public abstract class StatementRewriter {
             : Collections.nCopies(changed.keyElements().size(), false));
   }
 
+  /** The time of a TTL, of a table or a column. */
+  protected Expression expiry(Expression time) {
+    return expression(time);
+  }
+
   private CreateTable.TtlElement ttl(CreateTable.TtlElement element) {
-    Expression time = expression(element.expression());
+    Expression time = expiry(element.expression());
     CreateTable.TtlAction action = element.action();
     if (action instanceof CreateTable.TtlAction.Delete delete) {
       action = new CreateTable.TtlAction.Delete(delete.where().map(this::expression));

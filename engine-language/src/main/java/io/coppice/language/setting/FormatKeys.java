@@ -444,6 +444,13 @@ public final class FormatKeys {
               "Headers are guessed from the first file alone, strings of later files are parsed as its numbers, a directory id=007 and Parquet's TIME give numbers, and NaN and 15.03.2024 give strings. It is on in a stored view that does not name it. An INSERT keeps such types unless it is set to 0.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
+  public static final SettingKey<Boolean> COPPICE_INFER_STANDARD_TIMES =
+      KEYS.flag(
+              "coppice_infer_standard_times",
+              false,
+              "The local times of a file or of Arrow vectors become a TIMESTAMP without a zone, and instants in UTC are shown in the session's zone. It is on under standard_sql.")
+          .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
+
   public static final SettingKey<Boolean> COPPICE_REQUIRE_VALUES =
       KEYS.flag(
               "coppice_require_values",

@@ -229,6 +229,14 @@ public sealed interface DataType
     return isDateTime() || isDateTime64();
   }
 
+  /**
+   * Whether this is a day and a time of day in no zone, as the TIMESTAMP of standard SQL is. Such a
+   * type {@link #isInstant() is a DateTime or DateTime64} in {@link DateTime64Type#NO_ZONE}.
+   */
+  default boolean isWithoutZone() {
+    return zone().filter(DateTime64Type.NO_ZONE::equals).isPresent();
+  }
+
   /** Whether this is Date, Date32, DateTime or DateTime64. */
   default boolean isDateOrInstant() {
     return isDateOrDate32() || isInstant();
@@ -392,8 +400,19 @@ public sealed interface DataType
 
   /** {@code DateTime64(scale[, 'zone'])}: Int64 ticks of 10^-scale seconds since 1970-01-01 UTC. */
   record DateTime64Type(int scale, Optional<String> zone) implements DataType {
+    /**
+     * Marks a time without a zone. ClickHouse knows this name as one of UTC, which has every time
+     * of every day.
+     */
+    public static final String NO_ZONE = "Etc/GMT-0";
+
     public DateTime64Type {
       Check.argument(0 <= scale && scale <= 9, "scale %d of a DateTime64", scale);
+    }
+
+    /** The type of {@code TIMESTAMP(scale) WITHOUT TIME ZONE}. */
+    public static DateTime64Type withoutZone(int scale) {
+      return new DateTime64Type(scale, Optional.of(NO_ZONE));
     }
 
     @Override

@@ -83,7 +83,8 @@ public final class Expiring implements AutoCloseable {
             continue;
           }
           PartExpiry.Times known = before.times(rule);
-          ExpiryRule.Due due = new ExpiryRule.Due(now, known.first(), known.last(), unknown);
+          ExpiryRule.Due due =
+              new ExpiryRule.Due(now - rule.waitSeconds(), known.first(), known.last(), unknown);
           PartExpiry.Times times = after.times(rule);
           if (due.last() && (kind != TtlKind.MOVE && kind != TtlKind.RECOMPRESSION)) {
             times.finish(true);

@@ -289,13 +289,19 @@ public final class PartExpiry {
             .orElse(0);
     Optional<CodecChain> codec = expiry.codec(table, nowSeconds);
     long first = expiry.firstSeconds();
+    long last = expiry.lastSeconds();
+    long wait = table.ttl().stream().mapToLong(TtlRule::waitSeconds).max().orElseThrow();
     return Optional.of(
         new PartTtl(
-            first < 0 ? 1 : first, // a time before 1970 has come too
-            Math.max(first < 0 ? 1 : 0, expiry.lastSeconds()),
+            first < 0 ? 1 : later(first, wait), // a time before 1970 has come too
+            Math.max(first < 0 ? 1 : 0, later(last, wait)),
             expiry.unfinished(),
             calculated(part, table),
             codec.map(c -> new PartTtl.Recompression(due, !part.defaultCodec().equals(codec)))));
+  }
+
+  private static long later(long seconds, long wait) {
+    return seconds <= 0 ? seconds : seconds + Math.min(wait, Long.MAX_VALUE - seconds);
   }
 
   /** The content of ttl.txt; empty where there is nothing to tell. */

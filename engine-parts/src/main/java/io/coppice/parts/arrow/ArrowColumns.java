@@ -76,6 +76,10 @@ public final class ArrowColumns {
         && wanted.bare().isDateTime64()) {
       return new NullableType(new DateTime64Type(3, Optional.of("UTC")));
     }
-    return ArrowMapping.typeOfInput(field);
+    // A column that names a zone takes the ticks of a Timestamp without one, as in ClickHouse.
+    DataType own = ArrowMapping.typeOfInput(field);
+    return wanted.contains(one -> one.isWithoutZone() || (one.isInstant() && one.zone().isEmpty()))
+        ? ArrowMapping.withStandardTimes(field, own)
+        : own;
   }
 }

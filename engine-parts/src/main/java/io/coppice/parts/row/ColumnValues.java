@@ -53,7 +53,7 @@ public abstract class ColumnValues {
   /**
    * An empty column.
    *
-   * @param zone of local times, if the type names none
+   * @param zone in which local times and instants become each other, if the type names none
    * @throws EngineException NOT_IMPLEMENTED for a type whose data is not read
    */
   public static ColumnValues of(DataType type, ZoneId zone) {
@@ -80,7 +80,9 @@ public abstract class ColumnValues {
       case ENUM -> new EnumValues((DataType.EnumType) type);
       case DATE, DATE32 -> new DateValues((PlainType) type);
       case DATE_TIME, DATE_TIME64 ->
-          new DateTimeValues(type, type.scale(), type.zone().map(ZoneId::of).orElse(zone));
+          type.isWithoutZone()
+              ? new LocalDateTimeValues(type, zone)
+              : new DateTimeValues(type, type.zone().map(ZoneId::of).orElse(zone));
       case TIME, TIME64 -> new TimeValues(type, type.scale());
       case INTERVAL -> new IntegerValues(PlainType.INT64);
       case UUID -> new UuidValues();

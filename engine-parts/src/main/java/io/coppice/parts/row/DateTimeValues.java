@@ -13,18 +13,10 @@ import java.time.ZonedDateTime;
 
 /** DateTime and DateTime64 as Instant. Local times are those of the column's zone. */
 final class DateTimeValues extends TickValues {
-  private static final long START_OF_YEAR_0 = -62_167_219_200L;
-  private static final long END_OF_YEAR_9999 = 253_402_300_799L;
-
   private final ZoneId zone;
 
-  DateTimeValues(DataType type, int scale, ZoneId zone) {
-    super(
-        type,
-        scale,
-        zone,
-        type.widthBytes() == 4 ? 0 : START_OF_YEAR_0,
-        type.widthBytes() == 4 ? 0xFFFFFFFFL : END_OF_YEAR_9999);
+  DateTimeValues(DataType type, ZoneId zone) {
+    super(type, zone);
     this.zone = zone;
   }
 

@@ -1,12 +1,15 @@
 package io.coppice.parts.row;
 
+import io.coppice.base.check.Internal;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.column.Vectors;
 import io.coppice.parts.table.ArrowMapping;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.apache.arrow.memory.BufferAllocator;
 import org.apache.arrow.vector.FieldVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -31,10 +34,17 @@ public final class RowBuffer implements RowWriter {
    * @param zone of local times in columns that name none
    */
   public RowBuffer(Schema schema, ZoneId zone) {
+    this(schema, type -> zone);
+  }
+
+  /** A buffer whose columns have zones by their types. */
+  @Internal
+  public RowBuffer(Schema schema, Function<DataType, ZoneId> zones) {
     names = schema.getFields().stream().map(Field::getName).toList();
     columns =
         schema.getFields().stream()
-            .map(field -> ColumnValues.of(ArrowMapping.typeOf(field), zone))
+            .map(ArrowMapping::typeOf)
+            .map(type -> ColumnValues.of(type, zones.apply(type)))
             .toArray(ColumnValues[]::new);
   }
 

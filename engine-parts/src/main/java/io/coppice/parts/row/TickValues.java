@@ -7,6 +7,9 @@ import java.time.ZoneId;
 
 /** Times that are stored as a count of 10^-scale seconds. */
 abstract class TickValues extends FixedWidthValues {
+  private static final long START_OF_YEAR_0 = -62_167_219_200L;
+  private static final long END_OF_YEAR_9999 = 253_402_300_799L;
+
   private final long ticksPerSecond;
   private final long nanosPerTick;
   private final long mask;
@@ -24,6 +27,16 @@ abstract class TickValues extends FixedWidthValues {
     least = clamped(BigInteger.valueOf(firstSecond).multiply(perSecond));
     most = clamped(BigInteger.valueOf(lastSecond + 1).multiply(perSecond).subtract(BigInteger.ONE));
     parser = new TimeParser(type, zone, TimeParser.DayOrder.UNKNOWN, TimeParser.Loss.NONE);
+  }
+
+  /** The values of a DateTime, or those of a DateTime64 from the year 0 to 9999. */
+  TickValues(DataType type, ZoneId zone) {
+    this(
+        type,
+        type.scale(),
+        zone,
+        type.isDateTime() ? 0 : START_OF_YEAR_0,
+        type.isDateTime() ? 0xFFFFFFFFL : END_OF_YEAR_9999);
   }
 
   private static long clamped(BigInteger ticks) {

@@ -119,7 +119,7 @@ public final class StructureReader {
       InputStream start = new ByteArrayInputStream(head);
       return switch (format) {
         case NATIVE -> nativeBlock(start, name, allocator);
-        case ARROW, ARROW_STREAM -> arrow(start, name);
+        case ARROW, ARROW_STREAM -> arrow(start, name, settings);
         case ROW_BINARY_WITH_NAMES_AND_TYPES -> {
           List<List<String>> said = RowBinaryInput.head(format, start, name, settings);
           yield columns(said.get(0), said.get(1));
@@ -220,11 +220,18 @@ public final class StructureReader {
     }
   }
 
-  private static String arrow(InputStream start, String name) {
+  private static String arrow(InputStream start, String name, FormatSettings settings) {
     List<Field> fields = ArrowStreamInput.fields(start, name);
     return columns(
         fields.stream().map(Field::getName).toList(),
-        fields.stream().map(field -> ArrowMapping.typeOfColumn(field).text()).toList());
+        fields.stream()
+            .map(
+                field ->
+                    settings.is(FormatSetting.STANDARD_TIMES)
+                        ? ArrowMapping.withStandardTimes(field, ArrowMapping.typeOfColumn(field))
+                        : ArrowMapping.typeOfColumn(field))
+            .map(DataType::text)
+            .toList());
   }
 
   private static String columns(Schema schema) {

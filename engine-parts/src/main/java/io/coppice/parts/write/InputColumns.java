@@ -58,10 +58,7 @@ final class InputColumns {
    */
   InputColumns(TableDefinition table, Surroundings surroundings, BufferAllocator allocator) {
     this.table = table;
-    this.surroundings =
-        QueryKeys.SESSION_TIMEZONE.in(surroundings.settings()).isEmpty()
-            ? surroundings
-            : surroundings.under(surroundings.settings());
+    this.surroundings = inZone(surroundings);
     this.allocator = allocator;
     for (ColumnDefinition column : table.columns()) {
       types.put(column.name(), column.type());
@@ -155,6 +152,13 @@ final class InputColumns {
         rows.close();
       }
     }
+  }
+
+  /** The surroundings of an insert, in the zone that its settings name. */
+  static Surroundings inZone(Surroundings surroundings) {
+    return QueryKeys.SESSION_TIMEZONE.in(surroundings.settings()).isEmpty()
+        ? surroundings
+        : surroundings.under(surroundings.settings());
   }
 
   private FieldVector converted(

@@ -66,7 +66,11 @@ final class RowChecks {
       TableDefinition table, CreateTable.Constraint constraint, ExpressionCompiler compiler) {
     TypedExpression expression;
     try {
-      expression = compiler.compile(InsertingUser.bound(constraint.expression(), compiler));
+      ExpressionCompiler ofInsert = compiler.in(InputColumns.inZone(compiler.surroundings()));
+      expression =
+          ofInsert.compile(
+              ColumnExpression.withColumnsInUtc(
+                  InsertingUser.bound(constraint.expression(), ofInsert), ofInsert));
     } catch (EngineException e) {
       throw e.within(label(table, constraint.name()));
     }

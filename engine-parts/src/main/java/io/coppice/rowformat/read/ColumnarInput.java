@@ -2,6 +2,7 @@ package io.coppice.rowformat.read;
 
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
+import io.coppice.expression.convert.ZonelessTimes;
 import io.coppice.expression.vector.BatchColumn;
 import io.coppice.expression.vector.BatchMemory;
 import io.coppice.expression.vector.ResultVectors;
@@ -273,7 +274,7 @@ public final class ColumnarInput {
         || ((from.isInteger() || from.isDecimal()) && (to.isInteger() || to.isDecimal()))
         || (from == PlainType.FLOAT32 && to == PlainType.FLOAT64)
         || (from.isDateOrDate32() && to.isDateOrDate32())
-        || (from.isDateTime64() && (to.isDateTime() || to.isDateTime64()));
+        || (from.isDateTime64() && to.isInstant() && !ZonelessTimes.differ(from, to));
   }
 
   private FieldVector convert(

@@ -105,6 +105,7 @@ final class FunctionRules {
     Map<String, Literal> rest = new HashMap<>(context.settings());
     rest.remove(KEY.name());
     rest.remove(FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name());
+    rest.remove(FormatKeys.COPPICE_INFER_STANDARD_TIMES.name());
     return rest;
   }
 

@@ -84,11 +84,18 @@ public record ViewQuery(Context context, Query.Body body) {
             query,
             FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.given(author.settings()).orElse(declared)));
     for (SettingKey<?> key : SettingsRegistry.queryKeys(SettingKey::isPartOfMeaning)) {
+      if (key == FormatKeys.COPPICE_INFER_STANDARD_TIMES && !FILES.matcher(query.text(0)).find()) {
+        continue; // ClickHouse does not know the setting
+      }
       boolean needed =
           !key.agrees(author.settings(), Map.of())
               || !key.agrees(author.settings(), unstated)
               || key.has(Trait.CHANGES_ROWS) && key.given(author.settings()).isPresent();
-      if (needed && !SET_MODES.contains(key)) {
+      boolean ofReader =
+          key == QueryKeys.SESSION_TIMEZONE
+              && QueryKeys.STANDARD_SQL.in(author.settings())
+              && view.filter(one -> !one.materialized() && !hasOwnRights(one)).isPresent();
+      if (needed && !ofReader && !SET_MODES.contains(key)) {
         stated.put(key.name(), key.literalIn(author.settings()));
       }
     }
@@ -153,11 +160,11 @@ public record ViewQuery(Context context, Query.Body body) {
 
   /** Whether the reader's conditions and settings must not reach the rows that the view hides. */
   static boolean hasOwnRights(TableVersion view) {
-    return view.create()
-        .view()
-        .filter(one -> !one.security().isEmpty())
-        .filter(one -> !ViewSecurity.of(one).kind().equals(ViewSecurity.INVOKER))
-        .isPresent();
+    return view.create().view().filter(ViewQuery::hasOwnRights).isPresent();
+  }
+
+  private static boolean hasOwnRights(CreateTable.Source.View view) {
+    return !view.security().isEmpty() && !ViewSecurity.of(view).kind().equals(ViewSecurity.INVOKER);
   }
 
   /**

@@ -8,6 +8,7 @@ import io.coppice.parts.column.Vectors;
 import io.coppice.parts.expression.RefusedValue;
 import io.coppice.parts.row.ProgramFailures;
 import io.coppice.parts.table.ArrowMapping;
+import io.coppice.parts.text.FormatSetting;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.Batches;
 import io.coppice.query.exec.OutputColumn;
@@ -80,6 +81,20 @@ public final class ArrowTable implements ProgramTable {
   @Override
   public List<OutputColumn> columns() {
     return List.copyOf(columns);
+  }
+
+  @Override
+  public List<OutputColumn> columns(Context context) {
+    return !context.formats().is(FormatSetting.STANDARD_TIMES)
+        ? columns()
+        : columns.stream()
+            .map(
+                one ->
+                    new OutputColumn(
+                        one.name(),
+                        ArrowMapping.withStandardTimes(
+                            root.getSchema().findField(one.name()), one.type())))
+            .toList();
   }
 
   @Override

@@ -21,13 +21,13 @@ public record ProgramSource(
     implements Source {
   @Override
   public List<OutputColumn> visible() {
-    return table.columns();
+    return table.columns(context);
   }
 
   @Override
   public Map<String, DataType> types() {
     Map<String, DataType> types = new LinkedHashMap<>();
-    table.columns().forEach(column -> types.put(column.name(), column.type()));
+    table.columns(context).forEach(column -> types.put(column.name(), column.type()));
     return types;
   }
 
@@ -36,12 +36,13 @@ public record ProgramSource(
     Set<String> names = new HashSet<>(columns);
     filter.ifPresent(condition -> condition.collectNames(names));
     List<OutputColumn> used =
-        table.columns().stream()
+        table.columns(context).stream()
             .filter(
                 column ->
                     names.stream().anyMatch(one -> (one + ".").startsWith(column.name() + ".")))
             .toList();
-    Rows rows = table.open(context, name, used.isEmpty() ? table.columns().subList(0, 1) : used);
+    Rows rows =
+        table.open(context, name, used.isEmpty() ? table.columns(context).subList(0, 1) : used);
     try (RowsSource all =
         new RowsSource(context, new CountedRows(rows, context.read()), Optional.empty())) {
       return all.open(columns, filter);

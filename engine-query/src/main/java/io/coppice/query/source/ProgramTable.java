@@ -10,6 +10,11 @@ import java.util.List;
 public interface ProgramTable {
   List<OutputColumn> columns();
 
+  /** The columns as a statement's settings type them. */
+  default List<OutputColumn> columns(Context context) {
+    return columns();
+  }
+
   /**
    * The rows, with some of the columns at least.
    *

@@ -37,6 +37,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Binds ALTER TABLE. It refuses what would change or fail to check the rows that exist. */
@@ -313,7 +314,8 @@ final class AlterBinder {
                     .equals(Optional.of(type.bare()))
                 && !type.bare().isInstant()
             || type.bare() == PlainType.FLOAT64 && old.bare().isNumber();
-    if (!widens || old.nullable() && !type.nullable()) {
+    boolean settles = settles(written, type);
+    if (!(widens || settles) || old.nullable() && !type.nullable()) {
       throw Refusals.unsupported(
           "a change from "
               + old.text()
@@ -321,7 +323,7 @@ final class AlterBinder {
               + type.text()
               + ", which may not hold each value,");
     }
-    if (!type.bare().equals(old.bare()) || type.nullable() != old.nullable()) {
+    if (!(type.bare().equals(old.bare()) || settles) || type.nullable() != old.nullable()) {
       requireUnconverted(written.name());
       requireNoView(written.name());
     }
@@ -346,6 +348,15 @@ final class AlterBinder {
                     new Alter.AddConstraint(
                         lengthens(written.name(), check) ? check : ofAllRows(check), false)));
     return commands;
+  }
+
+  /** Whether an ambiguous column keeps its ticks, and only gets a zone that tells their kind. */
+  private boolean settles(Column written, DataType type) {
+    UnaryOperator<DataType> ticks =
+        one ->
+            one.bare().rewrite(part -> part.isDateTime64() ? Types.timestamp(part.scale()) : part);
+    return AmbiguousColumns.of(binding.context(), alter.table()).contains(written.name())
+        && ticks.apply(type).equals(ticks.apply(table.column(written.name()).type()));
   }
 
   /** Whether a column gets the type and the default that it has, as when a script runs again. */

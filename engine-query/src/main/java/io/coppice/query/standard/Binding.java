@@ -11,12 +11,15 @@ import io.coppice.language.rewrite.QueryRewriter;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.Surroundings;
 import io.coppice.query.analyze.KnownColumns;
 import io.coppice.query.context.Context;
+import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -49,6 +52,7 @@ final class Binding {
   private final List<Translations.Fact> facts = new ArrayList<>();
   private final Set<String> warnings = new HashSet<>();
   private boolean repeatable = true;
+  private boolean readsAmbiguous;
   private long columnCount;
   private int nameCount;
   private int depth;
@@ -106,7 +110,31 @@ final class Binding {
             ? ask(statement -> KnownColumns.typed(statement, source))
             : KnownColumns.typed(context(), source);
     columnCount += columns.types().size();
-    return columns;
+    Set<String> ambiguous =
+        source instanceof Select.Source.Table table
+            ? ask(statement -> AmbiguousColumns.of(statement, table.name()))
+            : Set.of();
+    if (ambiguous.isEmpty()) {
+      return columns;
+    }
+    readsAmbiguous = true;
+    Map<String, DataType> types = new LinkedHashMap<>(columns.types());
+    types.replaceAll((name, type) -> AmbiguousColumns.type(ambiguous, name, type));
+    return new KnownColumns.Typed(
+        columns.visible().stream()
+            .map(
+                one ->
+                    new OutputColumn(
+                        one.name(), AmbiguousColumns.type(ambiguous, one.name(), one.type())))
+            .toList(),
+        types);
+  }
+
+  /** A column of a result, which shows that its times have no zone. */
+  Value shown(Value value) {
+    return readsAmbiguous && value.actual().contains(DataType::isWithoutZone)
+        ? Value.of(Value.cast(value.sql(), value.actual()), value.actual())
+        : value;
   }
 
   /** About the heap that the translation and its facts take. */

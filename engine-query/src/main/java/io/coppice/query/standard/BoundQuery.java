@@ -85,7 +85,10 @@ record BoundQuery(Select select, List<Field> fields, boolean plain) {
   Select result(Binding binding) {
     return converted(
             binding,
-            (i, value) -> value.isNull() ? binding.conversions.to(value, PlainType.INT32) : value)
+            (i, value) ->
+                value.isNull()
+                    ? binding.conversions.to(value, PlainType.INT32)
+                    : binding.shown(value))
         .body(binding, fields.stream().map(Field::name).toList());
   }
 

@@ -3,6 +3,7 @@ package io.coppice.query.standard;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.AddedFunctions;
 import io.coppice.expression.compile.FunctionRegistry;
+import io.coppice.expression.compile.PinnedSettings;
 import io.coppice.expression.compile.ValueChecks;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Builds calls of ClickHouse's functions, and asks the compiler for their types. */
@@ -45,6 +47,7 @@ final class Calls {
 
   private final Surroundings surroundings;
   private boolean repeatable = true;
+  private boolean zoneIsOpen;
 
   Calls(Surroundings surroundings) {
     this.surroundings = surroundings;
@@ -63,6 +66,24 @@ final class Calls {
   boolean isDefined(String function) {
     return AddedFunctions.has(function)
         || surroundings.objects().flatMap(objects -> objects.function(function)).isPresent();
+  }
+
+  /** The session's zone; empty in an expression that other sessions will compute in theirs. */
+  Optional<String> namedZone() {
+    return zoneIsOpen
+        ? Optional.empty()
+        : Optional.of(PinnedSettings.isUtc(zone()) ? "UTC" : zone().getId());
+  }
+
+  /** Translates an expression that is stored, and computed in the zone of the session using it. */
+  <T> T inAnyZone(Supplier<T> translation) {
+    boolean before = zoneIsOpen;
+    zoneIsOpen = true;
+    try {
+      return translation.get();
+    } finally {
+      zoneIsOpen = before;
+    }
   }
 
   /** A call whose type depends on the values of literals at most. Nothing is computed. */

@@ -29,12 +29,24 @@ final class ColumnBinder {
   private final Binding binding;
   private final Scope scope;
 
+  /** A check gets its columns in UTC, and shows their instants in the session's zone. */
+  private final Scope ofChecks;
+
+  private final TtlBinder ttls;
+
   /**
    * @param types of all columns of the table
    */
   ColumnBinder(Binding binding, TableName table, Map<String, DataType> types) {
     this.binding = binding;
     this.scope = Scope.ofTable(table.in(binding.context().database()), types);
+    this.ofChecks = Scope.ofTable(table.in(binding.context().database()), types);
+    ofChecks.fields.replaceAll(
+        field ->
+            field.value().type().isDateTime64() && field.value().type().zone().isEmpty()
+                ? field.with(new Zones(binding.calls).unnamed(field.value()))
+                : field);
+    this.ttls = new TtlBinder(binding.calls, types);
   }
 
   static boolean mayBeNull(Column column) {
@@ -76,7 +88,20 @@ final class ColumnBinder {
         settings);
   }
 
+  /**
+   * The clock is read in the zone of each insert. A value of other columns keeps this session's
+   * zone, because reads and merges compute it too.
+   */
   private Expression value(Expression written, String column, Optional<DataType> type) {
+    boolean readsColumns =
+        ExpressionRewriter.freeNames(written).stream()
+            .anyMatch(name -> Names.find(scope.fields, Field::name, name.name()).isPresent());
+    return readsColumns
+        ? translated(written, column, type)
+        : binding.calls.inAnyZone(() -> translated(written, column, type));
+  }
+
+  private Expression translated(Expression written, String column, Optional<DataType> type) {
     Value value = new ExpressionBinder(binding, scope).bind(written);
     return type.map(known -> binding.conversions.stored(value, column, known))
         .orElseGet(() -> binding.conversions.exact(value))
@@ -125,7 +150,9 @@ final class ColumnBinder {
                 && call.arguments().get(1).equals(Literal.IntegerLiteral.of(1))
             ? call.arguments().get(0)
             : constraint.expression();
-    Value holds = binding.comparisons.truth(new ExpressionBinder(binding, scope).bind(written));
+    Value holds =
+        binding.calls.inAnyZone(
+            () -> binding.comparisons.truth(new ExpressionBinder(binding, ofChecks).bind(written)));
     return new CreateTable.Constraint(constraint.name(), false, orTrue(holds.sql()));
   }
 
@@ -148,6 +175,11 @@ final class ColumnBinder {
         return ExpressionRewriter.any(written, Expression.Subquery.class::isInstance)
             ? written
             : untyped(written);
+      }
+
+      @Override
+      protected Expression expiry(Expression written) {
+        return ttls.instant(expression(written));
       }
     }.statement(statement);
   }

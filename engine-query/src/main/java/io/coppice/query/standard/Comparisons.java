@@ -55,7 +55,12 @@ final class Comparisons {
     }
     Optional<DataType> type = comparedAs(a.type(), b.type());
     return type.isPresent()
-        ? calls.test(function, conversions.to(a, type.get()), conversions.to(b, type.get()))
+        ? new Zones(calls)
+            .bounded(
+                function,
+                a,
+                b,
+                calls.test(function, conversions.to(a, type.get()), conversions.to(b, type.get())))
         : calls.test(function, a, b);
   }
 
@@ -138,7 +143,7 @@ final class Comparisons {
             || a.isDecimal() && b.isDecimal() && a.scale() == b.scale()
             || Types.isText(a) && Types.isText(b)
             || a.isDateOrDate32() && b.isDateOrDate32()
-            || a.isInstant() && b.isInstant() && Types.isWithoutZone(a) == Types.isWithoutZone(b);
+            || a.isInstant() && b.isInstant() && new Zones(calls).haveSameTicks(a, b);
     return exact ? Optional.empty() : Types.common(a, b, Types.WORKING_DIGITS);
   }
 

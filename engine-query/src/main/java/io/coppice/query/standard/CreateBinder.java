@@ -23,6 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Binds CREATE TABLE and CREATE VIEW. Used once. */
@@ -88,7 +89,13 @@ final class CreateBinder {
             column ->
                 ColumnBinder.type(column, isKey(column.name()))
                     .ifPresent(type -> types.put(column.name(), type)));
-    Optional<CreateTable.Source> source = create.source().map(given -> source(given, types));
+    Supplier<Optional<CreateTable.Source>> bound =
+        () -> create.source().map(given -> source(given, types));
+    // The reader of a view chooses the zone. A materialized view keeps its creator's.
+    Optional<CreateTable.Source> source =
+        create.view().filter(view -> !view.materialized()).isPresent()
+            ? binding.calls.inAnyZone(bound)
+            : bound.get();
     ColumnBinder binder = new ColumnBinder(binding, create.name(), types);
     List<Column> columns =
         create.columns().stream()

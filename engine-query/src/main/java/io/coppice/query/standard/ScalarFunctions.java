@@ -231,14 +231,10 @@ final class ScalarFunctions {
     if (!time.type().isInstant() || zone.text().isEmpty()) {
       throw Refusals.unsupported("AT TIME ZONE without a timestamp and a literal zone");
     }
-    int scale = time.type().scale();
-    DataType zoned = new DataType.DateTime64Type(scale, zone.text());
-    return Types.isWithoutZone(time.type())
-        ? Calls.cast(
-            "CAST",
-            conversions.to(time, zoned),
-            new DataType.DateTime64Type(scale, Optional.empty()))
-        : conversions.to(Calls.cast("CAST", time, zoned), Types.timestamp(scale));
+    Zones zones = new Zones(calls);
+    return time.type().isWithoutZone()
+        ? zones.in(zones.instant(time, zone.text()), Optional.empty())
+        : zones.local(time, zone.text());
   }
 
   /** The value of a word such as CURRENT_TIMESTAMP that has a fraction or no zone. */

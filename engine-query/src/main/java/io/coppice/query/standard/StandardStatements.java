@@ -134,6 +134,7 @@ public final class StandardStatements {
     }
     // The types of files are found twice, and must be the same.
     all.putIfAbsent(FormatKeys.COPPICE_FORMER_SCHEMA_INFERENCE.name(), OFF);
+    all.putIfAbsent(FormatKeys.COPPICE_INFER_STANDARD_TIMES.name(), ON);
 
     if (!logged
         && changed(named)

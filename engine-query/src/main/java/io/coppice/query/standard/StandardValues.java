@@ -2,6 +2,7 @@ package io.coppice.query.standard;
 
 import io.coppice.engine.Engine;
 import io.coppice.engine.Storage;
+import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -55,6 +56,12 @@ public final class StandardValues {
   public static List<ColumnDefinition> columns(
       Engine engine, Storage table, List<Insert.InsertColumn> listed) {
     return TargetTable.of(engine, table).inserted(listed);
+  }
+
+  /** Whether a column still has the type that {@link #columns} gave it. */
+  public static boolean haveSameValues(DataType given, DataType declared) {
+    return given.bare().equals(declared.bare())
+        || given.bare().equals(AmbiguousTimes.withoutZone(declared.bare()));
   }
 
   /** The constant expression that gives a column its value. */
@@ -111,20 +118,21 @@ public final class StandardValues {
     throw Refusals.outOfRange(value, type);
   }
 
-  /** An instant in a column without a zone is the time that it is in the session's zone. */
+  /** A time without the digits that its column lacks. */
   private static Object time(Object value, DataType type, ZoneId zone) {
     long unit = BigInteger.TEN.pow(9 - type.scale()).longValue();
     if (value instanceof LocalDateTime time) {
-      return time.minusNanos(time.getLong(ChronoField.NANO_OF_SECOND) % unit);
+      LocalDateTime cut = time.minusNanos(time.getLong(ChronoField.NANO_OF_SECOND) % unit);
+      return type.isWithoutZone()
+          ? cut
+          : cut.atZone(type.zone().map(ZoneId::of).orElse(zone)).withLaterOffsetAtOverlap();
     }
     if (value instanceof Instant || value instanceof OffsetDateTime) {
       return time(Instant.from((TemporalAccessor) value).atZone(zone), type, zone);
     }
-    if (!(value instanceof ZonedDateTime time)) {
-      return value;
-    }
-    ZonedDateTime cut = time.minusNanos(time.getLong(ChronoField.NANO_OF_SECOND) % unit);
-    return Types.isWithoutZone(type) ? cut.toLocalDateTime() : cut;
+    return value instanceof ZonedDateTime time
+        ? time.minusNanos(time.getLong(ChronoField.NANO_OF_SECOND) % unit)
+        : value;
   }
 
   /**

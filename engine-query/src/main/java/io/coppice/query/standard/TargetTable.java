@@ -35,12 +35,19 @@ record TargetTable(TableName name, CreateTable create, List<ColumnDefinition> co
       throw context.access().denied(new Right(Privilege.SHOW_TABLES, path));
     }
     TableVersion table = context.find(name).orElseGet(() -> context.table(name));
-    return new TargetTable(name.in(context.database()), table.create(), table.columns());
+    return new TargetTable(
+        name.in(context.database()),
+        table.create(),
+        AmbiguousColumns.typed(AmbiguousColumns.of(context, name), table.columns()));
   }
 
   static TargetTable of(Engine engine, Storage table) {
+    TableName name = table.name().in("default");
     return new TargetTable(
-        table.name().in("default"), table.create(), engine.route(table).definition().columns());
+        name,
+        table.create(),
+        AmbiguousColumns.typed(
+            AmbiguousColumns.of(engine, name), engine.route(table).definition().columns()));
   }
 
   /** A column's name as the table spells it, if it has the column. */

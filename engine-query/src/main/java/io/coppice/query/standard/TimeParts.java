@@ -35,7 +35,7 @@ final class TimeParts {
         : conversions.to(
             time,
             time.type().isDateTime()
-                ? new DataType.DateTime64Type(0, Types.zone(time.type()))
+                ? new DataType.DateTime64Type(0, time.type().zone())
                 : Types.TIMESTAMP);
   }
 
@@ -80,11 +80,12 @@ final class TimeParts {
   Value truncated(Value written, Value given) {
     String unit = unit(written);
     Value time = timestamp(given);
-    if (Types.isWithoutZone(time.type())
-        && unit.matches("second|minute|hour|day|week|month|quarter|year")) {
-      return Calls.cast("CAST", start(unit, time), time.type());
+    if (unit.matches("second|minute|hour|day|week|month|quarter|year")) {
+      return time.type().isWithoutZone()
+          ? Calls.cast("CAST", start(unit, time), time.type())
+          : startOfInstant(unit, time);
     }
-    // ClickHouse's function knows zones. It gives a Date or a DateTime, so the time must fit those.
+    // ClickHouse's function gives a Date or a DateTime, so the time must fit those.
     Value start =
         calls.any(
             "date_trunc",
@@ -95,6 +96,18 @@ final class TimeParts {
     return start.type().isDateOrDate32()
         ? conversions.to(start, time.type())
         : Calls.cast("CAST", start, time.type());
+  }
+
+  /** As in PostgreSQL, the start of an hour or less keeps the instant's offset. */
+  private Value startOfInstant(String unit, Value time) {
+    Zones zones = new Zones(calls);
+    Optional<String> zone = time.type().zone();
+    Value start = start(unit, zones.local(time, zone));
+    Value instant =
+        unit.matches("second|minute|hour")
+            ? calls.call("subtractSeconds", start, calls.call("timezoneOffset", time))
+            : zones.instant(start, zone);
+    return Calls.cast("CAST", zones.in(instant, zone), time.type());
   }
 
   private Value start(String unit, Value time) {

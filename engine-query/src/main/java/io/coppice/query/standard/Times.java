@@ -2,6 +2,8 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.time.DateTimeException;
@@ -14,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -22,16 +25,26 @@ final class Times {
   private static final Pattern LITERAL =
       Pattern.compile(
           "(\\d{4})-(\\d\\d?)-(\\d\\d?)(?:[ T](\\d\\d?):(\\d\\d)(?::(\\d\\d)(?:\\.(\\d{1,9}))?)?)? ?(Z|[+-]\\d\\d(?::?\\d\\d){0,2})?");
-  private static final String TEXT = "^\\d{4}-\\d\\d-\\d\\d([ T]\\d\\d:\\d\\d:\\d\\d(\\.\\d+)?)?$";
+
+  /** The day, the hour and minute, the seconds, and the sign, hours and minutes of an offset. */
+  private static final String TEXT =
+      "^((?:[1-9]\\d{3}|0[1-9]\\d\\d|00[1-9]\\d|000[1-9])-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\\d|3[01]))"
+          + "(?:([ T](?:[01]\\d|2[0-3]):[0-5]\\d)(:[0-5]\\d(?:\\.\\d+)?)?"
+          + " ?(?:Z|([+-])(0\\d|1[0-5])(?::?([0-5]\\d))?)?)?$";
+
+  private static final String OFFSET = ":.*(Z|[+-][0-9:]+)$";
+
   private static final DateTimeFormatter PRINTED =
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSSSSS", Locale.ROOT);
 
   private static final long MAX_INTERVAL_SECONDS = 10_000L * 366 * 86_400;
 
   private final Calls calls;
+  private final Zones zones;
 
   Times(Calls calls) {
     this.calls = calls;
+    this.zones = new Zones(calls);
   }
 
   /** The first and the last year that a type has in full. */
@@ -67,41 +80,83 @@ final class Times {
     if (!value.type().isStringOrFixedString() && !value.type().isDateOrInstant()) {
       throw Refusals.types("a conversion to " + type.text(), value);
     }
-    Value time = value.type().isStringOrFixedString() ? parsed(value, type) : value;
+    if (value.type().isStringOrFixedString()) {
+      return parsed(value, type);
+    }
+    Value time = value;
     if (!Years.of(type).covers(Years.of(time.actual().bare()))) {
       time = within(time, type);
     }
     if (type.isDateOrDate32()) {
       return Calls.known(type, type == PlainType.DATE ? "toDate" : "toDate32", time);
     }
+    if (type.isWithoutZone()) {
+      return cast(local(time), type);
+    }
+    // A day begins in the zone of its new type, as a literal does.
+    Value instant =
+        !value.type().isInstant()
+            ? zones.instant(local(time), type.zone())
+            : time.type().isWithoutZone() ? zones.instant(time, Optional.empty()) : time;
+    return cast(zones.in(instant, type.zone()), type);
+  }
+
+  /** A date, a time or an instant as the time without a zone that the session has for it. */
+  private Value local(Value time) {
     if (time.actual().bare().isDateOrDate32()) {
-      time = Calls.known(Types.timestamp(0), "toDateTime64", time, Value.of(0), Value.of("UTC"));
+      return Calls.known(
+          Types.timestamp(0),
+          "toDateTime64",
+          time,
+          Value.of(0),
+          Value.of(DataType.DateTime64Type.NO_ZONE));
     }
-    DataType from = time.actual().bare();
-    String zone = zone(Types.isWithoutZone(from) ? type : from);
-    if (Types.isWithoutZone(from) != Types.isWithoutZone(type) && !zone.equals("UTC")) {
-      // The same date and time of day, in another zone.
-      Value text = calls.call("toString", time, Value.of(zone(from)));
-      time = calls.call("toDateTime64", text, Value.of(from.scale()), Value.of(zone(type)));
-    }
-    return Calls.cast("CAST", time, type);
+    return time.actual().bare().isWithoutZone() ? time : zones.local(time, Optional.empty());
   }
 
-  private String zone(DataType instant) {
-    return instant
-        .zone()
-        .orElse(calls.zone().normalized().equals(ZoneOffset.UTC) ? "UTC" : calls.zone().getId());
+  private static Value cast(Value time, DataType type) {
+    return time.actual().bare().equals(type) ? time.as(type) : Calls.cast("CAST", time, type);
   }
 
+  /** A text without an offset is in the zone of its type. A type without a zone ignores one. */
   private Value parsed(Value value, DataType type) {
-    Value text = calls.call("trimBoth", value);
-    Value checked =
+    Value trimmed = calls.call("trimBoth", value);
+    Value text =
         calls.failingIf(
-            calls.test("not", calls.test("match", text, Value.of(TEXT))),
+            calls.test("not", calls.test("match", trimmed, Value.of(TEXT))),
             ErrorCode.CANNOT_PARSE_DATETIME,
             "a text is no date or time like 2024-01-02 03:04:05",
-            text);
-    return Calls.cast("CAST", checked, Types.timestamp(type.scale()));
+            trimmed);
+    Value seconds =
+        calls.call(
+            "replaceRegexpOne",
+            groups(text, "\\1\\2\\3"),
+            Value.of("^(.{16})$"),
+            Value.of("\\1:00"));
+    Value local = Calls.cast("CAST", seconds, Types.timestamp(type.scale()));
+    if (!type.isInstant() || type.isWithoutZone()) {
+      return to(local, type);
+    }
+    Value offset =
+        calls.call(
+            "plus",
+            calls.call("multiply", number(groups(trimmed, "\\4\\5")), Value.of(3600)),
+            calls.call("multiply", number(groups(trimmed, "\\4\\6")), Value.of(60)));
+    Value instant =
+        calls.call(
+            "if",
+            calls.test("match", trimmed, Value.of(OFFSET)),
+            zones.in(calls.call("subtractSeconds", local, offset), type.zone()),
+            zones.in(zones.instant(local, type.zone()), type.zone()));
+    return to(instant, type);
+  }
+
+  private Value groups(Value text, String groups) {
+    return calls.call("replaceRegexpOne", text, Value.of(TEXT), Value.of(groups));
+  }
+
+  private Value number(Value text) {
+    return calls.call("toInt32OrZero", text);
   }
 
   /** The same time, which is an error outside the years of a type. */
@@ -137,9 +192,12 @@ final class Times {
               field(parts, 6),
               Integer.parseInt(nanos));
       // As in PostgreSQL, a type without a zone ignores an offset.
-      if (type.isInstant() && !Types.isWithoutZone(type)) {
-        ZoneId zone = ZoneId.of(parts.group(8) != null ? parts.group(8) : zone(type));
-        time = LocalDateTime.ofInstant(time.atZone(zone).toInstant(), ZoneOffset.UTC);
+      if (type.isInstant() && !type.isWithoutZone()) {
+        ZoneId zone =
+            Optional.ofNullable(parts.group(8)).or(type::zone).map(ZoneId::of).orElse(calls.zone());
+        time =
+            LocalDateTime.ofInstant(
+                time.atZone(zone).withLaterOffsetAtOverlap().toInstant(), ZoneOffset.UTC);
       }
     } catch (DateTimeException e) {
       throw new EngineException(
@@ -159,7 +217,10 @@ final class Times {
     if (type.isDateOrDate32()) {
       return Value.constant(Value.cast(day, type), type);
     }
-    DataType inUtc = Types.timestamp(type.scale());
+    DataType inUtc =
+        type.isWithoutZone()
+            ? Types.timestamp(type.scale())
+            : new DataType.DateTime64Type(type.scale(), Optional.of("UTC"));
     String printed = PRINTED.format(time);
     Value value =
         Value.constant(
@@ -224,21 +285,16 @@ final class Times {
     if (!left.type().isDateOrInstant() || !units.stream().allMatch(DataType::isInterval)) {
       throw Refusals.types(function, left, right);
     }
-    boolean wholeDays =
-        units.stream()
-            .allMatch(
-                one ->
-                    ((DataType.IntervalType) one).unit().compareTo(DataType.IntervalType.Unit.DAY)
-                        >= 0);
+    boolean wholeDays = units.stream().allMatch(Times::countsDays);
     Value start =
         date
             ? to(left, Types.TIMESTAMP)
             : left.type().isDateTime()
-                ? Calls.cast("CAST", left, new DataType.DateTime64Type(0, Types.zone(left.type())))
+                ? Calls.cast("CAST", left, new DataType.DateTime64Type(0, left.type().zone()))
                 : left;
     Value result = start;
     for (Value step : interval.type().isTuple() ? steps(interval) : List.of(interval)) {
-      result = calls.call(function, result, step);
+      result = step(function, result, step);
     }
     return date && wholeDays
         ? Calls.known(
@@ -246,6 +302,28 @@ final class Times {
             "toDate32",
             between(result, "1900-01-01 00:00:00", "2299-12-31 23:59:59"))
         : between(result, "0001-01-01 00:00:00", "9999-12-31 23:59:59");
+  }
+
+  private static boolean countsDays(DataType interval) {
+    return ((DataType.IntervalType) interval).unit().compareTo(DataType.IntervalType.Unit.DAY) >= 0;
+  }
+
+  /** Days and months keep the time of day of an instant. */
+  private Value step(String function, Value time, Value interval) {
+    Optional<String> zone = time.type().zone();
+    if (!countsDays(interval.type()) || zones.isUtc(zone)) {
+      return calls.call(function, time, interval);
+    }
+    Value local = calls.call(function, zones.local(time, zone), interval);
+    Value moved = zones.in(zones.instant(local, zone), zone);
+    // Without a step, the first of two equal times would become the second.
+    return interval.sql() instanceof Expression.FunctionCall call
+            && call.name().startsWith("toInterval")
+            && call.arguments().get(0) instanceof Literal.IntegerLiteral amount
+            && amount.value().signum() != 0
+        ? moved
+        : calls.call(
+            "if", calls.test("equals", calls.call("toInt64", interval), Value.of(0)), time, moved);
   }
 
   /**

@@ -88,18 +88,17 @@ final class Types {
     return new DataType.DecimalType(Math.max(1, Math.min(maxDigits, wholeDigits + scale)), scale);
   }
 
-  /** TIMESTAMP WITHOUT TIME ZONE. It is in UTC, which has every time of every day. */
+  /** TIMESTAMP WITHOUT TIME ZONE. */
   static DataType timestamp(int scale) {
-    return new DataType.DateTime64Type(scale, Optional.of("UTC"));
+    return DataType.DateTime64Type.withoutZone(scale);
   }
 
   static boolean isWithoutZone(DataType type) {
-    return type.isDateTime64() && type.zone().equals(Optional.of("UTC"));
+    return type.isWithoutZone();
   }
 
-  /** The zone of a DateTime64 that stands for a time. A DateTime in UTC remains an instant. */
   static Optional<String> zone(DataType time) {
-    return time.zone().map(name -> time.isDateTime() && name.equals("UTC") ? "Etc/UTC" : name);
+    return time.zone();
   }
 
   static DataType nullable(DataType type, boolean nullable) {
@@ -127,11 +126,11 @@ final class Types {
       return Optional.of(new DataType.Time64Type(Math.max(a.scale(), b.scale())));
     } else if (a.isDateOrInstant() && b.isDateOrInstant()) {
       Optional<String> zone =
-          zone(
-              Stream.of(a, b)
-                  .filter(one -> one.isInstant() && !isWithoutZone(one))
-                  .findFirst()
-                  .orElse(TIMESTAMP));
+          Stream.of(a, b)
+              .filter(one -> one.isInstant() && !one.isWithoutZone())
+              .findFirst()
+              .orElse(TIMESTAMP)
+              .zone();
       return Optional.of(new DataType.DateTime64Type(Math.max(a.scale(), b.scale()), zone));
     }
     return Optional.empty();

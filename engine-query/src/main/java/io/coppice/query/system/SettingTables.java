@@ -4,6 +4,7 @@ import io.coppice.engine.Table;
 import io.coppice.engine.access.UserAccess;
 import io.coppice.engine.catalog.Unserved;
 import io.coppice.engine.disks.Disks;
+import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.language.access.ProfileElement;
 import io.coppice.language.setting.LimitKeys;
 import io.coppice.language.setting.SettingKey;
@@ -122,6 +123,20 @@ final class SettingTables {
         .forEach(warning -> rows.add(new SystemRow().set("message", warning)));
     TableDefaults.warnings(asked.engine())
         .forEach(warning -> rows.add(new SystemRow().set("message", warning)));
+    CatalogVersion catalog = asked.engine().snapshots().catalog();
+    catalog
+        .names()
+        .forEach(
+            name ->
+                asked
+                    .engine()
+                    .ambiguousTimes()
+                    .warning(catalog.require(name).entry())
+                    .ifPresent(
+                        text ->
+                            rows.add(
+                                new SystemRow()
+                                    .set("message", "table " + name.text() + ": " + text))));
     BlendedRows.warnings(asked.engine())
         .forEach(warning -> rows.add(new SystemRow().set("message", warning)));
     for (Table table : asked.engine().tables()) {

@@ -355,7 +355,7 @@ class StandardSyntaxTest {
             tsv("SELECT type, default_expression, comment FROM system.columns WHERE table = 't'"))
         .isEqualTo(
             "Int32\t\t\nInt64\t\ta number\nFloat64\t7\t\nDateTime64(6)\t\t\n"
-                + "DateTime64(3, \\'UTC\\')\t\t");
+                + "DateTime64(3, \\'Etc/GMT-0\\')\t\t");
     assertThat(tsv("SHOW CREATE t"))
         .contains("INDEX one n TYPE minmax", "INDEX two (n, f) TYPE minmax", "a table");
     assertThat(tsv("SELECT n, f, a FROM t")).isEqualTo("-5\t-1.5\t2024-01-01 10:00:00.123456");

@@ -338,7 +338,7 @@ final class AlterRules {
    * were written are refused by {@link #checkKeyTypes}.
    */
   void checkType(Column old, Optional<DataType> said, Column modified) {
-    if (said.isEmpty() || said.equals(old.type())) {
+    if (said.isEmpty() || ArrowMapping.equalInUtc(said.get(), old.type().orElseThrow())) {
       return;
     }
     DataType from = old.type().orElseThrow();

@@ -6,6 +6,7 @@ import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
+import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDependencies;
@@ -171,7 +172,10 @@ public final class Recomputation {
     }
     List<String> from = zones(old.type());
     List<String> to = zones(now.type());
-    return !from.equals(to) && !from.isEmpty() && !to.isEmpty();
+    return !ArrowMapping.equalInUtc(old.type(), now.type())
+        && !from.equals(to)
+        && !from.isEmpty()
+        && !to.isEmpty();
   }
 
   private static Command materializing(ColumnDefinition column) {

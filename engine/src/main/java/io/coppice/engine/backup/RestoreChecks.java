@@ -8,6 +8,7 @@ import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Op;
 import io.coppice.engine.Replication;
 import io.coppice.engine.Table;
+import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.mergetree.AbstractMergeTreeStorage;
 import io.coppice.engine.mergetree.MergeTreeFactory;
@@ -188,7 +189,9 @@ record RestoreChecks(TableRestores restores) {
   /** All that says what parts hold; a replicated table may get those of a plain one. */
   private static List<Object> structure(CreateTable create) {
     return List.of(
-        create.columns().stream().map(column -> List.of(column.name(), column.type())).toList(),
+        create.columns().stream() // a TIMESTAMP of 1.0.0 has the type of instants in UTC
+            .map(column -> List.of(column.name(), column.type().map(AmbiguousTimes::withoutZone)))
+            .toList(),
         create.engine().map(kind -> kind.name().replaceFirst("^Replicated", "")),
         create.engine().stream()
             .flatMap(kind -> kind.arguments().stream())

@@ -62,6 +62,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Predicate;
 
 /** Takes the snapshots of a BACKUP. Thread-safe. */
@@ -574,6 +575,14 @@ record TableBackups(
     @Override
     public CreateDatabase database(String name) {
       return databases.get(name);
+    }
+
+    @Override
+    public String comment(CreateTable table) {
+      return table
+          .uuid()
+          .map(uuid -> registry.ambiguousTimes().list(UUID.fromString(uuid), table))
+          .orElse("");
     }
 
     @Override

@@ -29,6 +29,7 @@ import io.coppice.engine.table.SharedTables;
 import io.coppice.engine.table.TableState;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Tables;
+import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ReplicaKeys;
 import io.coppice.language.setting.TableKeys;
@@ -296,6 +297,14 @@ record TableRestores(
         }
       }
     }
+  }
+
+  @Override
+  public void expectTable(CreateTable create, String text) {
+    TableEntry entry =
+        new TableEntry(create.name(), UUID.fromString(create.uuid().orElseThrow()), create, false);
+    Stream.concat(Stream.of(entry), ViewStorage.innerTable(entry).stream())
+        .forEach(one -> registry.ambiguousTimes().expect(one.uuid(), text));
   }
 
   @Override

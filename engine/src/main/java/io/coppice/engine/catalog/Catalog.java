@@ -85,6 +85,7 @@ public final class Catalog {
   private final Map<UUID, TableEntry> leaving = new LinkedHashMap<>();
   private final List<TableEntry> droppedReplicas = new ArrayList<>();
   private final DetachedDatabases detached = new DetachedDatabases();
+  private final AmbiguousTimes times = new AmbiguousTimes();
 
   private BiFunction<CreateTable, TableName, CreateTable> binding = (create, name) -> create;
   private Consumer<TableName> observer = name -> {};
@@ -273,7 +274,53 @@ public final class Catalog {
     boolean detached =
         disk.exists(
             Layout.detachedFlag(databases.get(name.database().orElseThrow()).uuid(), name.table()));
+    if (AmbiguousTimes.concerns(create)) {
+      readInstants(uuid);
+      if (times.of(uuid, create).isEmpty()) {
+        times.settle(uuid);
+      }
+    }
     return new TableEntry(name, uuid, binding.apply(named(create, name, uuid), name), detached);
+  }
+
+  private void readInstants(UUID table) throws IOException {
+    times.read(table, disk.exists(instantsFile(table)) ? read(instantsFile(table)) : "");
+  }
+
+  private static String instantsFile(UUID table) {
+    return Layout.store(table) + "/" + AmbiguousTimes.FILE;
+  }
+
+  /** Adds the change that stores the list of a table's instants, unless that is empty. */
+  private void writeInstants(UUID table, String list, List<Journal.Change> changes)
+      throws IOException {
+    if (!list.isEmpty()) {
+      if (!disk.exists(Layout.store(table))) {
+        makeStore(table); // ClickHouse makes none for a view
+      }
+      changes.add(Journal.Change.write(instantsFile(table), list));
+    }
+  }
+
+  /** The columns that may hold either kind of time. Any thread may ask it. */
+  public AmbiguousTimes ambiguousTimes() {
+    return times;
+  }
+
+  /** Notes that only ClickHouse has written the directory, so that all its times are instants. */
+  public void adoptTables() throws IOException {
+    List<Journal.Change> changes = new ArrayList<>();
+    for (String database : tables.keySet()) {
+      for (TableEntry table : tables(database)) {
+        times.settle(table.uuid());
+        if (!readOnly) {
+          writeInstants(table.uuid(), times.list(table.uuid(), table.create()), changes);
+        }
+      }
+    }
+    if (!changes.isEmpty()) {
+      apply(changes);
+    }
   }
 
   /** Passes each definition that was read from a file, or will be, through a function. */
@@ -709,6 +756,11 @@ public final class Catalog {
     if (!there) {
       makeStore(uuid);
     }
+    if (there && attached && !isLeftOver(uuid)) {
+      readInstants(uuid);
+    } else {
+      times.created(uuid);
+    }
     return !there;
   }
 
@@ -728,6 +780,7 @@ public final class Catalog {
       throw e;
     }
     staged.add(table.uuid());
+    times.created(table.uuid());
   }
 
   /** Gives up a staged table; {@link #finishDrop} then deletes its data. */
@@ -833,8 +886,13 @@ public final class Catalog {
     List<Rewrite> rewrites = followers.rewrites();
     List<Journal.Change> all = new ArrayList<>(changes);
     followers.files().forEach((path, content) -> all.add(Journal.Change.write(path, content)));
+    Map<UUID, String> lists = new LinkedHashMap<>();
     for (Rewrite rewrite : rewrites) {
       TableEntry before = rewrite.table();
+      if (!rewrite.create().columns().equals(before.create().columns())) {
+        lists.put(before.uuid(), times.listAfter(before.uuid(), before.create(), rewrite.create()));
+        writeInstants(before.uuid(), lists.get(before.uuid()), all);
+      }
       if (!rewrite.files().isEmpty() && !disk.exists(Layout.store(before.uuid()))) {
         makeStore(before.uuid()); // ClickHouse makes none for a view
       }
@@ -852,6 +910,7 @@ public final class Catalog {
     if (!all.isEmpty()) {
       apply(all);
     }
+    lists.forEach(times::update);
     for (Rewrite rewrite : rewrites) {
       TableName name = rewrite.table().name();
       if (table(name).filter(there -> there.uuid().equals(rewrite.table().uuid())).isPresent()) {
@@ -886,6 +945,7 @@ public final class Catalog {
     }
     for (TableEntry one : made) {
       changes.add(Journal.Change.write(file(one.name()), text(one)));
+      writeInstants(one.uuid(), times.list(one.uuid(), one.create()), changes);
       if (staged.contains(one.uuid())) {
         changes.add(Journal.Change.delete(droppedFile(one)));
       }
@@ -1135,6 +1195,7 @@ public final class Catalog {
     }
     changes.add(Journal.Change.write(file(table.name()), text(other)));
     apply(changes);
+    times.move(table.uuid(), uuid);
     forget(table);
     put(other);
     finishChange();

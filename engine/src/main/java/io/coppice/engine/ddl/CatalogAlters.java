@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.engine.Storage;
+import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.FormerNames;
@@ -27,6 +28,12 @@ record CatalogAlters(
     CatalogLock lock,
     DefinitionRewrites following)
     implements TableAlters {
+
+  @Override
+  public AmbiguousTimes ambiguousTimes() {
+    return registry.ambiguousTimes();
+  }
+
   @Override
   public StoredObjects storedObjects() {
     return registry.objects().in(Catalog.DEFAULT_DATABASE);

@@ -242,11 +242,14 @@ public record NewTables(
           name.text(),
           name.text());
     }
-    return new TableEntry(
-        name,
-        create.uuid().or(complete::uuid).map(UUID::fromString).orElseGet(catalog::newUuid),
-        complete,
-        false);
+    UUID uuid = create.uuid().or(complete::uuid).map(UUID::fromString).orElseGet(catalog::newUuid);
+    if (create.source().orElse(null) instanceof CreateTable.Source.Like like
+        && create.columns().isEmpty()) {
+      catalog
+          .table(Tables.inDefault(like.table()))
+          .ifPresent(source -> catalog.ambiguousTimes().expectCopy(uuid, source));
+    }
+    return new TableEntry(name, uuid, complete, false);
   }
 
   /** Opens and stores a table, or a view after its inner table, in place of what has the name. */

@@ -14,6 +14,7 @@ import io.coppice.engine.InsertRoute;
 import io.coppice.engine.ReplicationConfig;
 import io.coppice.engine.Storage;
 import io.coppice.engine.TemporaryTable;
+import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.DatabaseEntry;
@@ -136,6 +137,9 @@ public final class TableRegistry implements Tables {
             config.uuids(),
             config.readOnly(),
             name -> factory(name).isPresent());
+    if (resources.isNewToCoppice()) {
+      catalog.adoptTables();
+    }
     handOver = new PositionHandOver(this, new FreedNames(disk, config.time()));
     views = new ViewDefinitions(engine, this);
     objects = new EngineObjects(this, resources);
@@ -262,6 +266,11 @@ public final class TableRegistry implements Tables {
 
   public CatalogLock lock() {
     return lock;
+  }
+
+  /** The columns that may hold either kind of time. */
+  public AmbiguousTimes ambiguousTimes() {
+    return catalog.ambiguousTimes();
   }
 
   public ViewDefinitions views() {

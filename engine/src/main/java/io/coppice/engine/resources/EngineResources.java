@@ -36,6 +36,7 @@ import io.coppice.parts.scan.MarkCache;
 import io.coppice.replicated.transaction.PendingTransactions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -67,6 +68,7 @@ public final class EngineResources {
   private static final int MOVE_THREADS = 8;
 
   private final EngineConfig config;
+  private final boolean newToCoppice;
   private final Disk disk;
   private final Disks disks;
   private final DiskSpace space;
@@ -136,6 +138,8 @@ public final class EngineResources {
           config.disk().describe(""));
     }
     statistics = new EngineStatistics(config.time());
+    newToCoppice =
+        config.path().filter(path -> !Files.exists(path.resolve(DirectoryLock.FILE))).isPresent();
     if (config.path().isPresent() && !config.readOnly()) {
       Disks.createDurably(config.path().get().toAbsolutePath());
       directoryLock =
@@ -233,6 +237,11 @@ public final class EngineResources {
 
   public EngineConfig config() {
     return config;
+  }
+
+  /** Whether the directory lacked the lock file, which every release leaves behind. */
+  public boolean isNewToCoppice() {
+    return newToCoppice;
   }
 
   public Disk disk() {

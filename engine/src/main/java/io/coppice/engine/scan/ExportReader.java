@@ -68,7 +68,7 @@ final class ExportReader extends ArrowReader {
     DataType type = ArrowMapping.typeOf(field).bare();
     if (type.isInstant()) {
       return Optional.of(
-          new ArrowType.Timestamp(UNITS.get((type.scale() + 2) / 3), type.zone().orElse("UTC")));
+          new ArrowType.Timestamp(UNITS.get((type.scale() + 2) / 3), ArrowMapping.zone(type)));
     }
     return type.isEnum() ? Optional.of(ArrowType.Utf8.INSTANCE) : Optional.empty();
   }

@@ -1,5 +1,6 @@
 package io.coppice.engine.table;
 
+import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.language.statement.CreateTable;
@@ -10,6 +11,9 @@ import java.util.Map;
 /** The catalog, as one MergeTree table needs it. Thread-safe. */
 public interface DefinitionStore {
   CatalogLock lock();
+
+  /** The columns that may hold either kind of time. */
+  AmbiguousTimes ambiguousTimes();
 
   /** The dictionaries and SQL functions that a stored mutation can name. */
   StoredObjects storedObjects();

@@ -4,6 +4,7 @@ import io.coppice.base.check.Threshold;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.Layout;
@@ -21,6 +22,7 @@ import io.coppice.language.setting.TableKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.PartitionId;
+import io.coppice.language.type.DataType;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.parts.scan.LoadedPart;
@@ -955,14 +957,15 @@ public final class PartitionCommands {
   public static void checkAlike(TableState from, TableState to) {
     TableDefinition a = from.definition();
     TableDefinition b = to.definition();
-    if (!structure(a).equals(structure(b))) {
+    if (!structure(a, Set.of()).equals(structure(b, Set.of()))
+        && !structure(a, from.ambiguousColumns()).equals(structure(b, to.ambiguousColumns()))) {
       throw EngineException.of(
           ErrorCode.INCOMPATIBLE_COLUMNS,
           "tables %s and %s have different columns: %s, expected %s",
           from.name().text(),
           to.name().text(),
-          structure(a),
-          structure(b));
+          structure(a, Set.of()),
+          structure(b, Set.of()));
     }
     boolean ordered =
         texts(a.sortingKey()).equals(texts(b.sortingKey()))
@@ -1013,10 +1016,14 @@ public final class PartitionCommands {
         .collect(Collectors.toSet());
   }
 
-  private static Map<String, String> structure(TableDefinition table) {
+  /** The types of the stored columns, of which the ambiguous ones count as times without a zone. */
+  private static Map<String, String> structure(TableDefinition table, Set<String> ambiguous) {
     Map<String, String> types = new java.util.TreeMap<>();
     for (ColumnDefinition column : table.storedColumns()) {
-      types.put(column.name(), column.type().text());
+      DataType type = column.type();
+      types.put(
+          column.name(),
+          (ambiguous.contains(column.name()) ? AmbiguousTimes.withoutZone(type) : type).text());
     }
     return types;
   }

@@ -46,6 +46,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -185,7 +186,9 @@ public final class TableState {
       throws IOException {
     EngineConfig config = resources.config();
     this.entry = entry;
-    this.definition = definition(entry, config);
+    this.definition =
+        TtlWaits.applied(
+            definition(entry, config), catalog.ambiguousTimes().of(entry.uuid(), entry.create()));
     this.history = history;
     this.disks = disks;
     this.directory = disks.directory();
@@ -259,9 +262,15 @@ public final class TableState {
     return definition.with(TableSettings.of(settings, profile));
   }
 
+  /** The columns that may hold instants or times without a zone. */
+  Set<String> ambiguousColumns() {
+    return catalog.ambiguousTimes().of(entry.uuid(), entry.create());
+  }
+
   /** The definition that the table would have after a change. */
   public TableDefinition definition(CreateTable create) {
-    return definition(create, durability, profile);
+    return TtlWaits.applied(
+        definition(create, durability, profile), catalog.ambiguousTimes().of(entry.uuid(), create));
   }
 
   public TableDefinition definition() {

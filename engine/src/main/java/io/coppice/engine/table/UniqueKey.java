@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Instant;
+import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
@@ -360,6 +361,8 @@ public final class UniqueKey {
       return new Literal.IntegerLiteral(integer(value));
     } else if (value instanceof Boolean truth) {
       return new Literal.BoolLiteral(truth);
+    } else if (value instanceof LocalDateTime time) {
+      return constant(time.toInstant(ZoneOffset.UTC), type);
     } else if (value instanceof Instant time) {
       DataType inUtc = new DataType.DateTime64Type(type.scale(), Optional.of("UTC"));
       return FunctionCall.of(
