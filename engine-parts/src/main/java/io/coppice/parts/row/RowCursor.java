@@ -71,14 +71,28 @@ public final class RowCursor implements AutoCloseable {
    * @param zone of local times in columns that name none
    */
   public RowCursor(List<String> names, List<DataType> types, ZoneId zone, Batches batches) {
+    this(names, types, zone, zone, batches);
+  }
+
+  /**
+   * @param localZone in which times without a zone are read as instants
+   */
+  private RowCursor(
+      List<String> names, List<DataType> types, ZoneId zone, ZoneId localZone, Batches batches) {
     this.batches = batches;
     this.zone = zone;
     this.names = List.copyOf(names);
-    columns = types.stream().map(type -> ColumnValues.of(type, zone)).toArray(ColumnValues[]::new);
+    columns =
+        types.stream()
+            .map(type -> ColumnValues.of(type, type.contains(DataType::isWithoutZone) ? localZone : zone))
+            .toArray(ColumnValues[]::new);
     printers = new ValuePrinter[columns.length];
   }
 
-  /** The rows of a scan. Columns without a zone are in UTC. */
+  /**
+   * The rows of a scan. Instants whose type names no zone are in UTC. A time without a zone is an
+   * instant in the JVM's zone.
+   */
   public static RowCursor of(BatchStream scan) {
     List<Field> fields = scan.schema().getFields();
     Check.argument(
@@ -88,6 +102,7 @@ public final class RowCursor implements AutoCloseable {
         fields.stream().map(Field::getName).toList(),
         fields.stream().map(ArrowMapping::typeOf).toList(),
         ZoneOffset.UTC,
+        ZoneId.systemDefault(),
         new Batches() {
           @Override
           public Optional<VectorSchemaRoot> next() throws IOException {

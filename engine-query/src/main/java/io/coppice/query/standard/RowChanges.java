@@ -61,8 +61,9 @@ final class RowChanges {
     List<Insert.InsertColumn> listed = insert.columns();
     Optional<BoundQuery> rows;
     if (insert.table().isPresent()) {
-      List<ColumnDefinition> columns =
-          TargetTable.of(binding.context(), insert.table().get()).inserted(listed);
+      TargetTable table = TargetTable.of(binding.context(), insert.table().get());
+      TtlBinder.warnOfEarlyExpiry(binding.context(), table);
+      List<ColumnDefinition> columns = table.inserted(listed);
       listed = named(columns);
       rows = query.map(given -> stored(given.body(), columns));
     } else {

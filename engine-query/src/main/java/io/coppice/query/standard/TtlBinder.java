@@ -8,6 +8,11 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
 import java.util.List;
 import java.util.Map;
+import java.time.Instant;
+import java.time.ZoneId;
+import io.coppice.query.context.Context;
+import io.coppice.engine.table.TtlWaits;
+import io.coppice.language.statement.CreateTable;
 import java.util.Optional;
 
 /**
@@ -48,6 +53,31 @@ record TtlBinder(Calls calls, Map<String, DataType> types) {
       instant = calls.call("if", never, zones.in(ticks, zone), instant);
     }
     return Calls.cast("CAST", instant, instant.type()).sql();
+  }
+
+  /** Warns an insert whose times the table's TTL takes for those of a zone that is ahead. */
+  static void warnOfEarlyExpiry(Context context, TargetTable table) {
+    Instant now = Instant.ofEpochMilli(context.surroundings().time().wallMillis());
+    ZoneId own = context.surroundings().zone();
+    table.create().ttl().stream()
+        .map(CreateTable.TtlElement::expression)
+        .filter(
+            time ->
+                ExpressionRewriter.freeNames(time).stream()
+                    .map(name -> table.types().get(name.name()))
+                    .anyMatch(type -> type != null && type.bare().isWithoutZone()))
+        .flatMap(time -> TtlWaits.zone(time).stream())
+        .filter(
+            zone -> now.atZone(ZoneId.of(zone)).toLocalDateTime().isAfter(now.atZone(own).toLocalDateTime()))
+        .findFirst()
+        .ifPresent(
+            zone ->
+                context
+                    .formats()
+                    .note(
+                        "table " + table.name().text(),
+                        "its TTL reads times without a zone in %s, so those of %s expire early. Repeat ALTER TABLE … MODIFY TTL in this zone, or use TIMESTAMP WITH TIME ZONE"
+                            .formatted(zone, own)));
   }
 
   /** Empty for an expression that the table will refuse. */
