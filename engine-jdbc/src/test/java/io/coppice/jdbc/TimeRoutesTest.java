@@ -34,8 +34,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TimeZone;
+import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.apache.arrow.vector.IntVector;
 import org.apache.arrow.vector.TimeStampVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
@@ -48,7 +48,6 @@ import org.apache.arrow.vector.types.pojo.Schema;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import java.util.TreeMap;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
@@ -119,7 +118,9 @@ class TimeRoutesTest {
       run(standard, "CREATE VIEW v AS SELECT id, CAST(at AS TIMESTAMP) AS at FROM t");
       for (String copy : List.of("TIMESTAMP", "TIMESTAMPTZ")) {
         run(standard, "CREATE TABLE fed_%s (id INTEGER, at %1$s)".formatted(copy));
-        run(standard, "CREATE MATERIALIZED VIEW to_%s TO fed_%1$s AS SELECT * FROM t".formatted(copy));
+        run(
+            standard,
+            "CREATE MATERIALIZED VIEW to_%s TO fed_%1$s AS SELECT * FROM t".formatted(copy));
       }
       List<String> routes = new ArrayList<>();
       List<ZonedDateTime> written = new ArrayList<>();
@@ -162,7 +163,8 @@ class TimeRoutesTest {
   private Map<String, Writer> writers() {
     Map<String, Writer> all = new LinkedHashMap<>();
     all.put("a text", (id, time) -> insert(standard, id, "'" + TEXT.format(time) + "'"));
-    all.put("a literal", (id, time) -> insert(standard, id, "TIMESTAMP '" + TEXT.format(time) + "'"));
+    all.put(
+        "a literal", (id, time) -> insert(standard, id, "TIMESTAMP '" + TEXT.format(time) + "'"));
     all.put("an instant", (id, time) -> insert(standard, id, instant(time)));
     all.put(
         "an instant without standard_sql",
@@ -215,7 +217,9 @@ class TimeRoutesTest {
   }
 
   private static String instant(ZonedDateTime time) {
-    return "CAST('" + TEXT.format(time.withZoneSameInstant(ZoneOffset.UTC)) + "+00' AS TIMESTAMPTZ)";
+    return "CAST('"
+        + TEXT.format(time.withZoneSameInstant(ZoneOffset.UTC))
+        + "+00' AS TIMESTAMPTZ)";
   }
 
   private static long micros(ZonedDateTime time) {
@@ -332,7 +336,12 @@ class TimeRoutesTest {
     for (String format : List.of("parquet", "arrow", "native", "csv")) {
       all.put(
           format,
-          () -> rows(standard, "c2", "(SELECT * FROM file(" + export(format) + ")) f (id, c2)", instants));
+          () ->
+              rows(
+                  standard,
+                  "c2",
+                  "(SELECT * FROM file(" + export(format) + ")) f (id, c2)",
+                  instants));
     }
     all.put("DuckDB", this::readInDuckDb);
     return all;
@@ -421,7 +430,9 @@ class TimeRoutesTest {
             ResultSet rows = count.executeQuery();
             assertThat(rows.next()).isTrue();
             assertThat(rows.getInt(1))
-                .as("%s with %s, standard_sql: %s", condition, value.getKey(), connection == standard)
+                .as(
+                    "%s with %s, standard_sql: %s",
+                    condition, value.getKey(), connection == standard)
                 .isEqualTo(copies);
           }
         }

@@ -9,6 +9,7 @@ import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.time.temporal.ChronoField;
 
 /** Times without a zone. An instant is the time that it is in the zone of the session. */
 final class LocalDateTimeValues extends TickValues {
@@ -52,7 +53,8 @@ final class LocalDateTimeValues extends TickValues {
       putText(row, text);
     } else {
       LocalDateTime local = local(value);
-      putTime(row, local.toEpochSecond(ZoneOffset.UTC), local.getNano(), value);
+      putTime(
+          row, local.toEpochSecond(ZoneOffset.UTC), local.get(ChronoField.NANO_OF_SECOND), value);
     }
   }
 

@@ -84,7 +84,10 @@ public final class RowCursor implements AutoCloseable {
     this.names = List.copyOf(names);
     columns =
         types.stream()
-            .map(type -> ColumnValues.of(type, type.contains(DataType::isWithoutZone) ? localZone : zone))
+            .map(
+                type ->
+                    ColumnValues.of(
+                        type, type.contains(DataType::isWithoutZone) ? localZone : zone))
             .toArray(ColumnValues[]::new);
     printers = new ValuePrinter[columns.length];
   }

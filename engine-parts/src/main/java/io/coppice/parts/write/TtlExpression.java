@@ -53,10 +53,13 @@ public final class TtlExpression {
     if (!type.isDateOrInstant()) {
       throw EngineException.of(
           ErrorCode.BAD_TTL_EXPRESSION,
-          "table %s: TTL %s has type %s, expected a date or a time",
+          "table %s: TTL %s has type %s, expected a date or a time%s",
           table.name(),
           rule.expression().text(),
-          type.text());
+          type.text(),
+          type.bare().isDateOrInstant()
+              ? ". Declare its column NOT NULL, or give NULL a time with ifNull"
+              : "");
     }
     return new TtlExpression(
         time, WideTimes.of(rule.expression(), compiler), rule.where().map(compiler::compile));

@@ -2,17 +2,17 @@ package io.coppice.query.standard;
 
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
+import io.coppice.engine.table.TtlWaits;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.expression.ExpressionCompiler;
-import java.util.List;
-import java.util.Map;
+import io.coppice.query.context.Context;
 import java.time.Instant;
 import java.time.ZoneId;
-import io.coppice.query.context.Context;
-import io.coppice.engine.table.TtlWaits;
-import io.coppice.language.statement.CreateTable;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -68,7 +68,10 @@ record TtlBinder(Calls calls, Map<String, DataType> types) {
                     .anyMatch(type -> type != null && type.bare().isWithoutZone()))
         .flatMap(time -> TtlWaits.zone(time).stream())
         .filter(
-            zone -> now.atZone(ZoneId.of(zone)).toLocalDateTime().isAfter(now.atZone(own).toLocalDateTime()))
+            zone ->
+                now.atZone(ZoneId.of(zone))
+                    .toLocalDateTime()
+                    .isAfter(now.atZone(own).toLocalDateTime()))
         .findFirst()
         .ifPresent(
             zone ->

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.time.SimTime;
 import io.coppice.engine.Appender;
+import io.coppice.engine.AppenderSettings;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.fixtures.peer.ChdbPeer;
@@ -27,7 +28,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import io.coppice.engine.AppenderSettings;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Times with and without a zone under {@code standard_sql}, in sessions outside UTC. */
@@ -150,7 +150,8 @@ class StandardZonesTest {
           sent TIMESTAMPTZ DEFAULT LOCALTIMESTAMP CHECK (EXTRACT(HOUR FROM sent) = 3),
           id INTEGER)""",
         "CREATE VIEW shown AS SELECT CAST(sent AS TIMESTAMP) AS at, CAST(sent AS DATE) AS day FROM notes");
-    assertThatThrownBy(() -> run("INSERT INTO notes (id) VALUES (1)")).hasMessageContaining("check_3");
+    assertThatThrownBy(() -> run("INSERT INTO notes (id) VALUES (1)"))
+        .hasMessageContaining("check_3");
     in("Asia/Tokyo");
     run("INSERT INTO notes (id) VALUES (1)");
     assertThat(texts("created || ' ' || day", "FROM notes"))
@@ -179,7 +180,8 @@ class StandardZonesTest {
    */
   @ParameterizedTest
   @Tag("extended")
-  @ValueSource(strings = {"Europe/Paris", "Australia/Lord_Howe", "America/Sao_Paulo", "Pacific/Apia"})
+  @ValueSource(
+      strings = {"Europe/Paris", "Australia/Lord_Howe", "America/Sao_Paulo", "Pacific/Apia"})
   void aSkippedTimeMovesForwardsAndARepeatedOneIsTheLater(String name) throws IOException {
     ZoneId zone = ZoneId.of(name);
     in(name);
@@ -206,9 +208,13 @@ class StandardZonesTest {
           .as(instant)
           .isEqualTo(expected);
     }
-    assertThat(session.query(Instant.class, "SELECT CAST(CAST(at AS DATE) AS TIMESTAMPTZ) FROM t ORDER BY at"))
+    assertThat(
+            session.query(
+                Instant.class, "SELECT CAST(CAST(at AS DATE) AS TIMESTAMPTZ) FROM t ORDER BY at"))
         .isEqualTo(
-            times.stream().map(one -> later(one.toLocalDate().atStartOfDay(), zone).toInstant()).toList());
+            times.stream()
+                .map(one -> later(one.toLocalDate().atStartOfDay(), zone).toInstant())
+                .toList());
     assertThat(
             session.query(
                 Instant.class,
@@ -230,14 +236,22 @@ class StandardZonesTest {
         "CREATE TABLE t (at TIMESTAMP PRIMARY KEY)",
         "INSERT INTO t VALUES (LOCALTIMESTAMP), (LOCALTIMESTAMP - INTERVAL '2' HOUR)");
     assertThat(
-            count("t WHERE at > CURRENT_TIMESTAMP - INTERVAL '1' HOUR SETTINGS force_primary_key = 1"))
+            count(
+                "t WHERE at > CURRENT_TIMESTAMP - INTERVAL '1' HOUR SETTINGS force_primary_key = 1"))
         .isEqualTo(1);
   }
 
   /** Regression: MySQL's zero date became 1970-01-01. */
   @ParameterizedTest
   @ValueSource(
-      strings = {"0000-00-00", "0000-01-01", "2024-00-10", "2023-02-29", "2024-01-01 25:00:00", "1"})
+      strings = {
+        "0000-00-00",
+        "0000-01-01",
+        "2024-00-10",
+        "2023-02-29",
+        "2024-01-01 25:00:00",
+        "1"
+      })
   void aTextThatIsNoDateIsRefused(String text) throws IOException {
     run("CREATE TABLE staging (s VARCHAR)", "INSERT INTO staging VALUES ('" + text + "')");
     for (String type : List.of("DATE", "TIMESTAMP", "TIMESTAMPTZ")) {
@@ -253,11 +267,13 @@ class StandardZonesTest {
         "CREATE TABLE t (at TIMESTAMP PRIMARY KEY, utc DateTime64(3, 'UTC'), created TIMESTAMP DEFAULT CURRENT_TIMESTAMP) TTL at + INTERVAL 70 YEAR",
         "INSERT INTO t (at) VALUES ('2025-03-09 02:30:00'), ('2025-11-02 01:30:00')",
         "CREATE VIEW v AS SELECT at, CAST(at AS TIMESTAMPTZ) AS instant, CAST(CAST(at AS TIMESTAMPTZ) + INTERVAL '1' DAY AS TIMESTAMP) AS next FROM t");
-    String query = "SELECT concat(toString(at), ' ', toString(instant, 'UTC'), ' ', toString(next)) FROM v ORDER BY at";
+    String query =
+        "SELECT concat(toString(at), ' ', toString(instant, 'UTC'), ' ', toString(next)) FROM v ORDER BY at";
     run("SET standard_sql = 0");
     List<String> expected = session.query(String.class, query);
     assertThat(expected.get(0))
-        .isEqualTo("2025-03-09 02:30:00.000000 2025-03-09 10:30:00.000000 2025-03-10 03:30:00.000000");
+        .isEqualTo(
+            "2025-03-09 02:30:00.000000 2025-03-09 10:30:00.000000 2025-03-10 03:30:00.000000");
     engine.close();
     try (ChdbPeer peer = ChdbPeer.start(directory)) {
       String zone = " SETTINGS session_timezone = 'America/Los_Angeles'";

@@ -264,13 +264,15 @@ public final class TableState {
 
   /** The columns that may hold instants or times without a zone. */
   Set<String> ambiguousColumns() {
-    return catalog.ambiguousTimes().of(entry.uuid(), entry.create());
+    TableEntry now = entry();
+    return catalog.ambiguousTimes().of(now.uuid(), now.create());
   }
 
   /** The definition that the table would have after a change. */
   public TableDefinition definition(CreateTable create) {
     return TtlWaits.applied(
-        definition(create, durability, profile), catalog.ambiguousTimes().of(entry.uuid(), create));
+        definition(create, durability, profile),
+        catalog.ambiguousTimes().of(entry().uuid(), create));
   }
 
   public TableDefinition definition() {
