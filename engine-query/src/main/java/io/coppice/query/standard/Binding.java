@@ -8,6 +8,7 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.rewrite.QueryRewriter;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
@@ -75,7 +76,7 @@ final class Binding {
     if (context.isPresent() && warnings.add(sentence)) {
       ask(
           statement -> {
-            statement.formats().note("standard_sql", sentence);
+            statement.formats().note(QueryKeys.STANDARD_SQL.name(), sentence);
             return true;
           });
     }
