@@ -155,8 +155,8 @@ SELECT count() FROM numbers(2) AS o WHERE EXISTS (SELECT 1 FROM numbers(1) AS i 
 SELECT count() FROM numbers(2) AS o WHERE EXISTS (SELECT i.number FROM numbers(1) AS i WHERE i.number = o.number ORDER BY 1 WITH FILL FROM 0 TO 3);
 -- expect:
 -- 1
--- error 48
--- error 48
+-- 2
+-- 0
 -- error 48
 
 -- case any_and_all: over no rows ANY is false and ALL is true, and a NULL leaves the answer open

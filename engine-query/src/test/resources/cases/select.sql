@@ -112,7 +112,7 @@ WITH RECURSIVE below AS (SELECT id, [id] AS path FROM folders WHERE id = 1 UNION
 WITH RECURSIVE t AS (SELECT 1 AS n UNION ALL SELECT n + 1 FROM t WHERE n < 300) SELECT max(n), toTypeName(max(n)) FROM t;
 WITH RECURSIVE t AS (SELECT toUInt64(1) AS n UNION ALL SELECT n + 1 FROM t) SELECT n FROM t LIMIT 2;
 WITH RECURSIVE t AS (SELECT 1 AS n UNION ALL SELECT n + 1 FROM t) SELECT count() FROM t SETTINGS max_recursive_cte_evaluation_depth = 20;
-WITH RECURSIVE t AS (SELECT 1 AS n UNION DISTINCT SELECT n + 1 FROM t) SELECT count() FROM t;
+WITH RECURSIVE t AS (SELECT 1 AS n EXCEPT SELECT n + 1 FROM t) SELECT count() FROM t;
 WITH RECURSIVE t AS (SELECT 7 AS n UNION ALL SELECT 8) SELECT sum(n) FROM t;
 CREATE VIEW v AS WITH RECURSIVE t AS (SELECT id FROM folders WHERE id = 2 UNION ALL SELECT id FROM folders WHERE parent IN (SELECT id FROM t)) SELECT * FROM t;
 SELECT sum(id) FROM v;
@@ -139,7 +139,7 @@ SELECT id, (SELECT max(pages) FROM books AS b WHERE b.shelf = s.id) AS m, toType
 SELECT b.pages FROM shelves AS s, books AS b WHERE s.id = b.shelf AND b.pages = (SELECT min(pages) FROM books AS c, shelves AS t WHERE c.shelf = t.id AND t.id = s.id) ORDER BY 1;
 SELECT (SELECT pages FROM books WHERE shelf = id AND pages < 200) AS p, (SELECT id + 1) FROM shelves ORDER BY id;
 SELECT id FROM shelves WHERE id IN (SELECT shelf FROM books WHERE pages > width) ORDER BY id;
-SELECT (SELECT pages FROM books WHERE shelf = id ORDER BY pages LIMIT 1) FROM shelves;
+SELECT (SELECT pages FROM books WHERE shelf = id ORDER BY pages LIMIT 1) FROM shelves ORDER BY id;
 SELECT (SELECT max(pages) FROM books WHERE shelf = nothing) FROM shelves;
 -- expect:
 -- 2
@@ -159,7 +159,10 @@ SELECT (SELECT max(pages) FROM books WHERE shelf = nothing) FROM shelves;
 -- 80	4
 -- 1
 -- 3
--- error 48
+-- 100
+-- \N
+-- 80
+-- 80
 -- error 47
 
 -- case correlated_with_equal_outer_rows: 26.7 counts an inner row once for each equal outer row
@@ -177,8 +180,8 @@ SELECT number % 2 AS n, count(), (SELECT max(pages) FROM books WHERE shelf = n) 
 SELECT (SELECT sum(pages) + number FROM books WHERE pages < number * 120) FROM numbers(3) ORDER BY number;
 SELECT sum((SELECT 0.5 * avg(pages) FROM books WHERE shelf = number)) FROM numbers(3);
 SELECT (SELECT pages FROM books WHERE shelf = number) FROM numbers(2);
-SELECT (SELECT max(pages) FROM (SELECT pages FROM books WHERE shelf = number)) FROM numbers(2);
-SELECT (SELECT max(pages) FROM books WHERE EXISTS (SELECT 1 WHERE number = 1)) FROM numbers(2);
+SELECT (SELECT max(pages) FROM (SELECT pages FROM books WHERE shelf = number)) FROM numbers(2) ORDER BY number;
+SELECT (SELECT max(pages) FROM books WHERE EXISTS (SELECT 1 WHERE number = 1)) FROM numbers(2) ORDER BY number;
 -- expect:
 -- 0	2
 -- 2	0
@@ -189,8 +192,10 @@ SELECT (SELECT max(pages) FROM books WHERE EXISTS (SELECT 1 WHERE number = 1)) F
 -- 102
 -- 87.5
 -- error 395
--- error 48
--- error 48
+-- \N
+-- 250
+-- \N
+-- 250
 
 -- case standard_forms: FILTER, FETCH, TOP, ALL, ANY, IS TRUE and names for columns
 SELECT count() FILTER (WHERE number > 2), count(*) FILTER (WHERE number > 3), count(DISTINCT number % 2) FILTER (WHERE number > 3) FROM numbers(5);

@@ -7,7 +7,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
 import io.coppice.expression.call.Function;
-import io.coppice.expression.compile.DeferredErrors;
+import io.coppice.expression.compile.Placeholders;
 import io.coppice.expression.compile.DocumentConstants;
 import io.coppice.expression.compile.FunctionRegistry;
 import io.coppice.expression.compile.LazyBranches;
@@ -287,9 +287,7 @@ public final class ExpressionCompiler {
 
   private TypedExpression column(Identifier identifier) {
     String name = identifier.name();
-    DataType type = schema.get(name);
-    if (type != null) {
-      return constants.containsKey(name)
+    DataType type = Placeholders.isName(identifier) ? Placeholders.type(identifier) : schema.get(name); if (type != null) { return constants.containsKey(name)
           ? new TypedExpression.Constant(constants.get(name), type, identifier.text())
           : new TypedExpression.ColumnReference(name, type, identifier.text());
     }
@@ -343,8 +341,7 @@ public final class ExpressionCompiler {
     if (PinnedSettings.isCall(call)) {
       return pinned(call);
     }
-    if (DeferredErrors.isCall(call)) {
-      return DeferredErrors.compile(call, this);
+    if (Placeholders.isCall(call)) { return compile(call.arguments().get(0));
     }
     if (DocumentConstants.isCall(call)) {
       return DocumentConstants.compile(call);

@@ -31,6 +31,14 @@ tokens { RECURSIVE, ESCAPE, MODIFIER, NATURAL, SIMILAR, GLOB, NULL_TEST, POWER, 
     return _input.LT(1).getText().equalsIgnoreCase(word);
   }
 
+  /** Whether LATERAL stands before a query or a function, and names no table. */
+  private boolean beginsLateral() {
+    return nextIs("LATERAL")
+        && (_input.LT(2).getText().equals("(")
+            ? _input.LT(3).getText().matches("(?i)SELECT|WITH|VALUES|\\(")
+            : _input.LA(2) == ID && _input.LT(3).getText().equals("("));
+  }
+
   /** Whether the next comma ends the items of a SELECT, and FROM behind it names no column. */
   private boolean commaBeforeFrom() {
     return _input.LA(2) == FROM && QueryWords.beginsTable(_input.LT(3));
@@ -156,11 +164,12 @@ top: ID NUMBER (WITH TIES)?;
 columnAliases: '(' identifier (',' identifier)* ')';
 
 withElement
-  : identifier columnAliases? AS '(' (selectUnion | valueRows) ')'             # withQuery
+  : identifier columnAliases? AS (NOT? MATERIALIZED)?
+    '(' (selectUnion | valueRows) ')'                                          # withQuery
   | expression (AS identifier)?                                                # withExpression
   ;
 
-selectItem: expression (AS identifier | alias)?;
+selectItem: expression (AS identifier | alias | word=INDEX)?;
 
 // What may name an expression or a table without AS: no word that could begin the next clause.
 alias
@@ -181,7 +190,8 @@ alias
   ;
 
 source
-  : (tableName | tableFunction | STRING | '(' (selectUnion | valueRows | explain) ')')
+  : ({beginsLateral()}? lateral=ID)?
+    (tableName | tableFunction | STRING | '(' (selectUnion | valueRows | explain) ')')
     ((AS identifier | alias | longWord=(ASC | DESC)) columnAliases?)?
   ;
 
@@ -215,7 +225,11 @@ window
   ;
 
 // The name is ROWS or RANGE.
-frame: ID (BETWEEN frameBound AND frameBound | frameBound);
+// The further names are EXCLUDE, and CURRENT ROW or OTHERS.
+frame
+  : unit=ID (BETWEEN frameBound AND frameBound | frameBound)
+    (exclude=ID (GROUP | TIES | (NO | ID) ID))?
+  ;
 
 // UNBOUNDED PRECEDING and CURRENT ROW have this form too.
 frameBound: value ID;
@@ -532,7 +546,8 @@ columnsModifier
   | {nextIs("APPLY")}? ID
     ('(' expression ')' | (expressionName '->')? functionName (open='(' arguments? ')')?)
                                                                                # applyColumns
-  | REPLACE '(' expression AS identifier (',' expression AS identifier)* ')'   # replaceColumns
+  | REPLACE ('(' expression AS identifier (',' expression AS identifier)* ')' | expression AS identifier)
+                                                                               # replaceColumns
   ;
 
 tableElement

@@ -34,9 +34,37 @@ public record Window(
   /**
    * The rows around the current one.
    *
-   * @param rows whether offsets count rows (ROWS) or are distances of the sort key (RANGE)
    */
-  public record Frame(boolean rows, Bound start, Bound end) {}
+  public record Frame(Unit unit, Bound start, Bound end, Exclusion exclusion) {
+    /** A frame of ROWS or of RANGE that leaves out no row. */
+    public Frame(boolean rows, Bound start, Bound end) {
+      this(rows ? Unit.ROWS : Unit.RANGE, start, end, Exclusion.NO_OTHERS);
+    }
+
+    /** Whether offsets count rows. */
+    public boolean rows() {
+      return unit == Unit.ROWS;
+    }
+  }
+
+  /** What the offsets of a frame measure. */
+  public enum Unit {
+    ROWS,
+    /** Distances of the sort key. */
+    RANGE,
+    /** Groups of rows that are equal in the window's order. */
+    GROUPS
+  }
+
+  /** The rows that EXCLUDE takes out of a frame. */
+  public enum Exclusion {
+    NO_OTHERS,
+    CURRENT_ROW,
+    /** The current row, and those that are equal to it in the window's order. */
+    GROUP,
+    /** The same without the current row. */
+    TIES
+  }
 
   /**
    * An end of a frame.
@@ -79,7 +107,7 @@ public record Window(
         orderBy.stream()
             .map(by -> new Order(change.apply(by.expression()), by.descending(), by.nullsFirst()))
             .toList(),
-        frame.map(f -> new Frame(f.rows(), f.start().with(change), f.end().with(change))));
+        frame.map(f -> new Frame(f.unit(), f.start().with(change), f.end().with(change), f.exclusion())));
   }
 
   /** What follows OVER: a name, or a definition in brackets. */
@@ -105,11 +133,11 @@ public record Window(
     frame.ifPresent(
         f ->
             parts.add(
-                (f.rows() ? "ROWS" : "RANGE")
+                f.unit()
                     + " BETWEEN "
                     + f.start().text(print)
                     + " AND "
-                    + f.end().text(print)));
+                    + f.end().text(print) + (f.exclusion() == Exclusion.NO_OTHERS ? "" : " EXCLUDE " + f.exclusion().name().replace('_', ' '))));
     return String.join(" ", parts);
   }
 

@@ -72,19 +72,10 @@ final class JoinBuilder {
       } else {
         ClickHouseParser.TableJoinContext join = (ClickHouseParser.TableJoinContext) node;
         refuseKindAsAlias(before);
-        Join.Table table = table(join);
-        if (table.natural() && joins.stream().anyMatch(JoinBuilder::isComma)) {
-          // The standard leaves out the tables before the comma.
-          throw UnservedWords.error("NATURAL JOIN behind a comma", join.getStart());
-        }
-        joins.add(table);
-        before = addCommas(join.source().alias(), join.commaJoin(), joins);
+        joins.add(table(join));
+before = addCommas(join.source().alias(), join.commaJoin(), joins);
       }
     }
-  }
-
-  private static boolean isComma(Join join) {
-    return join instanceof Join.Table table && table.kind() == Join.Kind.COMMA;
   }
 
   private static void requireRoom(List<Join> joins, ParserRuleContext next) {

@@ -1,5 +1,7 @@
 package io.coppice.language.parse;
 
+import java.util.HashSet;
+import java.util.Set;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Explain;
@@ -341,8 +343,7 @@ final class QueryBuilder {
           new Select.With.Table(
               TreeBuilder.name(query.identifier()),
               query.valueRows() != null ? rows(query.valueRows()) : union(query.selectUnion()),
-              names(query.columnAliases()),
-              recursive));
+              names(query.columnAliases()), recursive, query.MATERIALIZED() != null && query.NOT() == null));
     }
     ClickHouseParser.WithExpressionContext value = (ClickHouseParser.WithExpressionContext) node;
     Expression expression = expressions.expression(value.expression());
@@ -363,8 +364,7 @@ final class QueryBuilder {
     if (node.identifier() != null) {
       return new Expression.Aliased(expression, TreeBuilder.name(node.identifier()));
     }
-    return bareAlias(node.alias())
-        .<Expression>map(alias -> new Expression.Aliased(expression, alias))
+    return bareAlias(node.alias()).or(() -> Optional.ofNullable(node.word).map(Token::getText)) .<Expression>map(alias -> new Expression.Aliased(expression, alias))
         .orElse(expression);
   }
 
@@ -388,7 +388,9 @@ final class QueryBuilder {
             ? Optional.of(rows(node.valueRows()))
             : Optional.ofNullable(node.tableFunction()).flatMap(this::unnested);
     if (rows.isPresent()) {
-      return new Select.Source.Subquery(rows.get(), alias, names(node.columnAliases()));
+      // UNNEST may use the tables before it without LATERAL.
+      boolean lateral = node.lateral != null || node.valueRows() == null && hasNames(function(node.tableFunction()));
+      return new Select.Source.Subquery(rows.get(), alias, names(node.columnAliases()), lateral);
     }
     if (node.columnAliases() != null && node.selectUnion() == null) {
       throw UnservedWords.error(
@@ -405,7 +407,12 @@ final class QueryBuilder {
     }
     return node.tableFunction() != null
         ? new Select.Source.Function(function(node.tableFunction()), alias)
-        : new Select.Source.Subquery(union(node.selectUnion()), alias, names(node.columnAliases()));
+        : new Select.Source.Subquery(union(node.selectUnion()), alias, names(node.columnAliases()), node.lateral != null); }
+
+  private static boolean hasNames(Expression expression) {
+    Set<String> names = new HashSet<>();
+    expression.collectNames(names);
+    return !names.isEmpty();
   }
 
   /** {@code UNNEST(array)} as a query. A view of that name gets {@code name = value}. */

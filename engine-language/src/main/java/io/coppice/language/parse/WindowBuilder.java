@@ -1,5 +1,7 @@
 package io.coppice.language.parse;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Window;
 import io.coppice.language.statement.Select;
@@ -63,17 +65,25 @@ final class WindowBuilder {
   }
 
   private Window.Frame frame(ClickHouseParser.FrameContext node) {
-    String unit = node.ID().getText().toUpperCase(Locale.ROOT);
-    if (unit.equals("GROUPS")) {
-      throw UnservedWords.error("a GROUPS frame", node.getStart());
-    }
-    if (!unit.equals("ROWS") && !unit.equals("RANGE")) {
-      throw SyntaxErrors.error(node.getStart(), "ROWS or RANGE");
-    }
+    StandardForms.require(node.unit, "ROWS|RANGE|GROUPS", "ROWS, RANGE or GROUPS");
     return new Window.Frame(
-        unit.equals("ROWS"),
+        Window.Unit.valueOf(node.unit.getText().toUpperCase(Locale.ROOT)),
         bound(node.frameBound(0)),
-        node.BETWEEN() == null ? CURRENT_ROW : bound(node.frameBound(1)));
+        node.BETWEEN() == null ? CURRENT_ROW : bound(node.frameBound(1)),
+        node.exclude == null ? Window.Exclusion.NO_OTHERS : exclusion(node));
+  }
+
+  private static Window.Exclusion exclusion(ClickHouseParser.FrameContext node) {
+    StandardForms.require(node.exclude, "EXCLUDE", "EXCLUDE or a closing bracket");
+    String words =
+        node.children.stream()
+            .filter(child -> child.getSourceInterval().a > node.exclude.getTokenIndex())
+            .map(child -> child.getText().toUpperCase(Locale.ROOT))
+            .collect(Collectors.joining("_"));
+    return Stream.of(Window.Exclusion.values())
+        .filter(one -> one.name().equals(words))
+        .findFirst()
+        .orElseThrow(() -> SyntaxErrors.error(node.getStop(), "CURRENT ROW, GROUP, TIES or NO OTHERS"));
   }
 
   private Window.Bound bound(ClickHouseParser.FrameBoundContext node) {

@@ -132,7 +132,7 @@ public abstract class QueryRewriter {
             .map(
                 join ->
                     join instanceof Join.Table table
-                        ? table.withSource(source(table.source(), named))
+                        ? table.withSource(source(table.source(), table.source().lateral() ? scope : named))
                         : join)
             .map(join -> join.withExpressions(change))
             .toList();

@@ -254,20 +254,23 @@ public record Select(
      *
      * @param columns other names for those of the query; mostly none
      * @param recursive whether its WITH is RECURSIVE, so that the query may read itself
+     * @param materialized whether it runs once, however often it is read
      */
-    record Table(String name, Query.Body body, List<String> columns, boolean recursive)
+    record Table(String name, Query.Body body, List<String> columns, boolean recursive, boolean materialized)
         implements With {
       public Table {
         columns = List.copyOf(columns);
       }
 
-      public Table(String name, Query.Body body) {
+      public Table(String name, Query.Body body, List<String> columns, boolean recursive) { this(name, body, columns, recursive, false); }
+
+ public Table(String name, Query.Body body) {
         this(name, body, List.of(), false);
       }
 
       /** The same element with another query. */
       public Table withBody(Query.Body other) {
-        return new Table(name, other, columns, recursive);
+        return new Table(name, other, columns, recursive, materialized);
       }
     }
   }
@@ -277,6 +280,9 @@ public record Select(
     /** The name that columns may be qualified by, if one was given. */
     Optional<String> alias();
 
+    /** Whether it is a subquery that may use the tables before it. */
+    default boolean lateral() { return false; }
+
     /** The same source under an alias. */
     default Source as(String name) {
       Optional<String> alias = Optional.of(name);
@@ -285,7 +291,7 @@ public record Select(
       }
       return this instanceof Function function
           ? new Function(function.call(), alias)
-          : new Subquery(((Subquery) this).body(), alias, ((Subquery) this).columns());
+          : new Subquery(((Subquery) this).body(), alias, ((Subquery) this).columns(), lateral());
     }
 
     /** A table. */
@@ -299,11 +305,13 @@ public record Select(
      *
      * @param columns other names for those of the query; mostly none
      */
-    record Subquery(Query.Body body, Optional<String> alias, List<String> columns)
+    record Subquery(Query.Body body, Optional<String> alias, List<String> columns, boolean lateral)
         implements Source {
       public Subquery {
         columns = List.copyOf(columns);
       }
+
+      public Subquery(Query.Body body, Optional<String> alias, List<String> columns) { this(body, alias, columns, false); }
 
       public Subquery(Query.Body body, Optional<String> alias) {
         this(body, alias, List.of());
@@ -311,7 +319,7 @@ public record Select(
 
       /** The same source with another query. */
       public Subquery withBody(Query.Body other) {
-        return new Subquery(other, alias, columns);
+        return new Subquery(other, alias, columns, lateral);
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.coppice.query.analyze;
 
+import io.coppice.query.unnest.Unnesting;
 import io.coppice.base.error.Closing;
 import io.coppice.language.expression.Expression;
 import io.coppice.query.context.Context;
@@ -67,7 +68,7 @@ public final class Analysis implements AutoCloseable {
 
   /** Notes the plan of a query of WITH. */
   void reads(String name, PlanNode plan) {
-    if (inner && RepeatedGroups.mayOccurIn(plan) && shared.isRepeated(name)) {
+    if (inner && RepeatedGroups.mayOccurIn(plan) && shared.isRepeated(name) && !Unnesting.isNeededBy(plan)) {
       repeated.add(plan);
     }
   }

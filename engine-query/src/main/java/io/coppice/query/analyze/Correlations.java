@@ -1,155 +1,155 @@
 package io.coppice.query.analyze;
 
-import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.Placeholders;
 import io.coppice.language.expression.Expression;
-import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
-import io.coppice.language.expression.Expression.Subquery;
+import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
-import io.coppice.query.clause.AggregatePlan;
-import io.coppice.query.clause.ArrayExpansions;
-import io.coppice.query.clause.WindowAnalyzer;
+import io.coppice.language.type.DataType;
 import io.coppice.query.context.Context;
-import io.coppice.query.plan.Expressions;
-import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
+import io.coppice.query.unnest.CorrelatedQuery;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-
-/** The correlated subqueries of one SELECT. Each becomes a column, which a join adds. */
+/**
+ * Analyses the correlated subqueries of one SELECT. Each becomes a call of the outer values that it
+ * uses, which {@link Unnesting} replaces by a join.
+ */
 final class Correlations {
-  /** No column of a subquery has an unpaired surrogate in its name. */
-  private static final String OUTER = "outer\uD800";
-
   private final Context context;
   private final QueryPlanner planner;
   private final Analysis analysis;
-  private final Relation scope;
-  private final Map<Use, CorrelatedSubquery> all = new LinkedHashMap<>();
+  private final NameResolver names;
+  private final Map<Use, Expression> calls = new HashMap<>();
+  private boolean any;
 
   /**
    * @param sought the value before IN, if the subquery stands behind that
    */
   record Use(SubqueryScope place, Optional<Expression> sought) {}
 
-  /** Counts unfinished subqueries too: one may use the alias of another. */
-  private int begun;
+  /**
+   * The right side of a LATERAL join.
+   *
+   * @param call a further condition of the join; absent if the side uses nothing of the left one
+   */
+  record Lateral(Relation rows, Optional<Expression> call) {}
 
-  Correlations(Context context, QueryPlanner planner, Analysis analysis, Relation scope) {
+  /**
+   * @param names those of the SELECT
+   */
+  Correlations(Context context, QueryPlanner planner, Analysis analysis, NameResolver names) {
     this.context = context;
     this.planner = planner;
     this.analysis = analysis;
-    this.scope = scope;
-  }
-
-  /** Whether a resolved name stands for a value of the outer row. */
-  static boolean isOuterValue(Expression resolved) {
-    return resolved instanceof Identifier column && column.name().startsWith(OUTER);
-  }
-
-  /** The column of a subquery that has been added. */
-  Optional<Expression> known(Use use) {
-    return Optional.ofNullable(all.get(use)).map(CorrelatedSubquery::column);
-  }
-
-  /** Adds a subquery, and returns its column. Behind IN, that says whether it has the value. */
-  Expression add(Subquery subquery, Use use, NameResolver outer) throws IOException {
-    if (!(subquery.body() instanceof Select select)) {
-      throw OuterNames.refused("with UNION, INTERSECT or EXCEPT");
-    }
-    String name =
-        Expressions.free(
-            "subquery " + ++begun,
-            prefix ->
-                scope.types().keySet().stream()
-                    .anyMatch(
-                        column ->
-                            (column + " ").startsWith(prefix + " ")
-                                || column.startsWith(prefix + ":")));
-    analysis.useValues();
-    Map<Expression, Expression> values = new LinkedHashMap<>();
-    OuterNames collecting =
-        (identifier, isTable) ->
-            outer
-                .own(identifier, isTable)
-                .map(
-                    value -> {
-                      if (AggregatePlan.in(value) || WindowAnalyzer.in(value)) {
-                        throw OuterNames.refused("with an aggregate of the outer query");
-                      }
-                      Identifier standIn = Identifier.of(OUTER + identifier.name());
-                      values.put(standIn, value);
-                      return standIn;
-                    });
-    QueryPlanner inner =
-        planner
-            .hiding(use.place().hidden())
-            .with(select.with())
-            .inside(outer.refusing("in FROM or two levels down"));
-    CorrelatedSubquery.Body body =
-        new SelectAnalyzer(context, inner, select, analysis)
-            .correlated(collecting, subquery.exists(), use.sought().isPresent());
-    if (use.sought().isPresent()) {
-      body = seeking(body, use.sought().get(), values);
-    }
-    all.put(use, new CorrelatedSubquery(context, name, body, values, scope.types()));
-    return all.get(use).column();
-  }
-
-  /** IN is an EXISTS with one more condition. */
-  private static CorrelatedSubquery.Body seeking(
-      CorrelatedSubquery.Body body, Expression sought, Map<Expression, Expression> values) {
-    Expression item = body.item().orElseThrow();
-    if (AggregatePlan.in(item)
-        || AggregatePlan.in(sought)
-        || WindowAnalyzer.in(sought)
-        || ArrayExpansions.in(sought)
-        || !Effects.isRepeatable(sought)) {
-      throw OuterNames.refused("behind IN with an aggregate, a window or a random value");
-    }
-    Identifier standIn = Identifier.of("sought\uD800");
-    values.put(standIn, sought);
-    return new CorrelatedSubquery.Body(
-        body.rows(),
-        PlanNode.Filter.both(body.where(), Optional.of(FunctionCall.of("equals", item, standIn))),
-        Optional.empty(),
-        false);
+    this.names = names;
   }
 
   boolean isEmpty() {
-    return all.isEmpty();
+    return !any;
   }
 
-  /** Whether an expression uses one of the subqueries. */
-  boolean in(Expression expression) {
-    return all.values().stream().anyMatch(one -> Expressions.any(expression, one.column()::equals));
+  /** The call of a subquery that has been added. */
+  Optional<Expression> known(Use use) {
+    return Optional.ofNullable(calls.get(use));
   }
 
-  /** The columns of the subqueries that have one value for each group of these keys. */
-  List<Expression> determinedBy(List<Expression> keys) {
-    return all.values().stream()
-        .filter(one -> keys.containsAll(one.outerValues()))
-        .<Expression>map(CorrelatedSubquery::column)
-        .toList();
+  /** Adds a subquery, and returns its call. Behind IN, that says whether it has the value. */
+  Expression add(Expression.Subquery subquery, Use use) throws IOException {
+    QueryPlanner inner = planner.hiding(use.place().hidden());
+    Query.Body body = (Query.Body) subquery.body();
+    OuterValues outer = new OuterValues();
+    PlanNode plan = inner.inside(outer).analyze(body, analysis);
+    use.sought().ifPresent(outer::add);
+    Expression call =
+        call(
+            use.sought().isPresent()
+                ? CorrelatedQuery.Kind.IN
+                : subquery.exists() ? CorrelatedQuery.Kind.EXISTS : CorrelatedQuery.Kind.VALUE,
+            plan,
+            outer,
+            types -> inner.inside(outer.again(types)).analyze(body, analysis));
+    calls.put(use, call);
+    return call;
   }
 
-  /**
-   * The rows with the columns of all subqueries.
-   *
-   * @param used all that the SELECT computes of them
-   */
-  PlanNode join(PlanNode rows, List<Expression> used) {
-    List<Expression> needed = new ArrayList<>(used);
-    all.values().forEach(one -> needed.addAll(one.outerValues()));
-    PlanNode plan = rows;
-    for (CorrelatedSubquery subquery : all.values()) {
-      plan = subquery.join(plan, Needed.columns(needed, plan.types()));
+  /** Analyses a subquery in FROM that may use the tables before it. */
+  Lateral lateral(Select.Source source) throws IOException {
+    OuterValues outer = new OuterValues();
+    PlanNode.Subquery rows = (PlanNode.Subquery) planner.inside(outer).relation(source, analysis);
+    any = true; // its own subqueries are still calls
+    return new Lateral(
+        rows,
+        outer.values.isEmpty()
+            ? Optional.empty()
+            : Optional.of(call(CorrelatedQuery.Kind.LATERAL, rows, outer, types -> rows)));
+  }
+
+  private Expression call(
+      CorrelatedQuery.Kind kind, PlanNode plan, OuterValues outer, CorrelatedQuery.Analyzer again) {
+    any = true;
+    analysis.useValues();
+    CorrelatedQuery query = new CorrelatedQuery(kind, plan, outer.types, again);
+    analysis.shared().addCorrelated(outer.subquery, query);
+    return Placeholders.call(outer.subquery, query.type(context), outer.values);
+  }
+
+  /** The outer names of one subquery. It notes their meaning for a further analysis. */
+  private final class OuterValues implements OuterNames {
+    private final int subquery = analysis.shared().nextCorrelated();
+    private final List<Expression> values = new ArrayList<>();
+    private final List<DataType> types = new ArrayList<>();
+    private final Map<Map.Entry<Identifier, Boolean>, Expression> answers = new HashMap<>();
+
+    @Override
+    public boolean areVariable() {
+      return true;
     }
-    return plan;
+
+    @Override
+    public Optional<Expression> resolve(Identifier identifier, boolean isTable) {
+      Optional<Expression> answer =
+          names.own(identifier, isTable).map(value -> NameResolver.isConstant(value) ? value : placeholder(value));
+      answer.ifPresent(value -> answers.put(Map.entry(identifier, isTable), value));
+      return answer;
+    }
+
+    private Expression placeholder(Expression value) {
+      if (!values.contains(value)) {
+        add(value);
+      }
+      int index = values.indexOf(value);
+      return Placeholders.value(subquery, index, types.get(index));
+    }
+
+    void add(Expression value) {
+      types.add(names.typeOfOuterValue(value));
+      values.add(value);
+    }
+
+    /** The same names, whose values have other types. */
+    OuterNames again(List<DataType> others) {
+      return new OuterNames() {
+        @Override
+        public boolean areVariable() {
+          return true;
+        }
+
+        @Override
+        public Optional<Expression> resolve(Identifier identifier, boolean isTable) {
+          return Optional.ofNullable(answers.get(Map.entry(identifier, isTable)))
+              .map(
+                  one ->
+                      Placeholders.isValue(one)
+                          ? Placeholders.value(subquery, Placeholders.index(one), others.get(Placeholders.index(one)))
+                          : one);
+        }
+      };
+    }
   }
 }

@@ -2,7 +2,7 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.expression.compile.DeferredErrors;
+
 import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -282,7 +282,7 @@ final class DistributedSelect {
   /** The set that a subquery has given has no text for a shard, nor has a deferred error. */
   static boolean hasText(Expression expression) {
     return !Expressions.any(
-        expression, part -> part instanceof Expression.Subquery || DeferredErrors.isCall(part));
+        expression, Expression.Subquery.class::isInstance);
   }
 
   /** The columns that a shard is to send: those of its SELECT planned here over no rows. */

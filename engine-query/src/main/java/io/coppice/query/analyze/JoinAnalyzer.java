@@ -55,6 +55,9 @@ final class JoinAnalyzer {
   interface Tables {
     Relation relation(Select.Source source) throws IOException;
 
+    /** A subquery that may use the tables before it. */
+    Correlations.Lateral lateral(Select.Source source) throws IOException;
+
     /** The rows of a relation, after the FINAL and SAMPLE of its join. */
     PlanNode rows(Relation relation, Join.Table join);
 
@@ -88,8 +91,14 @@ final class JoinAnalyzer {
             source.alias().get());
       }
     }
+    boolean behindComma = false;
     for (Join join : select.joins()) {
       if (join instanceof Join.Table table) {
+        behindComma |= table.kind() == Join.Kind.COMMA;
+        if (behindComma && table.natural()) {
+          // The standard leaves out the tables before the comma, and USING does not.
+          throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "NATURAL JOIN behind a comma needs standard_sql; write USING");
+        }
         table(table);
       } else {
         arrays((Join.Arrays) join);
@@ -109,7 +118,11 @@ final class JoinAnalyzer {
   }
 
   private void table(Join.Table written) throws IOException {
-    Relation relation = tables.relation(written.source());
+    Correlations.Lateral side =
+        written.source().lateral()
+            ? tables.lateral(written.source())
+            : new Correlations.Lateral(tables.relation(written.source()), Optional.empty());
+    Relation relation = side.rows();
     Join.Table join = written.natural() ? natural(written, relation) : written;
     boolean cross = join.kind() == Join.Kind.CROSS || join.kind() == Join.Kind.COMMA;
     Join.Kind kind = cross ? Join.Kind.INNER : join.kind();
@@ -127,6 +140,12 @@ final class JoinAnalyzer {
       kind = Join.Kind.LEFT;
       strictness = Join.Strictness.SEMI;
     }
+    if (side.call().isPresent() && (kind == Join.Kind.RIGHT || kind == Join.Kind.FULL)) {
+      throw EngineException.of(
+          ErrorCode.INVALID_JOIN_ON_EXPRESSION,
+          "the LATERAL subquery of a %s JOIN uses the left side; write an INNER or LEFT JOIN",
+          kind);
+    }
     Map<String, String> leftKeys = new LinkedHashMap<>();
     for (String name : join.using()) {
       leftKeys.put(name, scope.leftmost(name).orElseThrow(() -> lacking(name, "left")));
@@ -143,7 +162,8 @@ final class JoinAnalyzer {
     forShards.join(join, on);
     List<Expression> conditions =
         new ArrayList<>(on.map(all -> Expressions.operands("and", all)).orElse(List.of()));
-    Map<String, String> merged = new LinkedHashMap<>();
+    side.call().ifPresent(conditions::add);
+ Map<String, String> merged = new LinkedHashMap<>();
     Map<String, String> filled = new HashMap<>();
     for (Map.Entry<String, String> key : leftKeys.entrySet()) {
       String name = key.getKey();

@@ -98,18 +98,6 @@ final class Memberships {
     return result(function, value, exists(member, equal(value, member), array));
   }
 
-  /** A correlated subquery behind IN with one item. */
-  static Subquery members(Subquery subquery) {
-    if (!(subquery.body() instanceof Select select) || select.limit().isPresent()) {
-      throw OuterNames.refused("behind IN with LIMIT, UNION, INTERSECT or EXCEPT");
-    }
-    List<Expression> item =
-        select.items().size() == 1
-            ? select.items()
-            : List.of(new FunctionCall("tuple", List.of(), select.items(), false));
-    return new Subquery(select.withItems(select.with(), item), false);
-  }
-
   /** The argument of ANY, SOME or ALL on the right of a written comparison. */
   static Optional<Expression> quantified(FunctionCall written) {
     return COMPARISONS.contains(written.name())

@@ -1,5 +1,7 @@
 package io.coppice.query.analyze;
 
+import io.coppice.expression.compile.Placeholders;
+import io.coppice.query.unnest.Unnesting;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.Effects;
@@ -182,10 +184,8 @@ public final class NameResolver {
         && !ArrayExpansions.in(resolved);
   }
 
-  /** Lets subqueries be correlated from now on, or no longer. */
-  void correlate(Optional<Correlations> given) {
-    correlations = given;
-  }
+  /** Lets subqueries be correlated. */
+  void correlate(Correlations given) { correlations = Optional.of(given); }
 
   private boolean knows(Identifier identifier) {
     return column(identifier).isPresent()
@@ -202,27 +202,27 @@ public final class NameResolver {
     Set<String> used = new HashSet<>(Set.of(identifier.name()));
     aliases.getOrDefault(identifier.name(), identifier).collectNames(used);
     if (used.stream().anyMatch(name -> isOfLambda(name.split("\\.", 2)[0]))) {
-      throw OuterNames.refused("with the parameter of a lambda");
+      throw Unnesting.refused("with the parameter of a lambda");
     }
     if (knows(identifier)) {
       return Optional.of(unbound(identifier)).filter(value -> !isTable || hidesTable(value));
     }
-    Optional<Expression> further = outer.resolve(identifier, isTable);
-    if (further.filter(value -> !isConstant(value)).isPresent()) {
-      throw OuterNames.refused("two levels down");
-    }
-    return further;
+    return outer.resolve(identifier, isTable);
   }
 
-  /** The names of this SELECT for a place that cannot use them. */
-  OuterNames refusing(String where) {
-    return (identifier, isTable) -> {
-      Optional<Expression> value = own(identifier, isTable);
-      if (value.filter(one -> !isConstant(one)).isPresent()) {
-        throw OuterNames.refused(where);
-      }
-      return value;
-    };
+  /** The type of a resolved expression that a correlated subquery uses. */
+  DataType typeOfOuterValue(Expression value) {
+    if (value instanceof Identifier column && source.types().containsKey(column.name())) {
+      return source.types().get(column.name());
+    }
+    return declaredType(value)
+        .orElseGet(
+            () -> {
+              if (AggregatePlan.in(value) || WindowAnalyzer.in(value) || ArrayExpansions.in(value)) {
+                throw Unnesting.refused("with the outer value " + ColumnNames.of(value));
+              }
+              return subqueries.compiler(source.types()).typeOf(value);
+            });
   }
 
   /** A column of single values is no set, so its name behind IN means the table. */
@@ -326,19 +326,19 @@ public final class NameResolver {
     Set<String> names = new HashSet<>();
     value.collectNames(names);
     if (bound.values().stream().anyMatch(name -> ExpressionRewriter.hides(name, names))) {
-      throw OuterNames.refused("with the parameter of a lambda");
+      throw Unnesting.refused("with the parameter of a lambda");
     }
     Correlations.Use use = new Correlations.Use(subqueries.scope(), Optional.of(value));
     return correlations
         .flatMap(all -> all.known(use))
-        .orElseGet(() -> correlated(Memberships.members(subquery), use));
+        .orElseGet(() -> correlated(subquery, use));
   }
 
   private Expression correlated(Subquery subquery, Correlations.Use use) {
     try {
       return correlations
-          .orElseThrow(() -> OuterNames.refused("in this clause"))
-          .add(subquery, use, this);
+          .orElseThrow(() -> Unnesting.refused("in this clause"))
+          .add(subquery, use);
     } catch (IOException e) {
       throw Subqueries.failed(e);
     }
@@ -849,7 +849,7 @@ public final class NameResolver {
         if (!(arguments.get(1).bare() instanceof Subquery rows)
             || !Memberships.isIn(call)
             || subqueries.isRewritten()) {
-          throw OuterNames.refused("behind IN");
+          throw Unnesting.refused("behind IN");
         }
         if (memberships().matchesNull(left)) {
           throw NullMembers.refused("a correlated subquery beside a Nullable value");
@@ -1131,7 +1131,7 @@ public final class NameResolver {
       try {
         around = outer.resolve(identifier, false).or(() -> byAlias(identifier).map(this::unbound));
       } finally {
-        if (around.filter(Correlations::isOuterValue).isEmpty()) {
+        if (around.filter(Placeholders::isValue).isEmpty()) {
           subqueries.dependOnStatement();
         }
       }

@@ -1,5 +1,7 @@
 package io.coppice.query.analyze;
 
+import io.coppice.expression.compile.Placeholders;
+import java.util.function.Supplier;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -30,11 +32,22 @@ interface OuterNames {
     }
   }
 
-  /** The error for a column of an outer query that is used where no join can give it. */
-  static EngineException refused(String where) {
-    return EngineException.of(
-        ErrorCode.NOT_IMPLEMENTED,
-        "a correlated subquery is not supported %s; write it as a join",
-        where);
+  /** Whether the names may be {@link Placeholders}, so that the query around it unnests the plan. */
+  default boolean areVariable() {
+    return false;
+  }
+
+  /** These names for a place that can use only their constants. */
+  default OuterNames constant(Supplier<RuntimeException> otherwise) {
+    if (!areVariable()) {
+      return this;
+    }
+    return (identifier, isTable) -> {
+      Optional<Expression> value = resolve(identifier, isTable);
+      if (value.filter(Placeholders::isValue).isPresent()) {
+        throw otherwise.get();
+      }
+      return value;
+    };
   }
 }

@@ -1,5 +1,8 @@
 package io.coppice.query.analyze;
 
+import io.coppice.expression.compile.Effects;
+import io.coppice.query.plan.Plans;
+import io.coppice.query.unnest.Unnesting;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -70,6 +73,7 @@ public final class QueryPlanner {
 
   private final OuterNames outer;
   private final WithValues values;
+ private final KeptQueries kept;
 
   /** Whether it plans a subquery. The settings of the outermost query are in the context. */
   private final boolean nested;
@@ -80,7 +84,7 @@ public final class QueryPlanner {
       Map<String, Supplier<Rows>> steps,
       OuterNames outer,
       WithValues values,
-      boolean nested) {
+      boolean nested, KeptQueries kept) { this.kept = kept;
 
     this.steps = steps;
     this.outer = outer;
@@ -93,28 +97,28 @@ public final class QueryPlanner {
   /** A planner of subqueries: it applies their SETTINGS clauses. */
   public static QueryPlanner ofSubqueries(Context context) {
     return new QueryPlanner(
-        context, WithQueries.NONE, Map.of(), OuterNames.HIDDEN, WithValues.NONE, true);
+        context, WithQueries.NONE, Map.of(), OuterNames.HIDDEN, WithValues.NONE, true, new KeptQueries());
   }
 
   /** A planner of whole statements, whose settings are in the context. */
   public static QueryPlanner of(Context context) {
     return new QueryPlanner(
-        context, WithQueries.NONE, Map.of(), OuterNames.NONE, WithValues.NONE, false);
+        context, WithQueries.NONE, Map.of(), OuterNames.NONE, WithValues.NONE, false, new KeptQueries());
   }
 
   /** A planner that knows what WITH names as well. */
   QueryPlanner with(List<Select.With> elements) {
     return new QueryPlanner(
-        context, queries.with(elements), steps, outer, values.with(elements), true);
+        context, queries.with(elements), steps, outer, values.with(elements), true, kept);
   }
 
   /** A planner for which some names do not mean the values of WITH. */
   QueryPlanner hiding(List<String> names) {
-    return new QueryPlanner(context, queries, steps, outer, values.hiding(names), nested);
+    return new QueryPlanner(context, queries, steps, outer, values.hiding(names), nested, kept);
   }
 
   QueryPlanner unhidden() {
-    return new QueryPlanner(context, queries, steps, outer, values.unhidden(), nested);
+    return new QueryPlanner(context, queries, steps, outer, values.unhidden(), nested, kept);
   }
 
   WithValues values() {
@@ -132,19 +136,35 @@ public final class QueryPlanner {
 
   /** A planner of the subqueries in the expressions of a SELECT. */
   QueryPlanner inside(OuterNames names) {
-    return new QueryPlanner(context, queries, steps, names, values, true);
+    return new QueryPlanner(context, queries, steps, names, values, true, kept);
+  }
+
+  /** A planner for a place that cannot use the columns of the queries around it. */
+  QueryPlanner withoutOuterValues(Supplier<RuntimeException> otherwise) {
+    return new QueryPlanner(context, queries, steps, outer.constant(otherwise), values, nested, kept);
+  }
+
+  /** A plan with joins in the place of its correlated subqueries. */
+  PlanNode unnested(PlanNode plan, Analysis analysis) throws IOException {
+    return new Unnesting(context, analysis.shared()::correlated, query -> kept(query, analysis)::read).of(plan);
+  }
+
+  private KeptRows kept(PlanNode query, Analysis analysis) {
+    KeptRows rows = new KeptRows(context, query, analysis, plan -> optimized(plan, analysis));
+    analysis.hold(rows);
+    return rows;
   }
 
   /** A planner with the same names in another context. */
   QueryPlanner in(Context other) {
-    return new QueryPlanner(other, queries, steps, outer, values, nested);
+    return new QueryPlanner(other, queries, steps, outer, values, nested, kept);
   }
 
   /** A planner for which the name of a table means some rows. */
   QueryPlanner withRows(String name, Supplier<Rows> rows) {
     Map<String, Supplier<Rows>> more = new HashMap<>(steps);
     more.put(name, rows);
-    return new QueryPlanner(context, queries.hiding(name), more, outer, values, true);
+    return new QueryPlanner(context, queries.hiding(name), more, outer, values, true, kept);
   }
 
   /** Whether it plans a step of a recursive query, whose rows only this server has. */
@@ -309,14 +329,14 @@ public final class QueryPlanner {
       analysis.shared().addScope(body);
       return union((Query.Union) body, analysis);
     }
-    if (!select.with().isEmpty()) {
-      analysis.shared().addScope(body);
+    if (!select.with().isEmpty()) { analysis.shared().addScope(body); kept.define(select.with(), analysis);
     }
     if (!nested || select.settings().isEmpty()) {
       return new SelectAnalyzer(context, with(select.with()), select, analysis).analyze();
     }
     Context inner = context.nested(select.settings());
-    QueryPlanner apart = new QueryPlanner(inner, queries, steps, outer, values, false);
+    QueryPlanner apart = new QueryPlanner(inner, queries, steps, outer, values, false, kept)
+      .withoutOuterValues(() -> Unnesting.refused("with a SETTINGS clause"));
     PlanNode plan = limited(apart.analyze(select, analysis), select.settings());
     return new SettingsSource(context, inner, plan, analysis).whole();
   }
@@ -381,10 +401,8 @@ public final class QueryPlanner {
       Optional<WithQueries.Found> query = queries.find(named.name());
       if (query.isPresent()) {
         PlanNode plan =
-            new QueryPlanner(context, query.get().visible(), steps, outer, values.unhidden(), true)
-                .named(query.get().query(), analysis);
-        plan = RepeatedNames.apart(plan);
-        analysis.reads(named.name().table(), plan);
+            new QueryPlanner(context, query.get().visible(), steps, outer, values.unhidden(), true, kept)
+                .read(query.get().query(), analysis);
         return new PlanNode.Subquery(
             plan, List.of(List.of(named.alias().orElse(named.name().table()))));
       }
@@ -497,11 +515,31 @@ public final class QueryPlanner {
     return new TableSource(context, StoredTable.of(context, table), alias);
   }
 
+  /** One use of a query of WITH, whose name this planner does not know. */
+  private PlanNode read(Select.With.Table query, Analysis analysis) throws IOException {
+    if (query.materialized()) {
+      QueryPlanner apart = withoutOuterValues(OuterNames.Correlated::new);
+      try {
+        return kept.read(query, analysis, owner -> kept(RepeatedNames.apart(apart.named(query, owner)), owner));
+      } catch (OuterNames.Correlated e) {
+        // It has other rows for each outer row.
+      }
+    }
+    PlanNode plan = RepeatedNames.apart(named(query, analysis));
+    if (query.materialized()
+        && analysis.shared().isRepeated(query.name())
+        && Plans.has(plan, node -> !node.expressions().stream().allMatch(Effects::isRepeatable))) {
+      throw Unnesting.refused("with a query of WITH that has random values and is read twice");
+    }
+    analysis.reads(query.name(), plan);
+    return plan;
+  }
+
   /** The plan of a query of WITH, whose name this planner does not know. */
   private PlanNode named(Select.With.Table query, Analysis analysis) throws IOException {
     Optional<Rows> recursive =
         query.recursive() && query.body() instanceof Query.Union union
-            ? new RecursiveQuery(context, this, query, union).open()
+            ? new RecursiveQuery(context, withoutOuterValues(() -> Unnesting.refused("in a recursive query")), query, union).open()
             : Optional.empty();
     return recursive.isPresent()
         ? new PlanNode.Opaque(

@@ -104,6 +104,9 @@ abstract class QuerySource extends DeclaredSource {
     if (node instanceof PlanNode.Read read && read.source() instanceof QuerySource query) {
       return query.inlined(analysis).orElse(node);
     }
+    if (node instanceof PlanNode.Read read) {
+      return KeptRows.inlined(read.source(), analysis).map(query -> expanded(query, analysis)).orElse(node);
+    }
     if (node instanceof PlanNode.Opaque opaque && opaque.source() instanceof QuerySource query) {
       return query.inlined(analysis).orElse(node);
     }

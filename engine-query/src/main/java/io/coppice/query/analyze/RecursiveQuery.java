@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Plans a query of WITH RECURSIVE. The operands of its UNION ALL that read the query itself are
+ * Plans a query of WITH RECURSIVE. The operands of its UNION that read the query itself are
  * planned anew for each step, over the rows of the step before. Used once.
  */
 final class RecursiveQuery {
@@ -32,7 +32,8 @@ final class RecursiveQuery {
   private final List<Query.Body> anchors = new ArrayList<>();
   private final List<Query.Body> recursive = new ArrayList<>();
   private List<OutputColumn> columns;
-  private boolean readsItself;
+  private List<Query.Operator> operators;
+ private boolean readsItself;
 
   /**
    * @param planner for which the query's name means no query
@@ -61,20 +62,30 @@ final class RecursiveQuery {
         return Optional.empty();
       }
       SetOperations sets = new SetOperations(context, analysis);
-      union.operators().stream().map(sets::withMode).forEach(this::requireUnionAll);
+      operators = union.operators().stream().map(sets::withMode).toList();
+      requireOneUnion();
       widen(sets, analysis);
     }
-    return Optional.of(new RecursiveRows(columns, this::step, context.allocator()));
+    boolean distinct = operators.get(operators.size() - 1) == Query.Operator.UNION_DISTINCT;
+    return Optional.of(new RecursiveRows(columns, this::step, distinct, context.allocator()));
   }
 
-  private void requireUnionAll(Query.Operator operator) {
-    if (operator != Query.Operator.UNION_ALL) {
-      throw EngineException.of(
-          ErrorCode.UNSUPPORTED_METHOD,
-          "the recursive query %s has %s; only UNION ALL is supported",
-          element.name(),
-          operator.text());
+  /** Only the first operands, which do not read the query, may have other operators between them. */
+  private void requireOneUnion() {
+    Query.Operator last = operators.get(operators.size() - 1);
+    for (Query.Operator operator : operators.subList(leadingAnchors() - 1, operators.size())) {
+      if (operator != last || last != Query.Operator.UNION_ALL && last != Query.Operator.UNION_DISTINCT) {
+        throw EngineException.of(
+            ErrorCode.UNSUPPORTED_METHOD,
+            "the recursive query %s has %s; join its steps either by UNION ALL or by UNION DISTINCT",
+            element.name(),
+            operator.text());
+      }
     }
+  }
+
+  private int leadingAnchors() {
+    return 1 + union.operands().subList(1, union.operands().size()).indexOf(recursive.get(0));
   }
 
   private void widen(SetOperations sets, Analysis analysis) throws IOException {
@@ -132,6 +143,13 @@ final class RecursiveQuery {
           List<PlanNode> parts = new ArrayList<>();
           for (Query.Body operand : depth == 0 ? anchors : recursive) {
             parts.add(analyze(operand, before, analysis));
+          }
+          if (depth == 0) {
+            int leading = leadingAnchors();
+            List<PlanNode> first = parts.subList(0, leading);
+            PlanNode combined = new SetOperations(context, analysis).of(first, operators.subList(0, leading - 1));
+            first.clear();
+            parts.add(0, combined);
           }
           return new PlanNode.Union(parts, columns);
         });

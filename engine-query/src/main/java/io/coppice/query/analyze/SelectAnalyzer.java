@@ -1,5 +1,9 @@
 package io.coppice.query.analyze;
 
+import io.coppice.expression.compile.Placeholders;
+import io.coppice.query.unnest.Unnesting;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.Effects;
@@ -66,6 +70,7 @@ final class SelectAnalyzer {
   private NameResolver names;
   private Optional<List<String>> givenNames = Optional.empty();
   private Subqueries subqueries;
+ private Correlations correlations;
   private Optional<Expression> randomPrewhere = Optional.empty();
   private RandomColumns random = new RandomColumns();
   private Optional<ShardJoins> shardJoins = Optional.empty();
@@ -84,23 +89,30 @@ final class SelectAnalyzer {
     if (!(from instanceof DistributedSource shards)) {
       return analyze(from);
     }
-    ResolvedSelect query;
+    QueryPlanner apart = planner.withoutOuterValues(OuterNames.Correlated::new);
     try {
-      if (planner.isRecursive()
-          || ShardGuards.runsHere(context, shards, select)
-          || ShardJoins.needAllRows(context, shards, select, new JoinedTables()::selfContained)
-          || !select.joins().isEmpty()
-              && select.sources().stream()
-                  .anyMatch(one -> TableFilters.of(context, one).isPresent())) {
-        return analyze(from);
+      Optional<PlanNode> plan = new SelectAnalyzer(context, apart, select, analysis).onShards(shards);
+      if (plan.isPresent()) {
+        return plan.get();
       }
-      query = rewritable(from, Subqueries.Left.FOR_SHARDS);
     } catch (OuterNames.Correlated e) {
       // The shards only filter. If the names are those of a query around, this says so again.
-      return analyze(from);
     }
-    return new DistributedSelect(context, shards, scope, shardJoins)
-        .plan(query, itemNames(), analysis);
+    return analyze(from);
+  }
+
+  /** Empty if the SELECT must run on this server. */
+  private Optional<PlanNode> onShards(DistributedSource shards) throws IOException {
+    if (planner.isRecursive()
+        || ShardGuards.runsHere(context, shards, select)
+        || select.sources().stream().anyMatch(Select.Source::lateral)
+        || ShardJoins.needAllRows(context, shards, select, new JoinedTables()::selfContained)
+        || !select.joins().isEmpty()
+            && select.sources().stream().anyMatch(one -> TableFilters.of(context, one).isPresent())) {
+      return Optional.empty();
+    }
+    ResolvedSelect query = rewritable(shards, Subqueries.Left.FOR_SHARDS);
+    return Optional.of(new DistributedSelect(context, shards, scope, shardJoins).plan(query, itemNames(), analysis));
   }
 
   /**
@@ -132,7 +144,7 @@ final class SelectAnalyzer {
     try {
       query = rewritable(from, Subqueries.Left.FOR_STAGE);
     } catch (OuterNames.Correlated e) {
-      throw OuterNames.refused("in the stage of a query");
+      throw Unnesting.refused("in the stage of a query");
     }
     refuse(query.windowed(), "a stage of a query with a window function");
     return StagedSelect.of(query, request, from.types(), context::compiler);
@@ -228,26 +240,26 @@ final class SelectAnalyzer {
     Optional<Expression> sampled = sampled(from, select.sample(), names);
     collectAliases(names);
     analysis.lookups().ifPresent(lookups -> lookups.analysed(subqueries));
-    Correlations correlations = new Correlations(context, planner, analysis, scope);
+    correlations = new Correlations(context, planner, analysis, names);
+    names.correlate(correlations);
     PlanNode rows;
     List<Expression> items;
     if (scope instanceof JoinedRelation) {
       rows = joined(filter(first(from), sampled, PlanNode.Filter.Clause.WHERE));
       sampled = Optional.empty();
-      names.correlate(Optional.of(correlations));
       items = items();
     } else {
-      names.correlate(Optional.of(correlations));
       items = items();
-      names.correlate(Optional.empty());
       rows = first(from);
-      names.correlate(Optional.of(correlations));
     }
+    boolean isCorrelated = planner.outer().areVariable();
     InSubqueries.Joined joined =
-        randomPrewhere.isPresent() || !items.stream().allMatch(Effects::isRepeatable)
+        randomPrewhere.isPresent()
+                || !items.stream().allMatch(Effects::isRepeatable)
+                || isCorrelated
+                || !correlations.isEmpty() && Unnesting.isNeededBy(rows)
             ? new InSubqueries.Joined(rows, select.where())
-            : new InSubqueries(context, new NamesOfIn(names, subqueries, correlations))
-                .of(rows, select, items);
+            : new InSubqueries(context, new NamesOfIn(names, subqueries)).of(rows, select, items);
     rows = joined.rows();
     Optional<Expression> where =
         PlanNode.Filter.both(
@@ -258,34 +270,9 @@ final class SelectAnalyzer {
             || select.groupByAll()
             || clauses.all().stream().anyMatch(AggregatePlan::in);
     List<Expression> keys = grouped ? keys(items, clauses.all()) : List.of();
-    names.correlate(Optional.empty());
-    if (!correlations.isEmpty()) {
-      // The conditions that need no subquery leave fewer rows to join.
-      List<Expression> late =
-          new ArrayList<>(where.map(all -> Expressions.operands("and", all)).orElse(List.of()));
-      List<Expression> early =
-          new Guards(rows.types())
-              .take(late, one -> !correlations.in(one) && !ArrayExpansions.in(one), false);
-      where = Expressions.chain("and", late);
-      rows =
-          correlations.join(
-              filter(rows, Expressions.chain("and", early), PlanNode.Filter.Clause.WHERE),
-              Stream.of(late, keys, clauses.all())
-                  .flatMap(List::stream)
-                  .flatMap(one -> Stream.of(one, random.known(one)))
-                  .toList());
-      if (!keys.isEmpty() && select.subtotals().isEmpty()) {
-        List<Expression> shown = clauses.all();
-        keys =
-            Stream.concat(
-                    keys.stream(),
-                    correlations.determinedBy(keys).stream()
-                        .filter(
-                            one -> shown.stream().anyMatch(e -> Expressions.any(e, one::equals))))
-                .toList();
-      }
+    if (select.withTotals() && select.subtotals().isEmpty() && !correlations.isEmpty()) {
+      keys = withSubqueries(keys, clauses.all());
     }
-
     SelectSteps steps = new SelectSteps(context, select, rows, clauses, random);
     steps.where(where, keys);
     if (grouped) {
@@ -296,11 +283,26 @@ final class SelectAnalyzer {
           "WITH TOTALS, ROLLUP or CUBE without aggregation");
     }
     PlanNode computed = steps.finish();
-    return result(computed, steps.clauses(), itemNames());
+    PlanNode plan = result(computed, steps.clauses(), itemNames());
+    return correlations.isEmpty() || isCorrelated ? plan : planner.unnested(plan, analysis);
   }
 
-  private record NamesOfIn(NameResolver names, Subqueries subqueries, Correlations correlations)
-      implements InSubqueries.Names {
+  /** No join may follow the totals, so the subqueries of the keys become keys themselves. */
+  private static List<Expression> withSubqueries(List<Expression> keys, List<Expression> shown) {
+    Set<Expression> all = new LinkedHashSet<>(keys);
+    for (Expression part : shown) {
+      if (Placeholders.isCall(part) && !keys.containsAll(Placeholders.values(part))) {
+        throw Unnesting.refused("beside WITH TOTALS, unless it uses only keys");
+      } else if (Placeholders.isCall(part)) {
+        all.add(part);
+      } else if (!keys.contains(part) && !(part instanceof FunctionCall call && AggregatePlan.aggregates(call))) {
+        all.addAll(withSubqueries(keys, part.children()));
+      }
+    }
+    return List.copyOf(all);
+  }
+
+  private record NamesOfIn(NameResolver names, Subqueries subqueries) implements InSubqueries.Names {
     @Override
     public Expression resolve(Expression written) {
       return names.resolve(written);
@@ -316,10 +318,7 @@ final class SelectAnalyzer {
       return subqueries.takeAnalysed(plan);
     }
 
-    @Override
-    public boolean isCorrelated(Expression resolved) {
-      return correlations.in(resolved);
-    }
+    
   }
 
   /** Adds the steps from the items to LIMIT. */
@@ -335,75 +334,6 @@ final class SelectAnalyzer {
     }
     plan = ordered(plan, items.size(), orderColumns, byColumns);
     return items.size() < outputs.size() ? new PlanNode.Trim(plan, items.size()) : plan;
-  }
-
-  /**
-   * Resolves the SELECT as a correlated subquery.
-   *
-   * @param exists whether only its having rows matters
-   * @param asSet whether it stands behind IN, where DISTINCT changes nothing
-   */
-  CorrelatedSubquery.Body correlated(OuterNames outer, boolean exists, boolean asSet)
-      throws IOException {
-    Relation from = from();
-    subqueries = analysis.own(new Subqueries(context, planner).over(from));
-    analysis.lookups().ifPresent(lookups -> lookups.analysed(subqueries));
-    scope = select.joins().isEmpty() ? from : new JoinedRelation(from);
-    names = new NameResolver(scope, subqueries);
-    names.inside(planner.outer());
-    Optional<Expression> sampled = sampled(from, select.sample(), names);
-    collectAliases(names);
-    PlanNode rows = filter(first(from), sampled, PlanNode.Filter.Clause.WHERE);
-    rows = scope instanceof JoinedRelation ? joined(rows) : rows;
-    names.inside(outer);
-    List<Expression> items = items();
-    Optional<Expression> where =
-        PlanNode.Filter.both(randomPrewhere, condition(select.where(), "WHERE"));
-    Limits limits = limits();
-    List<Expression> order = order(items);
-    List<Expression> keys = keys(items, items);
-    boolean aggregates = Stream.concat(items.stream(), order.stream()).anyMatch(AggregatePlan::in);
-    if (select.having().isPresent()
-        || select.qualify().isPresent()
-        || select.limitBy().isPresent()
-        || limits.limit() == 0
-        || limits.offset() > 0
-        || !select.settings().isEmpty()
-        || select.orderBy().stream()
-            .flatMap(element -> element.fill().stream())
-            .anyMatch(
-                fill ->
-                    fill.from().isPresent() || !exists && fill.to().or(fill::staleness).isPresent())
-        || order.stream().anyMatch(ArrayExpansions::in)
-        || Stream.of(items, keys, where.stream().toList())
-            .flatMap(List::stream)
-            .anyMatch(one -> WindowAnalyzer.in(one) || ArrayExpansions.in(one))
-        || (exists
-            ? aggregates && keys.isEmpty()
-            : items.size() > 1
-                || !keys.isEmpty()
-                || select.subtotals().isPresent()
-                || aggregates && !AggregatePlan.in(items.get(0))
-                || select.distinct() && !aggregates && !asSet
-                || !select.orderBy().isEmpty() && select.limit().isPresent())) {
-      throw OuterNames.refused(
-          exists && aggregates && keys.isEmpty()
-              ? "behind EXISTS with an aggregate function and no GROUP BY, which always has a row"
-              : "with more than a filter and an aggregate function or a value");
-    }
-    if (select
-        .subtotals()
-        .filter(
-            all ->
-                all.kind() == Select.Subtotals.Kind.GROUPING_SETS
-                    && all.sets().contains(List.<Integer>of()))
-        .isPresent()) {
-      // The empty grouping set has its row for any input.
-      rows = PlanNode.Read.of(analysis.own(planner.one()), "one");
-      where = Optional.empty();
-    }
-    return new CorrelatedSubquery.Body(
-        rows, where, exists ? Optional.empty() : Optional.of(items.get(0)), limits.limit() == 1);
   }
 
   /** The condition that {@code additional_table_filters} has for a table. */
@@ -442,7 +372,8 @@ final class SelectAnalyzer {
       rows = PlanNode.Read.of(new ShardTableSource(context, shards, all, analysis), name);
       rows = filter(rows, prewhere, PlanNode.Filter.Clause.PREWHERE);
     } else if (finalRead || from.isFinalBySetting()) {
-      Source merged = from.merged(prewhere);
+      if (prewhere.filter(Placeholders::in).isPresent()) { throw Unnesting.refused("in PREWHERE beside FINAL"); }
+ Source merged = from.merged(prewhere);
       analysis.lookups().ifPresent(lookups -> lookups.merged(from, prewhere, merged));
       rows = PlanNode.Read.of(merged, name);
     } else {
@@ -470,7 +401,13 @@ final class SelectAnalyzer {
     }
 
     @Override
-    public PlanNode rows(Relation relation, Join.Table join) {
+    public Correlations.Lateral lateral(Select.Source source) throws IOException {
+      Correlations.Lateral joined = correlations.lateral(source);
+      names.retainWithValues(planner.values(joined.rows()).keySet());
+      return joined;
+    }
+
+    @Override public PlanNode rows(Relation relation, Join.Table join) {
       if (relation instanceof DistributedSource shards) {
         Select all = Trees.all(join.source(), join.finalRead(), join.sample());
         return filter(
@@ -667,7 +604,9 @@ final class SelectAnalyzer {
   }
 
   private long count(String what, Expression expression) {
-    return QueryConstants.count(context, what, names.resolve(expression));
+    Expression resolved = names.resolve(expression);
+    if (Placeholders.in(resolved)) { throw Unnesting.refused("in " + what); }
+    return QueryConstants.count(context, what, resolved);
   }
 
   /** A column that is named twice orders rows by its first direction. */

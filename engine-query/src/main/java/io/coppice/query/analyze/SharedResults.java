@@ -1,5 +1,6 @@
 package io.coppice.query.analyze;
 
+import io.coppice.query.unnest.CorrelatedQuery;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -37,6 +38,8 @@ final class SharedResults implements AutoCloseable {
 
   private final Set<String> repeatedNames = new HashSet<>();
   private final Map<Expression, Expression> drawn = new HashMap<>();
+ private final Map<Integer, CorrelatedQuery> correlated = new HashMap<>();
+ private int correlatedCount;
 
   /**
    * The value of a scalar subquery.
@@ -44,6 +47,13 @@ final class SharedResults implements AutoCloseable {
    * @param tables the names behind IN in it. The value holds where no outer name hides them
    */
   record Scalar(Expression value, List<Identifier> tables) {}
+
+  /** A number for a correlated subquery that is about to be analysed. */
+  int nextCorrelated() { return ++correlatedCount; }
+
+  void addCorrelated(int number, CorrelatedQuery query) { correlated.put(number, query); }
+
+  CorrelatedQuery correlated(int number) { return correlated.get(number); }
 
   /** The value of each call such as {@code randConstant()}. */
   Map<Expression, Expression> drawn() {

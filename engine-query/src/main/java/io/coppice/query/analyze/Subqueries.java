@@ -287,7 +287,7 @@ public final class Subqueries implements AutoCloseable {
     requireRunnableInCheck(body);
     try (Rows rows = MeasuredRows.of(rows(inner, body), context.read().meter())) {
       List<OutputColumn> columns = rows.columns();
-      DataType type = columns.size() == 1 ? nullable(columns.get(0).type()) : tupleOf(columns);
+      DataType type = columns.size() == 1 ? nullable(columns.get(0).type()) : ResultTypes.tupleOf(columns);
       Expression value = null;
       while (rows.next()) {
         if (value != null || rows.batchRows() > 1) {
@@ -309,16 +309,6 @@ public final class Subqueries implements AutoCloseable {
           : FunctionCall.of(
               "CAST", new Literal.NullLiteral(), new Literal.StringLiteral(type.text()));
     }
-  }
-
-  private static DataType tupleOf(List<OutputColumn> columns) {
-    boolean named = columns.stream().map(OutputColumn::name).distinct().count() == columns.size();
-    return new DataType.TupleType(
-        columns.stream()
-            .map(
-                one ->
-                    new DataType.Element(Optional.of(one.name()).filter(any -> named), one.type()))
-            .toList());
   }
 
   private static Expression tuple(Rows row, DataType type) {

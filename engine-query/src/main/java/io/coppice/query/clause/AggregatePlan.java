@@ -1,5 +1,6 @@
 package io.coppice.query.clause;
 
+import io.coppice.expression.compile.Placeholders;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.Effects;
@@ -122,7 +123,7 @@ public final class AggregatePlan {
       return Identifier.of(known);
     }
     if (expression instanceof Identifier identifier) {
-      if (ExpressionRewriter.isParameter(identifier)) {
+      if (ExpressionRewriter.isParameter(identifier) || Placeholders.isName(identifier)) {
         return identifier;
       }
       throw EngineException.of(
@@ -149,7 +150,7 @@ public final class AggregatePlan {
           call.arguments().stream().map(this::rewrite).toList(),
           false);
     } catch (EngineException e) {
-      throw e.code() == ErrorCode.NOT_AN_AGGREGATE ? unknownFunction(call).orElse(e) : e;
+      throw e.code() == ErrorCode.NOT_AN_AGGREGATE && !Placeholders.isCall(call) ? unknownFunction(call).orElse(e) : e;
     }
   }
 

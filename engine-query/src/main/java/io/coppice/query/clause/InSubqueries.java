@@ -1,5 +1,6 @@
 package io.coppice.query.clause;
 
+import io.coppice.expression.compile.Placeholders;
 import io.coppice.expression.compile.Effects;
 import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
@@ -45,9 +46,7 @@ public record InSubqueries(Context context, Names names) {
     /** Takes such a plan for a join; false if a set has used it meanwhile. */
     boolean takeAnalysed(PlanNode plan);
 
-    /** Whether a resolved expression uses a correlated subquery. */
-    boolean isCorrelated(Expression resolved);
-  }
+    }
 
   /** Rows, and the part of WHERE that is still to be tested, as it is written. */
   public record Joined(PlanNode rows, Optional<Expression> where) {}
@@ -95,7 +94,7 @@ public record InSubqueries(Context context, Names names) {
     // A condition that can fail has to wait for the join.
     SafeCalls safe = new SafeCalls(rows.types());
     List<Expression> early =
-        others.stream().filter(one -> !names.isCorrelated(one) && safe.cannotFail(one)).toList();
+        others.stream().filter(one -> !Placeholders.in(one) && safe.cannotFail(one)).toList();
     List<InJoin> chosen =
         InJoin.paying(
             List.copyOf(joins.values()), JoinRewrite.filtered(rows, early), context::compiler);

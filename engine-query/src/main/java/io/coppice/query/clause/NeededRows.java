@@ -13,14 +13,14 @@ import java.util.Optional;
  * Finds the rows for which expressions compute one of their parts, past AND, OR and choices.
  * Stateless.
  */
-final class NeededRows {
+public final class NeededRows {
   private static final Expression ALL = Literal.IntegerLiteral.of(1);
   private static final Expression NONE = Literal.IntegerLiteral.of(0);
 
   private NeededRows() {}
 
   /** A condition that does not contain the part; empty if all rows may need it. */
-  static Optional<Expression> of(Expression part, List<Expression> users) {
+  public static Optional<Expression> of(Expression part, List<Expression> users) {
     return Optional.of(inAny(part, users)).filter(rows -> !(rows instanceof Literal));
   }
 

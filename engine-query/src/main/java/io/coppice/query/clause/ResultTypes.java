@@ -1,5 +1,6 @@
 package io.coppice.query.clause;
 
+import io.coppice.query.exec.OutputColumn;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
@@ -20,6 +21,15 @@ public final class ResultTypes {
   /** The type, or empty if only the plan can determine it. */
   public static Optional<DataType> of(Expression resolved, ExpressionCompiler compiler) {
     return compiled(resolved, compiler).map(TypedExpression::type);
+  }
+
+  /** The type of a row as one value. Its elements have the columns' names if those differ. */
+  public static DataType tupleOf(List<OutputColumn> columns) {
+    boolean named = columns.stream().map(OutputColumn::name).distinct().count() == columns.size();
+    return new DataType.TupleType(
+        columns.stream()
+            .map(one -> new DataType.Element(Optional.of(one.name()).filter(any -> named), one.type()))
+            .toList());
   }
 
   /** As {@link #of}, with LowCardinality where a result's header has it. */

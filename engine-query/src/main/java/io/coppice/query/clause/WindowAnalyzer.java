@@ -1,5 +1,6 @@
 package io.coppice.query.clause;
 
+import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -37,6 +38,43 @@ public final class WindowAnalyzer {
     expressions.forEach(expression -> collect(expression, steps));
     plan = input;
     for (Set<Over> calls : steps.values()) {
+      Map<Over, Over> byRanks = new LinkedHashMap<>();
+      calls.stream().filter(WindowAnalyzer::countsGroups).forEach(call -> byRanks.put(call, call));
+      calls.removeAll(byRanks.keySet());
+      byRanks.keySet().forEach(call -> calls.add(groupNumber(call)));
+      add(context, calls);
+      byRanks.replaceAll((written, call) -> byRank(call, columns.get(groupNumber(call))));
+      add(context, new LinkedHashSet<>(byRanks.values()));
+      byRanks.forEach((written, call) -> columns.put(written, columns.get(call)));
+    }
+  }
+
+  private static boolean countsGroups(Over call) {
+    return call.window().frame().filter(frame -> frame.unit() == Window.Unit.GROUPS).isPresent();
+  }
+
+  private static Over groupNumber(Over call) {
+    Window window = call.window();
+    if (window.orderBy().isEmpty()) {
+      throw new EngineException(ErrorCode.BAD_ARGUMENTS, "a frame of GROUPS needs ORDER BY");
+    }
+    return new Over(FunctionCall.of("denseRank"), new Window(Optional.empty(), window.partitionBy(), window.orderBy(), Optional.empty()));
+  }
+
+  /** A frame of GROUPS is a RANGE over the numbers of the groups. */
+  private static Over byRank(Over call, Expression rank) {
+    Window.Frame frame = call.window().frame().orElseThrow();
+    return new Over(
+        call.function(),
+        new Window(
+            Optional.empty(),
+            call.window().partitionBy(),
+            List.of(new Window.Order(rank, false, Optional.empty())),
+            Optional.of(new Window.Frame(Window.Unit.RANGE, frame.start(), frame.end(), frame.exclusion()))));
+  }
+
+  private void add(Context context, Set<Over> calls) {
+    if (!calls.isEmpty()) {
       Map<String, DataType> types = new HashMap<>(plan.types());
       WindowPlan typed = new WindowPlan(context, plan.types(), List.of(), List.copyOf(calls));
       List<OutputColumn> made = new ArrayList<>();

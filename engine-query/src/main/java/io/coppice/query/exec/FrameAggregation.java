@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import java.util.ArrayList;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
@@ -21,7 +22,7 @@ import org.apache.arrow.memory.BufferAllocator;
  * An aggregate function over the frame of each row. No function can take a row back, so
  * neighbouring frames are worked off together, each as a group. The rows that all of them share are
  * aggregated once and merged into each group. That shared state grows on while frames start at the
- * same row. Every state gets its rows in their order.
+ * same row. Every state gets its rows in their order. EXCLUDE cuts a frame into parts, of which each has its own shared state.
  */
 final class FrameAggregation implements AutoCloseable {
 
@@ -37,15 +38,11 @@ final class FrameAggregation implements AutoCloseable {
   private final Reserved reserved;
   private final Runnable check;
   private final BufferAllocator allocator;
-  private final int[] frameStarts = new int[Threshold.WINDOW_FRAMES.size()];
-  private final int[] frameEnds = new int[Threshold.WINDOW_FRAMES.size()];
-  private final int[] listed = new int[MAX_OWN_ROWS];
+  private final List<Part> parts = new ArrayList<>();
+private final int[] listed = new int[MAX_OWN_ROWS];
   private final int[] groups = new int[MAX_OWN_ROWS];
-  private Aggregator shared;
-  private int sharedStart;
-  private int sharedEnd;
-
-  FrameAggregation(
+  
+FrameAggregation(
       AggregateFunctions.Resolved function,
       WindowInput input,
       List<Integer> arguments,
@@ -59,31 +56,30 @@ final class FrameAggregation implements AutoCloseable {
     this.allocator = allocator;
   }
 
-  /**
-   * The result for the rows [starts[i], ends[i]) of each row i. Frames of a later call lie behind
-   * these.
-   */
-  CompactColumn compute(int[] starts, int[] ends) {
+  /** The result for the frame of each row, which is given as its parts. */
+  CompactColumn compute(List<WindowFrames.Ranges> ranges) {
+    while (parts.size() < ranges.size()) {
+      parts.add(new Part());
+    }
+    for (int i = 0; i < ranges.size(); i++) {
+      parts.get(i).ranges = ranges.get(i);
+    }
+    int rows = ranges.get(0).starts().length;
     ColumnBuffer all = new ColumnBuffer(function.type());
-    int[] frameOfRow = Heap.ints(starts.length);
-    for (int first = 0, end; first < starts.length; first = end) {
+    int[] frameOfRow = Heap.ints(rows);
+    for (int first = 0, end; first < rows; first = end) {
       check.run();
       int count = 0;
-      long sizes = 0;
-      long most =
-          shared == null
-              ? Threshold.WINDOW_FRAMES.size()
-              : Threshold.WINDOW_FRAMES.cap(1 + COPIES_BYTES / (1 + shared.heapBytes()));
-      for (end = first; end < starts.length; end++) {
-        int stop = Math.max(starts[end], ends[end]);
-        if (count == 0 || starts[end] != frameStarts[count - 1] || stop != frameEnds[count - 1]) {
-          sizes += stop - starts[end];
-          long common = count == 0 ? sizes : Math.max(0, frameEnds[0] - starts[end]);
-          if (count == most || sizes - (count + 1) * common > MAX_OWN_ROWS) {
+      long most = Threshold.WINDOW_FRAMES.cap(1 + COPIES_BYTES / (1 + sharedBytes()));
+      for (end = first; end < rows; end++) {
+        if (count == 0 || !repeats(end, count)) {
+          if (count == most || !fits(end, count)) {
             break;
           }
-          frameStarts[count] = starts[end];
-          frameEnds[count++] = stop;
+          for (Part part : parts) {
+            part.add(end, count);
+          }
+          count++;
         }
         frameOfRow[end] = count - 1;
       }
@@ -100,29 +96,40 @@ final class FrameAggregation implements AutoCloseable {
     return all.take();
   }
 
+  private long sharedBytes() {
+    return parts.stream().mapToLong(part -> part.shared == null ? 0 : part.shared.heapBytes()).sum();
+  }
+
+  /** Whether a row has the last of {@code count} frames. */
+  private boolean repeats(int row, int count) {
+    for (Part part : parts) {
+      if (part.start(row) != part.starts[count - 1] || part.end(row) != part.ends[count - 1]) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Whether the frame of a row can be worked off with {@code count} others. */
+  private boolean fits(int row, int count) {
+    for (Part part : parts) {
+      if (count > 0 && part.ownRowsWith(row, count) > MAX_OWN_ROWS) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   @Override
   public void close() {
-    if (shared != null) {
-      shared.close();
-      shared = null;
-    }
+    parts.forEach(Part::dropShared);
     reserved.close();
   }
 
   private Values results(int count) {
-    int from = frameStarts[count - 1];
-    int to = frameEnds[0];
     try (Aggregator states = function.create(allocator)) {
-      if (from >= to) {
-        add(states, count, frame -> frameStarts[frame], frame -> frameEnds[frame]);
-      } else {
-        add(states, count, frame -> frameStarts[frame], frame -> from);
-        share(from, to);
-        reserved.growTo(shared.heapBytes() * (1L + count));
-        for (int frame = 0; frame < count; frame++) {
-          states.merge(shared, new int[] {frame}, count);
-        }
-        add(states, count, frame -> to, frame -> frameEnds[frame]);
+      for (Part part : parts) {
+        part.addTo(states, count);
       }
       reserved.growTo(states.heapBytes());
       return states.finish(count);
@@ -144,12 +151,67 @@ final class FrameAggregation implements AutoCloseable {
     }
   }
 
-  /** Makes {@link #shared} the state of the rows [from, to). */
-  private void share(int from, int to) {
-    if (shared == null || sharedStart != from) {
+  /** One part of each of the frames that are worked off together. */
+  private final class Part {
+    private final int[] starts = new int[Threshold.WINDOW_FRAMES.size()];
+    private final int[] ends = new int[Threshold.WINDOW_FRAMES.size()];
+    private WindowFrames.Ranges ranges;
+
+    /** The rows [commonStart, commonEnd) are in all of them. */
+    private int commonStart;
+
+    private int commonEnd;
+    private long sizes;
+    private Aggregator shared;
+    private int sharedStart;
+    private int sharedEnd;
+
+    int start(int row) {
+      return ranges.starts()[row];
+    }
+
+    int end(int row) {
+      return Math.max(start(row), ranges.ends()[row]);
+    }
+
+    /** How many rows would be added one by one, with the frame of one more row. */
+    long ownRowsWith(int row, int count) {
+      long common = Math.max(0, Math.min(commonEnd, end(row)) - Math.max(commonStart, start(row)));
+      return sizes + end(row) - start(row) - (count + 1) * common;
+    }
+
+    void add(int row, int frame) {
+      starts[frame] = start(row);
+      ends[frame] = end(row);
+      commonStart = frame == 0 ? start(row) : Math.max(commonStart, start(row));
+      commonEnd = frame == 0 ? end(row) : Math.min(commonEnd, end(row));
+      sizes = (frame == 0 ? 0 : sizes) + end(row) - start(row);
+    }
+
+    void addTo(Aggregator states, int count) {
+      if (commonStart >= commonEnd) {
+        FrameAggregation.this.add(states, count, frame -> starts[frame], frame -> ends[frame]);
+        return;
+      }
+      FrameAggregation.this.add(states, count, frame -> starts[frame], frame -> commonStart);
+      share(commonStart, commonEnd);
+      reserved.growTo(sharedBytes() * (1L + count));
+      for (int frame = 0; frame < count; frame++) {
+        states.merge(shared, new int[] {frame}, count);
+      }
+      FrameAggregation.this.add(states, count, frame -> commonEnd, frame -> ends[frame]);
+    }
+
+    void dropShared() {
       if (shared != null) {
         shared.close();
+        shared = null;
       }
+    }
+
+/** Makes {@link #shared} the state of the rows [from, to). */
+  private void share(int from, int to) {
+    if (shared == null || sharedStart != from || sharedEnd > to) { dropShared();
       shared = function.create(allocator);
       sharedStart = from;
       sharedEnd = from;
@@ -168,4 +230,5 @@ final class FrameAggregation implements AutoCloseable {
       sharedEnd += rows.length;
     }
   }
+}
 }

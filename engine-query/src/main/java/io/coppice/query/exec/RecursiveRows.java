@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import java.util.stream.IntStream;
 import io.coppice.base.error.Closing;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import org.apache.arrow.memory.BufferAllocator;
  */
 public final class RecursiveRows extends BlockRows {
   private final Steps steps;
+ private final Rows all;
   private final BufferAllocator allocator;
   private List<Block> before = new ArrayList<>();
   private List<Block> given = new ArrayList<>();
@@ -32,14 +34,28 @@ public final class RecursiveRows extends BlockRows {
     Rows open(long depth, Supplier<Rows> before) throws IOException;
   }
 
-  public RecursiveRows(List<OutputColumn> columns, Steps steps, BufferAllocator allocator) {
+  /**
+   * @param distinct whether a row is dropped if an equal one has been given. All of them are then held in memory
+   */
+  public RecursiveRows(List<OutputColumn> columns, Steps steps, boolean distinct, BufferAllocator allocator) {
     super(columns, allocator);
     this.steps = steps;
     this.allocator = allocator;
+    Rows each = BlockRows.of(columns, this::nextOfSteps, allocator);
+    // It reads no batch ahead, so a step has all its rows before the next begins.
+    this.all = distinct ? new LimitByRows(each, IntStream.range(0, columns.size()).toArray(), 1, 0, allocator) : each;
   }
 
   @Override
   Block nextBlock() throws IOException {
+    if (!all.next()) {
+      return null;
+    }
+    given.add(Block.copyOf(all, allocator));
+    return given.get(given.size() - 1).hold();
+  }
+
+  private Block nextOfSteps() throws IOException {
     while (current != null || depth == 0 || !before.isEmpty()) {
       if (current == null) {
         current = steps.open(depth++, this::openBefore);
@@ -47,8 +63,7 @@ public final class RecursiveRows extends BlockRows {
       if (!current.next()) {
         endStep();
       } else if (current.batchRows() > 0) {
-        given.add(Block.copyOf(current, allocator));
-        return given.get(given.size() - 1).hold();
+        return Block.copyOf(current, allocator);
       }
     }
     return null;
@@ -71,6 +86,6 @@ public final class RecursiveRows extends BlockRows {
 
   @Override
   public void close() throws IOException {
-    Closing.all(this::release, this::endStep, this::endStep);
+    Closing.all(this::release, all, this::endStep, this::endStep);
   }
 }

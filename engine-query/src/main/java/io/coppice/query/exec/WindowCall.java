@@ -1,5 +1,6 @@
 package io.coppice.query.exec;
 
+import io.coppice.language.expression.Window;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import java.util.List;
@@ -41,9 +42,20 @@ public record WindowCall(
    * @param rows whether offsets count rows; otherwise they are distances of the sort key
    * @param start {@link #FIRST} for the start of the partition
    * @param end {@link #LAST} for the end of the partition
+   * @param limits if present, it has the bounds of RANGE, and the offsets are only their signs
    */
-  public record Frame(boolean rows, long start, long end) {
+  public record Frame(boolean rows, long start, long end, Window.Exclusion exclusion, Optional<Limits> limits) {
     public static final long FIRST = Long.MIN_VALUE;
     public static final long LAST = Long.MAX_VALUE;
+
+    public Frame(boolean rows, long start, long end) {
+      this(rows, start, end, Window.Exclusion.NO_OTHERS, Optional.empty());
+    }
   }
+
+  /**
+   * The numbers of input columns of one type: the sort key, and the values that it has at the two
+   * ends of each row's frame.
+   */
+  public record Limits(int key, int start, int end) {}
 }

@@ -1,16 +1,20 @@
 package io.coppice.query.exec;
 
+import io.coppice.language.expression.Window;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.function.IntUnaryOperator;
 import io.coppice.base.bytes.Heap;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntBinaryOperator;
 
 /**
  * The partitions, peers and frames of the rows of a {@link WindowInput}, one piece after the other.
- * Peers are rows that are equal in the window's order. An end is the row behind the last. Neither
- * bound of a frame moves back from row to row. Arrays have an element for each row of the present
+ * Peers are rows that are equal in the window's order. An end is the row behind the last. A bound of a frame moves back from row to row only where months are added to a time. Arrays have an element for each row of the present
  * piece, and hold the numbers of rows in the input.
  */
 final class WindowFrames {
@@ -40,7 +44,10 @@ final class WindowFrames {
   /**
    * @param behind 0 for the first row at the offset, 1 for the first row behind it
    */
-  private record Bound(boolean rows, long offset, int behind) {}
+  private record Bound(boolean rows, long offset, int behind, Optional<WindowCall.Limits> limits) {}
+
+ /** One range of rows for each row of the piece. */
+ record Ranges(int[] starts, int[] ends) {}
 
   WindowFrames(
       WindowInput input, List<SortKey> partition, List<SortKey> order, List<WindowCall> calls) {
@@ -56,8 +63,7 @@ final class WindowFrames {
     WindowCall.Frame frame = call.frame();
     return switch (call.kind()) {
       case RANK, DENSE_RANK, PERCENT_RANK, CUME_DIST -> true;
-      default ->
-          !frame.rows()
+      default -> frame.exclusion() != Window.Exclusion.NO_OTHERS || !frame.rows()
               && (frame.start() != WindowCall.Frame.FIRST || frame.end() != WindowCall.Frame.LAST);
     };
   }
@@ -116,14 +122,37 @@ final class WindowFrames {
   int[] starts(WindowCall.Frame frame) {
     return frame.start() == WindowCall.Frame.FIRST
         ? partitionStarts
-        : bounds.computeIfAbsent(new Bound(frame.rows(), frame.start(), 0), this::compute);
+        : bounds.computeIfAbsent(new Bound(frame.rows(), frame.start(), 0, frame.limits()), this::compute);
   }
 
   /** The end of each row's frame; nobody may change the array. */
   int[] ends(WindowCall.Frame frame) {
     return frame.end() == WindowCall.Frame.LAST
         ? partitionEnds
-        : bounds.computeIfAbsent(new Bound(frame.rows(), frame.end(), 1), this::compute);
+        : bounds.computeIfAbsent(new Bound(frame.rows(), frame.end(), 1, frame.limits()), this::compute);
+  }
+
+  /** The parts of each row's frame that EXCLUDE leaves, in their order. Any may be empty. */
+  List<Ranges> parts(WindowCall.Frame frame) {
+    Ranges whole = new Ranges(starts(frame), ends(frame));
+    if (frame.exclusion() == Window.Exclusion.NO_OTHERS) {
+      return List.of(whole);
+    }
+    IntUnaryOperator own = row -> piece.first() + row;
+    IntUnaryOperator next = row -> piece.first() + row + 1;
+    boolean alone = frame.exclusion() == Window.Exclusion.CURRENT_ROW;
+    Ranges before = within(whole, row -> 0, alone ? own : row -> peerStarts[row]);
+    Ranges behind = within(whole, alone ? next : row -> peerEnds[row], row -> Integer.MAX_VALUE);
+    return frame.exclusion() == Window.Exclusion.TIES
+        ? List.of(before, within(whole, own, next), behind)
+        : List.of(before, behind);
+  }
+
+  private Ranges within(Ranges whole, IntUnaryOperator from, IntUnaryOperator to) {
+    Ranges part = new Ranges(Heap.ints(count), Heap.ints(count));
+    Arrays.setAll(part.starts(), row -> Math.max(whole.starts()[row], from.applyAsInt(row)));
+    Arrays.setAll(part.ends(), row -> Math.min(whole.ends()[row], to.applyAsInt(row)));
+    return part;
   }
 
   private int[] compute(Bound of) {
@@ -140,13 +169,17 @@ final class WindowFrames {
       }
       return found;
     }
+    IntBinaryOperator distance = distance(of);
     int bound = reached.getOrDefault(of, 0);
     for (int row = 0; row < count; row++) {
       if (unmeasured(piece, row)) {
         bound = peers[row];
       } else {
         bound = Math.max(bound, partitionStarts[row]);
-        while (bound < partitionEnds[row] && before(bound, row, of)) {
+        while (of.limits().isPresent() && bound > partitionStarts[row] && !before(bound - 1, row, of, distance)) {
+          bound--;
+        }
+        while (bound < partitionEnds[row] && before(bound, row, of, distance)) {
           bound++;
         }
       }
@@ -156,13 +189,40 @@ final class WindowFrames {
     return found;
   }
 
+  /** Compares the key of a row of the input with the bound of a row of the piece. */
+  private IntBinaryOperator distance(Bound bound) {
+    if (bound.limits().isEmpty()) {
+      return (row, current) -> {
+        WindowInput.Piece other = input.at(row);
+        return compare(other, row - other.first(), current, bound.offset());
+      };
+    }
+    WindowCall.Limits limits = bound.limits().get();
+    SortKey by = order.get(0);
+    RowKeys ends = new RowKeys(piece.block(), List.of(by.at(bound.behind() == 0 ? limits.start() : limits.end())));
+    return new IntBinaryOperator() {
+      private WindowInput.Piece known;
+      private RowKeys keys;
+
+      @Override
+      @SuppressWarnings("ReferenceEquality") // a piece that is read again has other memory
+      public int applyAsInt(int row, int current) {
+        WindowInput.Piece other = input.at(row);
+        if (other != known) {
+          known = other;
+          keys = new RowKeys(other.block(), List.of(by.at(limits.key())));
+        }
+        return keys.compare(0, row - other.first(), ends, current);
+      }
+    };
+  }
+
   /** Whether a row of the input lies before the bound of a row of the piece. */
-  private boolean before(int row, int current, Bound bound) {
+  private boolean before(int row, int current, Bound bound, IntBinaryOperator distance) {
     WindowInput.Piece other = input.at(row);
-    int at = row - other.first();
-    return unmeasured(other, at)
+    return unmeasured(other, row - other.first())
         ? row < piece.first() + current
-        : compare(other, at, current, bound.offset()) < bound.behind();
+        : distance.applyAsInt(row, current) < bound.behind();
   }
 
   /** NULL and NaN have no distance to any value. RANGE measures over the one key of the order. */

@@ -1,5 +1,7 @@
 package io.coppice.query.exec;
 
+import java.util.List;
+import java.util.stream.IntStream;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -68,15 +70,19 @@ final class WindowValues implements AutoCloseable {
   }
 
   private CompactColumn aggregate(WindowCall call) {
-    int[] starts = frames.starts(call.frame());
-    int[] ends = frames.ends(call.frame());
+    List<WindowFrames.Ranges> parts = frames.parts(call.frame());
+    int[] starts = parts.get(0).starts();
+    int[] ends = parts.get(0).ends();
+    boolean slides = parts.size() == 1 && (call.frame().limits().isEmpty() || ascends(starts) && ascends(ends));
     CompactColumn slid =
-        sliding
-            .computeIfAbsent(call, any -> new SlidingAggregation(call, input, allocator))
-            .compute(piece, starts, ends);
-    return slid != null
-        ? slid
-        : aggregations.computeIfAbsent(call, this::aggregation).compute(starts, ends);
+        slides
+            ? sliding.computeIfAbsent(call, any -> new SlidingAggregation(call, input, allocator)).compute(piece, starts, ends)
+            : null;
+    return slid != null ? slid : aggregations.computeIfAbsent(call, this::aggregation).compute(parts);
+  }
+
+  private static boolean ascends(int[] bounds) {
+    return IntStream.range(1, bounds.length).allMatch(row -> bounds[row - 1] <= bounds[row]);
   }
 
   private FrameAggregation aggregation(WindowCall call) {
@@ -151,9 +157,7 @@ final class WindowValues implements AutoCloseable {
   /** The value of another row of the frame, or the default. */
   private CompactColumn pick(WindowCall call, Block arguments) {
     int count = piece.block().rows();
-    int[] starts = frames.starts(call.frame());
-    int[] ends = frames.ends(call.frame());
-    boolean ownDefaults = arguments.types().size() > 2;
+    WindowFrames.Ranges[] parts = frames.parts(call.frame()).toArray(WindowFrames.Ranges[]::new); boolean ownDefaults = arguments.types().size() > 2;
     int defaults = ownDefaults ? count : 1;
     // Places among the piece's values, then the defaults, then the values of other pieces.
     int[] picked = Heap.ints(count);
@@ -164,8 +168,8 @@ final class WindowValues implements AutoCloseable {
     int sign = call.kind() == WindowCall.Kind.LAG ? -1 : 1;
     for (int at = 0; at < count; at++) {
       long distance = number(call.kind(), distances, at, nth ? 1 : 0);
-      long other = nth ? starts[at] + distance - 1 : piece.first() + at + sign * distance;
-      if (other < starts[at] || other >= ends[at]) {
+      long other = nth ? nth(parts, at, distance) : within(parts, at, piece.first() + at + sign * distance);
+      if (other < 0) {
         picked[at] = count + (ownDefaults ? at : 0);
       } else if (other >= piece.first() && other < piece.end()) {
         picked[at] = (int) other - piece.first();
@@ -191,6 +195,29 @@ final class WindowValues implements AutoCloseable {
     try (BatchMemory memory = new BatchMemory(allocator)) {
       return all.join(call.type(), memory).take(picked, count);
     }
+  }
+
+  /** The row of a frame that has a place from 1; else -1. */
+  private static long nth(WindowFrames.Ranges[] parts, int frame, long place) {
+    long left = place - 1;
+    for (WindowFrames.Ranges part : parts) {
+      int size = Math.max(0, part.ends()[frame] - part.starts()[frame]);
+      if (left < size) {
+        return part.starts()[frame] + left;
+      }
+      left -= size;
+    }
+    return -1;
+  }
+
+  /** A row if it is in a frame; else -1. */
+  private static long within(WindowFrames.Ranges[] parts, int frame, long row) {
+    for (WindowFrames.Ranges part : parts) {
+      if (row >= part.starts()[frame] && row < part.ends()[frame]) {
+        return row;
+      }
+    }
+    return -1;
   }
 
   /** Frees the states of aggregate functions. */

@@ -123,7 +123,8 @@ public final class Guards {
             : conditions);
   }
 
-  private static Expression falseForNull(Expression condition) {
+  /** A condition in a form that no join takes for a key. */
+ public static Expression falseForNull(Expression condition) {
     return FunctionCall.of("ifNull", condition, Literal.IntegerLiteral.of(0));
   }
 

@@ -70,8 +70,7 @@ final class SecretColumns {
             .map(
                 one ->
                     one instanceof Select.With.Table table
-                        ? new Select.With.Table(
-                            table.name(), of(table.body()), table.columns(), table.recursive())
+                        ? table.withBody(of(table.body()))
                         : one)
             .toList();
     return select
@@ -79,7 +78,7 @@ final class SecretColumns {
         .withSources(
             source ->
                 source instanceof Select.Source.Subquery inner
-                    ? new Select.Source.Subquery(of(inner.body()), inner.alias(), inner.columns())
+                    ? inner.withBody(of(inner.body()))
                     : source);
   }
 

@@ -47,8 +47,8 @@ final class Binding {
 
   private final Map<Expression, Long> sizes = new IdentityHashMap<>();
 
-  /** How often a subquery has used a column of an outer query. */
-  int correlations;
+  /** The scope of each use of a column. */
+ final List<Scope> usedScopes = new ArrayList<>();
 
   private final List<Translations.Fact> facts = new ArrayList<>();
   private final Set<String> warnings = new HashSet<>();

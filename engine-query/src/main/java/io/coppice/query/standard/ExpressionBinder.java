@@ -68,13 +68,20 @@ final class ExpressionBinder {
   private boolean afterGrouping;
   private int aggregateCount;
   private int windowCount;
-  private int ownUses;
-  private int outerUses;
+  private final OuterValues outerValues;
+
+  /** Equal correlated subqueries have one translation, so that one is found among the keys. */
+  private final Map<List<Object>, Correlated> correlated = new HashMap<>();
+
+  /**
+   * @param uses the scopes whose columns it uses
+   */
+  private record Correlated(Value value, List<Scope> uses) {}
 
   ExpressionBinder(Binding binding, Scope scope) {
     this.binding = binding;
     this.calls = binding.calls;
-    this.own = scope;
+    this.own = scope; this.outerValues = new OuterValues(binding); scope.computedBy(this);
     this.scope = scope;
   }
 
@@ -156,7 +163,7 @@ final class ExpressionBinder {
                     call.name(), call.arguments().stream().map(this::condition).toList()));
       }
       if (InBinder.isIn(call)) {
-        return binding.bounded(() -> new InBinder(binding, this, call).bind(true));
+        return binding.bounded(() -> withOuterValues(() -> new InBinder(binding, this, call).bind(true)));
       }
     }
     Value test = binding.comparisons.truth(bind(written));
@@ -215,8 +222,7 @@ final class ExpressionBinder {
       windowCount++;
       return aggregate(over.function(), Optional.of(window(over.window())));
     } else if (written instanceof Expression.Subquery subquery) {
-      return subquery(subquery);
-    }
+      return once(subquery); }
     List<Expression> columns = written instanceof Expression.Asterisk ? expand(written) : List.of();
     if (columns.size() != 1) {
       throw Refusals.unsupported(Names.label(written) + " in this place");
@@ -228,8 +234,39 @@ final class ExpressionBinder {
     return new QueryBinder(binding).bind((Query.Body) subquery.body(), scope);
   }
 
+  /** A value of this query, as one of its subqueries writes it. */
+  Value forSubquery(Value value) {
+    return outerValues.inside(value);
+  }
+
+  private Value withOuterValues(Supplier<Value> subquery) {
+    int before = outerValues.count();
+    return outerValues.around(subquery.get(), before);
+  }
+
+  private Value once(Expression.Subquery subquery) {
+    List<Object> key = List.of(subquery, scope, List.copyOf(own.fields), changedKeys.isEmpty());
+    Correlated known = correlated.get(key);
+    if (known != null) {
+      binding.usedScopes.addAll(known.uses());
+      return known.value();
+    }
+    int before = binding.usedScopes.size();
+    Value value = withOuterValues(() -> subquery(subquery));
+    List<Scope> uses = scopesSince(before);
+    if (!uses.isEmpty()) {
+      correlated.put(key, new Correlated(value, uses));
+    }
+    return value;
+  }
+
+  /** Of this scope and those around it, the ones that have been used, the nearest first. */
+  private List<Scope> scopesSince(int useCount) {
+    return scope.outwards().filter(binding.usedScopes.subList(useCount, binding.usedScopes.size())::contains).toList();
+  }
+
   private Value subquery(Expression.Subquery subquery) {
-    int correlations = binding.correlations;
+    int before = binding.usedScopes.size();
     BoundQuery query = query(subquery);
     if (subquery.exists()) {
       return BoundQuery.exists(query.body(binding));
@@ -251,7 +288,7 @@ final class ExpressionBinder {
                     .toList());
     Value value = Value.of(new Expression.Subquery(query.body(binding), false), type);
     if (NullContainers.lacksNull(value)
-        && binding.correlations > correlations
+        && !scopesSince(before).isEmpty()
         && !query.isOneGroup()) {
       // Without a row, only a subquery that is not correlated fails by itself.
       Value empty = calls.test("not", BoundQuery.exists(query.body(binding)));
@@ -278,8 +315,7 @@ final class ExpressionBinder {
 
   private Value name(Identifier name) {
     if (pinned.containsKey(name)) {
-      ownUses++;
-      return pinned.get(name).value();
+      binding.usedScopes.add(own); return pinned.get(name).value();
     }
     Optional<Scope.Found> found = scope.column(name.parts());
     if (found.isPresent()) {
@@ -315,18 +351,21 @@ final class ExpressionBinder {
 
   private Value column(Scope.Found found) {
     Value value = found.field().value();
-    if (found.scope() == own || lambdas.contains(found.scope())) {
-      ownUses++;
-    } else {
+    binding.usedScopes.add(found.scope());
+    if (found.scope() != own && !lambdas.contains(found.scope())) {
       found.scope().noteUseBySubquery();
-      outerUses++;
-      binding.correlations++;
+      value = found.scope().binder().map(outer -> outer.keyForSubquery(found.field().value())).orElse(value);
     }
     if (found.subcolumn().isEmpty()) {
       return value;
     }
     return binding.containers.strict(
         List.of(value), whole -> subcolumn(whole.get(0), found.subcolumn()));
+  }
+
+  /** A column behind GROUP BY is its key, which a subtotal makes NULL and which has no -0. */
+  private Value keyForSubquery(Value column) {
+    return changedKeys.containsKey(column.sql()) ? forSubquery(changedKeys.get(column.sql())) : column;
   }
 
   private Value subcolumn(Value value, List<String> path) {
@@ -392,7 +431,7 @@ final class ExpressionBinder {
     if (parameter.isPresent()) {
       return Value.of(call, Parser.type(parameter.get().type()));
     } else if (InBinder.isIn(call)) {
-      return new InBinder(binding, this, call).bind(false);
+      return withOuterValues(() -> new InBinder(binding, this, call).bind(false));
     } else if (Comparisons.NAMES.contains(call.name()) && written.size() == 2) {
       return comparison(call);
     } else if (Aggregates.isAggregate(call.name(), calls)) {
@@ -636,8 +675,7 @@ final class ExpressionBinder {
             .filter(one -> !(counts && one instanceof Expression.Asterisk))
             .flatMap(one -> countsRows && isWholeRow(one) ? Stream.of(one) : expand(one).stream())
             .toList();
-    int ownBefore = ownUses;
-    int outerBefore = outerUses;
+    int before = binding.usedScopes.size();
     Supplier<List<Value>> bound =
         () ->
             written.stream()
@@ -657,22 +695,33 @@ final class ExpressionBinder {
                       ? binding.containers.filtered(one, filter)
                       : one);
     }
-    if (window.isEmpty()) {
-      aggregateCount++;
-      if (ownUses == ownBefore && outerUses > outerBefore) {
-        throw Refusals.unsupported(
-            "an aggregate function of nothing but the columns of an outer query");
-      }
-    }
+    // An aggregate function belongs to the nearest query whose columns it uses.
+    ExpressionBinder owner =
+        scopesSince(before).stream()
+            .findFirst()
+            .filter(nearest -> window.isEmpty() && !lambdas.contains(nearest))
+            .flatMap(Scope::binder)
+            .orElse(this);
+    owner.aggregateCount += window.isEmpty() ? 1 : 0;
     Aggregates aggregates = new Aggregates(binding);
-    return window
+    Value result = window
         .flatMap(one -> aggregates.window(call.name(), arguments, one))
         .or(
             () ->
                 call.parameters().isEmpty()
-                    ? aggregates.call(call.name(), arguments, window, grouped)
+                    ? aggregates.call(call.name(), arguments, window, owner.grouped)
                     : Optional.empty())
         .orElseGet(() -> Aggregates.over(ofClickHouse(call, written, arguments), window));
+    return owner == this ? result : owner.ofGroups(result);
+  }
+
+  private Value ofGroups(Value aggregate) {
+    if (!afterGrouping) {
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_AGGREGATION,
+          "an aggregate function uses only the columns of an outer query, so it cannot stand in its FROM, WHERE or GROUP BY");
+    }
+    return forSubquery(aggregate);
   }
 
   Window window(Window written) {

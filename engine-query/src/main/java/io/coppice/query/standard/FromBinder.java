@@ -1,5 +1,7 @@
 package io.coppice.query.standard;
 
+import java.util.HashSet;
+import java.util.Set;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -46,6 +48,8 @@ final class FromBinder {
   /** The number of fields before the last comma, which binds less tightly than JOIN. */
   private int beforeComma;
 
+ private int sourcesBeforeComma;
+
   FromBinder(Binding binding, Scope around, Scope scope, ExpressionBinder expressions) {
     this.binding = binding;
     this.around = around;
@@ -57,13 +61,12 @@ final class FromBinder {
   Select.Source source(Select.Source written) {
     if (written instanceof Select.Source.Subquery subquery) {
       return derived(
-          new QueryBinder(binding).bind(subquery.body(), around).renamed(subquery.columns()),
-          written.alias());
+          new QueryBinder(binding).bind(subquery.body(), written.lateral() ? scope : around).renamed(subquery.columns()), written);
     }
     if (written instanceof Select.Source.Function function) {
       FunctionCall call = function.call();
       if (ValuesBinder.isRows(call)) {
-        return derived(new ValuesBinder(binding, around).bind(call), written.alias());
+        return derived(new ValuesBinder(binding, around).bind(call), written);
       }
       if (call.name().equalsIgnoreCase("input")) {
         throw Refusals.unsupported("input()");
@@ -124,10 +127,10 @@ final class FromBinder {
         : ExpressionRewriter.withChildren(written, child -> untyped(binding, scope, child));
   }
 
-  private Select.Source derived(BoundQuery query, Optional<String> written) {
-    String alias = binding.fresh(written.orElse("_q"));
-    add(written.stream().map(List::of).toList(), BoundQuery.references(alias, query.fields()));
-    return new Select.Source.Subquery(query.body(binding), Optional.of(alias));
+  private Select.Source derived(BoundQuery query, Select.Source written) {
+    String alias = binding.fresh(written.alias().orElse("_q"));
+    add(written.alias().stream().map(List::of).toList(), BoundQuery.references(alias, query.fields()));
+    return new Select.Source.Subquery(query.body(binding), Optional.of(alias), List.of(), written.lateral());
   }
 
   private Select.Source stored(
@@ -172,8 +175,7 @@ final class FromBinder {
     boolean keepsRight = join.kind() == Join.Kind.RIGHT || join.kind() == Join.Kind.FULL;
     if (join.kind() == Join.Kind.COMMA) {
       beforeComma = leftCount;
-    } else if (keepsRight && beforeComma > 0) {
-      throw Refusals.unsupported("a RIGHT or FULL JOIN behind a comma");
+      sourcesBeforeComma = scope.sources.size();
     }
     Select.Source source = source(join.source());
     List<int[]> pairs = pairs(join, leftCount);
@@ -184,7 +186,7 @@ final class FromBinder {
     List<Expression> keys =
         join.kind() == Join.Kind.FULL ? List.of() : on.stream().flatMap(FromBinder::keys).toList();
     if (keepsRight) {
-      makeNullable(0, leftCount, scope.sources.subList(0, scope.sources.size() - 1), keys);
+      makeNullable(beforeComma, leftCount, scope.sources.subList(sourcesBeforeComma, scope.sources.size() - 1), keys);
     }
     if (join.kind() == Join.Kind.LEFT || join.kind() == Join.Kind.FULL) {
       makeNullable(
@@ -203,6 +205,23 @@ final class FromBinder {
         join.sample(),
         on,
         List.of());
+  }
+
+  /** The index of the comma behind which a RIGHT or FULL JOIN follows; else -1. */
+  static int commaBeforeOuterJoin(List<Join> joins) {
+    Set<Integer> found = new HashSet<>();
+    int comma = -1;
+    for (int i = 0; i < joins.size(); i++) {
+      Join.Kind kind = joins.get(i) instanceof Join.Table table ? table.kind() : Join.Kind.INNER;
+      comma = kind == Join.Kind.COMMA ? i : comma;
+      if (kind == Join.Kind.RIGHT || kind == Join.Kind.FULL) {
+        found.add(comma);
+      }
+    }
+    if (found.size() > 1) {
+      throw Refusals.unsupported("a RIGHT or FULL JOIN on both sides of a comma");
+    }
+    return found.stream().findFirst().orElse(-1);
   }
 
   /** The places among the fields of the two columns that each name of USING means. */

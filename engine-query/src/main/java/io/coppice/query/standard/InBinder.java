@@ -107,8 +107,7 @@ final class InBinder {
     }
     if (row.size() > 1) {
       if (!filters) {
-        throw Refusals.unsupported(
-            "NOT IN or the value of IN, for rows of a query that may hold NULL,");
+        return withUnknownRows(row, query);
       }
       // In a tuple, ClickHouse takes NULL for equal to NULL.
       return comparisons.chain(
@@ -119,6 +118,15 @@ final class InBinder {
               .toList());
     }
     return filters ? found : withUnknown(subject, query, found);
+  }
+
+  /** A row is unknown to equal a member if no pair of their elements differs, and one has a NULL. */
+  private Value withUnknownRows(List<Value> row, BoundQuery query) {
+    
+    List<Value> inside = row.stream().map(expressions::forSubquery).toList();
+    Value equal = query.hasRow(binding, members -> comparisons.rows("equals", inside, members));
+    Value unknown = query.hasRow(binding, members -> calls.test("isNull", comparisons.rows("equals", inside, members)));
+    return calls.test("or", equal, calls.call("if", unknown, Value.NULL, Value.of(0)));
   }
 
   private Value withUnknown(Value subject, BoundQuery query, Value found) {

@@ -49,7 +49,13 @@ final class QueryBinder {
     }
     BoundQuery bound = bind(query.body(), scope).renamed(query.columns());
     scope.queries.add(new Scope.NamedQuery(query.name(), name, bound.fields()));
-    return new Select.With.Table(name, bound.body(binding));
+    Query.Body body = bound.body(binding);
+    return new Select.With.Table(name, body, List.of(), false, runsOnce(query, body));
+  }
+
+  /** In the standard, all uses of a query see the same rows. */
+  private boolean runsOnce(Select.With.Table written, Query.Body translated) {
+    return written.materialized() || VaryingQueries.mayVary(binding, translated);
   }
 
   /** The columns have the types of the first operand. Empty if the query does not read itself. */
@@ -90,8 +96,7 @@ final class QueryBinder {
             name,
             new Query.Union(
                 operands, union.operators().stream().map(QueryBinder::explicit).toList()),
-            List.of(),
-            true));
+            List.of(), true, runsOnce(query, new Query.Union(operands, union.operators()))));
   }
 
   private Value ofStep(Value value, Value first) {

@@ -1,5 +1,7 @@
 package io.coppice.query.standard;
 
+import java.util.Objects;
+import java.util.stream.Stream;
 import io.coppice.language.expression.Expression.Aliased;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.TableName;
@@ -37,6 +39,7 @@ final class Scope {
   final List<Aliased> values = new ArrayList<>();
 
   private boolean usedBySubquery;
+ private Optional<ExpressionBinder> binder = Optional.empty();
 
   Scope() {
     this(Optional.empty());
@@ -61,6 +64,20 @@ final class Scope {
 
   static List<List<String>> qualifiers(TableName full) {
     return List.of(List.of(full.table()), List.of(full.database().orElseThrow(), full.table()));
+  }
+
+  /** This scope and those around it. */
+  Stream<Scope> outwards() {
+    return Stream.iterate(this, Objects::nonNull, one -> one.outer.orElse(null));
+  }
+
+  void computedBy(ExpressionBinder expressions) {
+    binder = Optional.of(expressions);
+  }
+
+  /** What binds the expressions of its query; absent for a lambda. */
+  Optional<ExpressionBinder> binder() {
+    return binder;
   }
 
   void noteUseBySubquery() {

@@ -1,5 +1,7 @@
 package io.coppice.query.standard;
 
+import io.coppice.language.expression.Expression.FunctionCall;
+import java.util.ArrayList;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -42,6 +44,17 @@ final class SelectBinder {
     StandardStatements.refuseOtherSettings(select.settings());
     Optional<Select.Source> from = select.from().map(tables::source);
     List<Join> joins = select.joins().stream().map(tables::join).toList();
+    Join.Table first = null;
+    int start = FromBinder.commaBeforeOuterJoin(joins);
+    if (start >= 0) {
+      // A comma binds less tightly than JOIN, so the tables before it are joined last.
+      first = (Join.Table) joins.get(start);
+      List<Join> moved = new ArrayList<>(joins.subList(start + 1, joins.size()));
+      moved.add(new Join.Table(Join.Kind.COMMA, Optional.empty(), false, from.orElseThrow(), select.finalRead(), select.sample(), Optional.empty(), List.of()));
+      moved.addAll(joins.subList(0, start));
+      from = Optional.of(first.source());
+      joins = moved;
+    }
     items = select.items().stream().flatMap(item -> expressions.expand(item).stream()).toList();
     if (items.isEmpty()) {
       throw new EngineException(
@@ -90,17 +103,17 @@ final class SelectBinder {
         !groups.keys().isEmpty() || select.groupByAll() || expressions.hasAggregates();
     if (!grouped
         && (having.isPresent() || !select.groupBy().isEmpty() || select.subtotals().isPresent())) {
-      throw Refusals.unsupported("HAVING or GROUP BY () without a key or an aggregate function");
+      // An aggregate function makes one group of all rows.
+      Expression always = FunctionCall.operator("greaterOrEquals", FunctionCall.of("count"), Literal.IntegerLiteral.of(0));
+      having = Optional.of(having.<Expression>map(own -> FunctionCall.operator("and", own, always)).orElse(always));
+      grouped = true;
     }
     Select bound =
         new Select(
             with,
             select.distinct(),
             List.of(),
-            from,
-            select.finalRead(),
-            select.sample(),
-            prewhere,
+            from, first == null ? select.finalRead() : first.finalRead(), first == null ? select.sample() : first.sample(), prewhere,
             where,
             groups.keys(),
             select.groupByAll(),

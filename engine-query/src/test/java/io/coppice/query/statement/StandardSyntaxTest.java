@@ -481,8 +481,7 @@ class StandardSyntaxTest {
     for (String refused :
         List.of(
             "SELECT rand() IN l FROM t",
-            "SELECT id IN (SELECT id FROM t AS u WHERE u.id > t.id LIMIT 1) FROM t",
-            "SELECT id IN (SELECT max(id) FROM t AS u WHERE u.id > t.id) FROM t",
+            
             "SELECT arrayMap(x -> x IN (SELECT id FROM t AS u WHERE u.id > t.id), l) FROM t",
             "SELECT any(id ORDER BY id) FROM t",
             "SELECT 1 FROM t a, numbers(1) b NATURAL JOIN t c",

@@ -1,0 +1,79 @@
+package io.coppice.query.standard;
+
+import io.coppice.expression.compile.Effects;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Window;
+import io.coppice.language.rewrite.NameScope;
+import io.coppice.language.rewrite.QueryRewriter;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import io.coppice.language.statement.TableName;
+import io.coppice.query.clause.AggregatePlan;
+import io.coppice.query.context.Context;
+import io.coppice.query.system.SystemTables;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+/** Tells whether two runs of a translated query within one statement could give different rows. */
+final class VaryingQueries extends QueryRewriter {
+  /** The aggregate and window functions that the order of their rows does not affect. */
+  private static final Pattern OF_ANY_ORDER =
+      Pattern.compile(
+          "(?i)(count|sum|avg|min|max|uniq|var|stddev|covar|corr|groupBit|quantileExact).*|(dense_?|percent_?)?rank|cume_dist");
+
+  private static final Set<String> FIXED_FUNCTIONS = Set.of("values", "numbers", "generate_series");
+
+  private final Binding binding;
+  private boolean varies;
+
+  private VaryingQueries(Binding binding) {
+    this.binding = binding;
+  }
+
+  static boolean mayVary(Binding binding, Query.Body query) {
+    VaryingQueries visitor = new VaryingQueries(binding);
+    visitor.query(query, NameScope.of(any -> Optional.empty()));
+    return visitor.varies;
+  }
+
+  @Override
+  protected Select clauses(Select select) {
+    varies |= select.limit().isPresent() || select.offset().isPresent() || select.limitBy().isPresent();
+    return select;
+  }
+
+  @Override
+  protected Select.Source source(Select.Source source, NameScope scope) {
+    if (source instanceof Select.Source.Function function) {
+      varies |= !FIXED_FUNCTIONS.contains(function.call().name());
+    } else if (source instanceof Select.Source.Table table) {
+      TableName name = table.name();
+      varies |= binding.ask(context -> hasOtherRowsThanParts(context, name));
+    }
+    return super.source(source, scope);
+  }
+
+  /** The snapshot of a statement fixes only the parts of tables. A view may draw random values. */
+  private static boolean hasOtherRowsThanParts(Context context, TableName name) {
+    TableName full = name.in(context.database());
+    return full.database().orElseThrow().equals(SystemTables.DATABASE)
+        ? !full.table().equals("one")
+        : context.snapshot().catalog().find(full).isPresent() && context.table(full).present().isEmpty();
+  }
+
+  @Override
+  public Expression expression(Expression part, NameScope scope) {
+    if (part instanceof Expression.Over over) {
+      varies |=
+          !OF_ANY_ORDER.matcher(over.function().name()).matches()
+              || over.window().frame().filter(Window.Frame::rows).isPresent();
+    } else if (part instanceof FunctionCall call) {
+      varies |=
+          AggregatePlan.aggregates(call)
+              ? !OF_ANY_ORDER.matcher(call.name()).matches()
+              : !Effects.isRepeatable(FunctionCall.of(call.name()));
+    }
+    return super.expression(part, scope);
+  }
+}

@@ -1,0 +1,223 @@
+-- Correlated subqueries, LATERAL and WITH. The format is that of select.sql.
+
+-- case subquery_asks_only_what_is_needed: a subquery fails only for the outer rows that ask for it
+CREATE TABLE shops (id UInt8, open UInt8) ENGINE = MergeTree ORDER BY id;
+CREATE TABLE sales (shop UInt8, amount UInt8) ENGINE = MergeTree ORDER BY shop;
+INSERT INTO shops VALUES (1, 1), (2, 0), (3, 1);
+INSERT INTO sales VALUES (1, 5), (2, 0), (2, 4), (9, 0);
+SELECT id, if(open, (SELECT amount FROM sales WHERE shop = id), 77) FROM shops ORDER BY id;
+SELECT id, if(open, (SELECT max(intDiv(10, amount)) FROM sales WHERE shop = id), 77) FROM shops ORDER BY id;
+SELECT id FROM shops WHERE open AND EXISTS (SELECT 1 FROM sales WHERE shop = id AND intDiv(10, amount) = 2);
+SELECT id FROM shops WHERE NOT open OR 2 IN (SELECT intDiv(10, amount) FROM sales WHERE shop = id) ORDER BY id;
+SELECT id, (SELECT amount FROM sales WHERE shop = id) FROM shops GROUP BY id HAVING min(open) = 1 ORDER BY id;
+SELECT id, l.part FROM shops, LATERAL (SELECT intDiv(10, amount) AS part FROM sales WHERE shop = id) AS l WHERE open = 1;
+SELECT (SELECT max(intDiv(10, amount)) FROM sales WHERE shop = id) FROM shops;
+SELECT (SELECT amount FROM sales WHERE shop = id ORDER BY amount LIMIT 2) FROM shops;
+-- expect:
+-- 1	5
+-- 2	77
+-- 3	\N
+-- 1	2
+-- 2	77
+-- 3	\N
+-- 1
+-- 1
+-- 2
+-- 1	5
+-- 3	\N
+-- 1	2
+-- error 153
+-- error 395
+
+-- case subquery_with_odd_outer_values: NULL, NaN, -0 and arrays each get their own result
+CREATE TABLE o (id UInt8, x Nullable(Float64), a Array(Nullable(UInt8))) ENGINE = MergeTree ORDER BY id;
+INSERT INTO o VALUES (1, nan, [NULL]), (2, 0, []), (3, -0.0, [1, 2]), (4, NULL, [NULL]);
+SELECT (SELECT toString(x) FROM numbers(3) ORDER BY number LIMIT 1), (SELECT countIf(has(a, number) OR x IS NULL) FROM numbers(3)) FROM o ORDER BY id;
+SELECT arrayMap(e -> e + (SELECT count() FROM numbers(5) WHERE number < id), [10]) FROM o WHERE id < 3 ORDER BY id;
+SELECT (SELECT sum(arrayCount(e -> e < id, [number, 2])) FROM numbers(2)) FROM o ORDER BY id;
+-- expect:
+-- nan	0
+-- 0	0
+-- -0	2
+-- \N	3
+-- [11]
+-- [12]
+-- 1
+-- 2
+-- 4
+-- 4
+
+-- case subquery_over_no_rows: below the top of a subquery, an aggregate of no rows has its usual value
+SELECT number, l.* FROM numbers(2) AS o, LATERAL (SELECT count(), sum(i.number), avg(i.number), groupArray(i.number) FROM numbers(1) AS i WHERE i.number < o.number) AS l ORDER BY number;
+SELECT (SELECT count(), avg(i.number) FROM numbers(1) AS i WHERE i.number = o.number) FROM numbers(2) AS o ORDER BY number;
+SELECT (SELECT i.number, 7 FROM numbers(1) AS i WHERE i.number = o.number) FROM numbers(1) AS o;
+SELECT (SELECT i.number, 7 FROM numbers(1) AS i WHERE i.number = o.number) FROM numbers(2) AS o;
+-- expect:
+-- 0	0	0	nan	[]
+-- 1	1	0	0	[0]
+-- (1,0)
+-- (0,nan)
+-- (0,7)
+-- error 395
+
+-- case subquery_beside_clickhouse_clauses: ties, LIMIT BY, totals, PREWHERE, aliases of aggregates and random values
+CREATE TABLE n (id UInt8, k UInt8) ENGINE = MergeTree ORDER BY id;
+INSERT INTO n VALUES (1, 1), (2, 1), (3, 2), (4, 2);
+SELECT (SELECT count() FROM (SELECT k FROM n AS i WHERE i.id >= o.id ORDER BY k LIMIT 1 WITH TIES)) FROM n AS o ORDER BY id;
+SELECT (SELECT sum(id) FROM (SELECT id FROM n AS i WHERE i.id >= o.id ORDER BY id LIMIT 1 BY k)) FROM n AS o ORDER BY id;
+SELECT k, sum(id) AS total FROM n GROUP BY k HAVING EXISTS (SELECT 1 FROM n AS i WHERE i.id > total);
+SELECT id FROM n AS o PREWHERE EXISTS (SELECT 1 FROM n AS i WHERE i.id = o.id + 3);
+SELECT countIf(r = same) FROM (SELECT rand() AS r, (SELECT max(number * 0 + r) FROM numbers(2)) AS same FROM n);
+SELECT k FROM n AS o GROUP BY k WITH TOTALS HAVING (SELECT max(id) FROM n AS i WHERE i.k = o.k) = 4;
+-- expect:
+-- 2
+-- 1
+-- 2
+-- 1
+-- 4
+-- 5
+-- 3
+-- 4
+-- 1	3
+-- 1
+-- 4
+-- 2
+--
+-- 0
+
+-- case lateral_joins: a LATERAL subquery and UNNEST use the tables before them, also in a view
+CREATE TABLE posts (id UInt8, tags Array(String)) ENGINE = MergeTree ORDER BY id;
+INSERT INTO posts VALUES (1, ['a', 'b']), (2, []);
+CREATE VIEW later AS SELECT p.id, l.next FROM posts AS p LEFT JOIN LATERAL (SELECT id AS next FROM posts WHERE id > p.id ORDER BY id LIMIT 1) AS l ON true;
+SELECT * FROM later ORDER BY id;
+SELECT id, tag FROM posts, UNNEST(tags) AS t (tag) ORDER BY tag;
+SELECT count() FROM posts AS p RIGHT JOIN LATERAL (SELECT p.id) AS l ON true;
+SELECT count() FROM posts AS p, (SELECT p.id) AS l;
+SELECT lateral.id FROM posts lateral WHERE id = 2;
+-- expect:
+-- 1	2
+-- 2	0
+-- 1	a
+-- 1	b
+-- error 403
+-- error 47
+-- 2
+
+-- case subquery_limits: the places that cannot use an outer column refuse it
+SELECT (SELECT max(number) FROM numbers(3) WHERE number < o.number SETTINGS max_threads = 1) FROM numbers(2) AS o;
+SELECT (WITH RECURSIVE r AS (SELECT 1 AS n UNION ALL SELECT n + 1 FROM r WHERE n < o.number) SELECT count() FROM r) FROM numbers(2) AS o;
+SELECT arrayMap(x -> (SELECT count() FROM numbers(3) WHERE number < x), [1]);
+SELECT (SELECT number FROM numbers(3) LIMIT o.number) FROM numbers(2) AS o;
+-- expect:
+-- error 48
+-- error 48
+-- error 48
+-- error 48
+
+-- case with_materialized: all uses of a MATERIALIZED query see the same rows
+WITH w AS MATERIALIZED (SELECT number AS n, rand64() AS r FROM numbers(50)) SELECT count() FROM w AS a JOIN w AS b USING (n, r);
+WITH w AS NOT MATERIALIZED (SELECT 1 AS n) SELECT n FROM w;
+WITH w AS MATERIALIZED (SELECT rand64() AS r) SELECT r = (SELECT r FROM w), r IN (SELECT r FROM w) FROM w;
+WITH w AS MATERIALIZED (SELECT rand64() AS r), v AS (SELECT r FROM w) SELECT uniqExact(r) FROM (SELECT r FROM v UNION ALL SELECT r FROM v);
+WITH w AS MATERIALIZED (SELECT number FROM system.numbers) SELECT number FROM w LIMIT 1;
+CREATE VIEW twice AS WITH w AS MATERIALIZED (SELECT rand64() AS r) SELECT r FROM w UNION ALL SELECT r FROM w;
+SELECT uniqExact(r) FROM twice;
+-- expect:
+-- 50
+-- 1
+-- 1	1
+-- 1
+-- 0
+-- 1
+
+-- case with_runs_once: with standard_sql, a query of WITH that draws random values runs once
+SET standard_sql = 1;
+CREATE TABLE people (id BIGINT);
+INSERT INTO people SELECT number FROM numbers(300);
+CREATE VIEW drawn AS SELECT id, rand() % 2 AS side FROM people;
+WITH w AS (SELECT id, rand() % 2 AS side FROM people) SELECT count(*), count(DISTINCT id) FROM (SELECT id FROM w WHERE side = 0 UNION ALL SELECT id FROM w WHERE side = 1) AS sides;
+WITH w AS (SELECT * FROM drawn) SELECT count(*) FROM w AS a WHERE EXISTS (SELECT 1 FROM w AS b WHERE b.id = a.id AND b.side = a.side);
+WITH RECURSIVE w AS (SELECT rand64() AS x), r (n, x) AS (SELECT 1, x FROM w UNION ALL SELECT n + 1, w.x FROM r, w WHERE n < 4) SELECT count(*), count(DISTINCT x) FROM r;
+-- expect:
+-- 300	300
+-- 300
+-- 4	1
+
+-- case recursive_union: UNION DISTINCT ends a recursion in a cycle
+CREATE TABLE links (a UInt8, b UInt8) ENGINE = MergeTree ORDER BY a;
+INSERT INTO links VALUES (1, 2), (1, 3), (2, 3), (3, 1), (7, 8);
+WITH RECURSIVE r AS (SELECT 1 AS n UNION DISTINCT SELECT b FROM links JOIN r ON a = n) SELECT n FROM r ORDER BY n;
+WITH RECURSIVE r AS (SELECT 1 AS n UNION DISTINCT SELECT 1 UNION ALL SELECT 2 FROM r WHERE n = 1) SELECT n FROM r ORDER BY n;
+WITH RECURSIVE r AS (SELECT 1 AS n EXCEPT SELECT n FROM r) SELECT n FROM r;
+SET standard_sql = 1;
+WITH RECURSIVE r (n) AS (SELECT CAST(NULL AS INTEGER) UNION SELECT n FROM r) SELECT n FROM r;
+-- expect:
+-- 1
+-- 2
+-- 3
+-- 1
+-- 2
+-- error 1
+-- \N
+
+-- case rows_in_query: IN of rows is unknown if a member could be equal
+SET standard_sql = 1;
+CREATE TABLE pairs (a INTEGER, b INTEGER);
+INSERT INTO pairs VALUES (1, NULL), (2, 2);
+SELECT (1, 5) IN (SELECT a, b FROM pairs), (3, 5) NOT IN (SELECT a, b FROM pairs), (2, 2) NOT IN (SELECT a, b FROM pairs), (NULL, 1) IN (SELECT a, b FROM pairs WHERE a = 2);
+SELECT a, (max(a), count(*) + 1) IN (SELECT a, b FROM pairs) FROM pairs GROUP BY a ORDER BY a;
+-- expect:
+-- \N	true	false	false
+-- 1	\N
+-- 2	true
+
+-- case aggregate_of_outer_query: an aggregate function belongs to the nearest query whose columns it uses
+SET standard_sql = 1;
+CREATE TABLE parts (kind INTEGER NOT NULL, size INTEGER);
+INSERT INTO parts VALUES (1, 1), (1, 2), (2, 9);
+SELECT (SELECT sum(p.size)) FROM parts AS p;
+SELECT kind FROM parts AS p GROUP BY kind HAVING EXISTS (SELECT 1 FROM parts AS q WHERE q.size > max(p.size));
+SELECT (SELECT (SELECT max(p.size) + min(q.size)) FROM parts AS q) FROM parts AS p;
+SELECT (SELECT count(*) FROM parts AS q WHERE q.kind = p.kind), count(*) FROM parts AS p GROUP BY 1 ORDER BY 1;
+SELECT (SELECT count(*) FROM parts AS q WHERE p.kind IS NULL) FROM parts AS p GROUP BY ROLLUP (kind) ORDER BY 1;
+SELECT kind FROM parts AS p WHERE size = (SELECT max(p.size));
+-- expect:
+-- 12
+-- 1
+-- 10
+-- 1	1
+-- 2	2
+-- 0
+-- 0
+-- 3
+-- error 184
+
+-- case one_group_without_aggregate: HAVING and GROUP BY () make one group of all rows
+SET standard_sql = 1;
+CREATE TABLE nothing (n INTEGER);
+SELECT 5 FROM nothing HAVING 1 < 2;
+SELECT 6 FROM nothing HAVING 1 > 2;
+SELECT 7 FROM nothing GROUP BY ();
+SELECT n FROM nothing HAVING n > 1;
+-- expect:
+-- 5
+-- 7
+-- error 215
+
+-- case joins_behind_a_comma: a comma binds less tightly than JOIN
+SET standard_sql = 1;
+CREATE TABLE a (x INTEGER NOT NULL);
+CREATE TABLE b (x INTEGER NOT NULL);
+INSERT INTO a VALUES (1), (2);
+INSERT INTO b VALUES (2), (3);
+SELECT * FROM a AS first, a RIGHT JOIN b ON a.x = b.x ORDER BY 1, 3;
+SELECT * FROM a AS first, a NATURAL JOIN b ORDER BY 1;
+SELECT count(*) FROM a AS p FULL JOIN b AS q ON false, a RIGHT JOIN b ON false;
+-- expect:
+-- 1	2	2
+-- 1	\N	3
+-- 2	2	2
+-- 2	\N	3
+-- 1	2
+-- 2	2
+-- error 48
