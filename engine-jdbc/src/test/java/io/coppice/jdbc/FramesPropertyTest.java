@@ -1,5 +1,7 @@
 package io.coppice.jdbc;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.coppice.base.check.SmallThresholds;
 import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
@@ -15,7 +17,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Window functions over random frames give the values that PostgreSQL gives. */
 @Tag("sweep")
@@ -30,8 +31,19 @@ class FramesPropertyTest {
           "n", List.of("0", "1", "3", "5000000000"),
           "amount", List.of("0", "0.1", "0.25", "2"),
           "f", List.of("0", "0.5", "2"),
-          "d", List.of("INTERVAL '0' DAY", "INTERVAL '36' HOUR", "INTERVAL '2' DAY", "INTERVAL '1' MONTH", "INTERVAL '99' YEAR"),
-          "ts", List.of("INTERVAL '0' SECOND", "INTERVAL '90' MINUTE", "INTERVAL '1' DAY", "INTERVAL '1 day 7 hours'"),
+          "d",
+              List.of(
+                  "INTERVAL '0' DAY",
+                  "INTERVAL '36' HOUR",
+                  "INTERVAL '2' DAY",
+                  "INTERVAL '1' MONTH",
+                  "INTERVAL '99' YEAR"),
+          "ts",
+              List.of(
+                  "INTERVAL '0' SECOND",
+                  "INTERVAL '90' MINUTE",
+                  "INTERVAL '1' DAY",
+                  "INTERVAL '1 day 7 hours'"),
           "clock", List.of("INTERVAL '1' MINUTE", "INTERVAL '2' HOUR", "INTERVAL '20' HOUR"));
 
   private Random random;
@@ -53,8 +65,12 @@ class FramesPropertyTest {
           for (int i = 0; i < QUERIES; i++) {
             String sql = query();
             String expected = postgres.answer(sql);
-            assertThat(expected).as("%s: %s", sql, postgres.lastError()).isNotEqualTo(ComparedDatabase.ERROR);
-            assertThat(coppice.answer(sql)).as("%s: %s", sql, coppice.lastError()).isEqualTo(expected);
+            assertThat(expected)
+                .as("%s: %s", sql, postgres.lastError())
+                .isNotEqualTo(ComparedDatabase.ERROR);
+            assertThat(coppice.answer(sql))
+                .as("%s: %s", sql, coppice.lastError())
+                .isEqualTo(expected);
           }
           postgres.run("DROP TABLE t");
         }
@@ -79,8 +95,10 @@ class FramesPropertyTest {
                   random.nextInt(3) + "." + random.nextInt(4) + pick("0", "5"),
                   random.nextInt(6) + pick(".0", ".5"),
                   "DATE '" + LocalDate.of(1969, 12, 20).plusDays(random.nextInt(80)) + "'",
-                  "TIMESTAMP '2024-03-%s 0%s:%s:00'".formatted(28 + random.nextInt(4), random.nextInt(9), pick("00", "30")),
-                  "TIME '%s:0%s:00'".formatted(pick("00", "01", "03", "22", "23"), random.nextInt(3)))
+                  "TIMESTAMP '2024-03-%s 0%s:%s:00'"
+                      .formatted(28 + random.nextInt(4), random.nextInt(9), pick("00", "30")),
+                  "TIME '%s:0%s:00'"
+                      .formatted(pick("00", "01", "03", "22", "23"), random.nextInt(3)))
               .map(this::orNull)
               .collect(Collectors.joining(", ", "(" + id + ", ", ")")));
     }
@@ -116,6 +134,11 @@ class FramesPropertyTest {
             unit,
             bounds.get(start),
             bounds.get(end),
-            pick("", " EXCLUDE NO OTHERS", " EXCLUDE CURRENT ROW", " EXCLUDE GROUP", " EXCLUDE TIES"));
+            pick(
+                "",
+                " EXCLUDE NO OTHERS",
+                " EXCLUDE CURRENT ROW",
+                " EXCLUDE GROUP",
+                " EXCLUDE TIES"));
   }
 }

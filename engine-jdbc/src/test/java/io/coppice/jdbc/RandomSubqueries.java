@@ -114,7 +114,9 @@ final class RandomSubqueries {
     return switch (random.nextInt(10)) {
       case 0 -> "(%s + %s)".formatted(pick(names.own()), pick(names.all()));
       case 1 -> "COALESCE(%s, %s)".formatted(pick(names.all()), random.nextInt(3));
-      case 2 -> "CASE WHEN %s THEN %s ELSE %s END".formatted(condition(names), value(names), pick(names.all()));
+      case 2 ->
+          "CASE WHEN %s THEN %s ELSE %s END"
+              .formatted(condition(names), value(names), pick(names.all()));
       case 3 -> pick(names.all());
       default -> pick(names.own());
     };
@@ -125,7 +127,8 @@ final class RandomSubqueries {
       case 0 -> {
         From from = table(inside);
         yield "(SELECT %s FROM %s WHERE %s = %s)"
-            .formatted(value(from.names()), from.text(), from.names().own().get(0), pick(inside.outer()));
+            .formatted(
+                value(from.names()), from.text(), from.names().own().get(0), pick(inside.outer()));
       }
       case 1 -> "(%s)".formatted(sorted(inside, 1, 1));
       default -> "(%s)".formatted(total(inside, 1));
@@ -154,11 +157,16 @@ final class RandomSubqueries {
         String column = pick("s", "f");
         yield names.tables().isEmpty()
             ? "1 = 1"
-            : "%s.%s %s %s.%2$s".formatted(pick(names.tables()), column, comparison(), pick(names.tables()));
+            : "%s.%s %s %s.%2$s"
+                .formatted(pick(names.tables()), column, comparison(), pick(names.tables()));
       }
       case 6 -> "%s %s %s".formatted(pick(names.all()), comparison(), random.nextInt(4));
       default ->
-          "%s %s %s".formatted(pick(names.own()), comparison(), pick(names.outer().isEmpty() ? names.own() : names.outer()));
+          "%s %s %s"
+              .formatted(
+                  pick(names.own()),
+                  comparison(),
+                  pick(names.outer().isEmpty() ? names.own() : names.outer()));
     };
   }
 
@@ -188,7 +196,12 @@ final class RandomSubqueries {
           "(%s) %s (%s)"
               .formatted(
                   select(inside, width, ""),
-                  pick("UNION ALL", "UNION DISTINCT", "INTERSECT DISTINCT", "EXCEPT DISTINCT", "EXCEPT ALL"),
+                  pick(
+                      "UNION ALL",
+                      "UNION DISTINCT",
+                      "INTERSECT DISTINCT",
+                      "EXCEPT DISTINCT",
+                      "EXCEPT ALL"),
                   select(inside, width, ""));
       default -> select(inside, width, chance(6) ? "DISTINCT " : "");
     };
@@ -200,7 +213,11 @@ final class RandomSubqueries {
             .mapToObj(place -> place + pick("", " DESC") + pick(" NULLS FIRST", " NULLS LAST"))
             .collect(Collectors.joining(", "));
     return "%s ORDER BY %s LIMIT %s%s"
-        .formatted(select(inside, width, chance(5) ? "DISTINCT " : ""), order, limit, chance(3) ? " OFFSET 1" : "");
+        .formatted(
+            select(inside, width, chance(5) ? "DISTINCT " : ""),
+            order,
+            limit,
+            chance(3) ? " OFFSET 1" : "");
   }
 
   private static String items(Stream<String> values) {
@@ -216,7 +233,9 @@ final class RandomSubqueries {
   /** Its argument has a column of its own SELECT, so that it belongs to that. */
   private String aggregate(Names names) {
     String argument = pick(names.own()) + (chance(3) ? " + " + value(names) : "");
-    return chance(3) ? "count(*)" : pick("sum(", "min(", "max(", "count(", "count(DISTINCT ") + argument + ")";
+    return chance(3)
+        ? "count(*)"
+        : pick("sum(", "min(", "max(", "count(", "count(DISTINCT ") + argument + ")";
   }
 
   /** One group of all rows. */
@@ -226,10 +245,13 @@ final class RandomSubqueries {
         .formatted(
             items(
                 IntStream.range(0, width)
-                    .mapToObj(any -> aggregate(from.names()) + (chance(4) ? " + " + value(inside) : ""))),
+                    .mapToObj(
+                        any -> aggregate(from.names()) + (chance(4) ? " + " + value(inside) : ""))),
             from.text(),
             where(from.names()),
-            chance(5) ? " HAVING %s %s %s".formatted(aggregate(from.names()), comparison(), value(inside)) : "");
+            chance(5)
+                ? " HAVING %s %s %s".formatted(aggregate(from.names()), comparison(), value(inside))
+                : "");
   }
 
   private String select(Names inside, int width, String distinct) {
@@ -239,7 +261,8 @@ final class RandomSubqueries {
     if (!chance(4)) {
       return "SELECT "
           + distinct
-          + items(IntStream.range(0, width).mapToObj(any -> chance(8) ? window(names) : value(names)))
+          + items(
+              IntStream.range(0, width).mapToObj(any -> chance(8) ? window(names) : value(names)))
           + rest;
     }
     String key = pick(names.own());
@@ -247,17 +270,24 @@ final class RandomSubqueries {
     return "SELECT %s%s%s GROUP BY %s%s"
         .formatted(
             distinct,
-            items(IntStream.range(0, width).mapToObj(any -> chance(2) ? aggregate(names) : value(groups))),
+            items(
+                IntStream.range(0, width)
+                    .mapToObj(any -> chance(2) ? aggregate(names) : value(groups))),
             rest,
             chance(4) ? "GROUPING SETS ((" + key + "), ())" : key,
-            chance(2) ? "" : " HAVING " + (chance(2) ? condition(groups) : aggregate(names) + " > " + value(groups)));
+            chance(2)
+                ? ""
+                : " HAVING "
+                    + (chance(2) ? condition(groups) : aggregate(names) + " > " + value(groups)));
   }
 
   private String window(Names names) {
     return "%s OVER (%sORDER BY %s NULLS LAST)"
         .formatted(
             pick("rank()", "count(*)", "max(" + pick(names.own()) + ")"),
-            chance(2) ? "PARTITION BY " + pick(names.all()) + " + 0 * " + pick(names.own()) + " " : "",
+            chance(2)
+                ? "PARTITION BY " + pick(names.all()) + " + 0 * " + pick(names.own()) + " "
+                : "",
             pick(names.own()) + " + " + value(names));
   }
 
@@ -288,11 +318,17 @@ final class RandomSubqueries {
         lateral
             ? derived(first.names(), first.names())
             : chance(4) ? derived(first.names(), inside) : table(first.names());
-    String kind = lateral ? pick("CROSS", "INNER", "LEFT") : pick("CROSS", "INNER", "LEFT", "RIGHT", "FULL");
+    String kind =
+        lateral ? pick("CROSS", "INNER", "LEFT") : pick("CROSS", "INNER", "LEFT", "RIGHT", "FULL");
     String on =
-        "%s = %s".formatted(
-            pick(first.names().own()),
-            pick(second.names().own().subList(first.names().own().size(), second.names().own().size())));
+        "%s = %s"
+            .formatted(
+                pick(first.names().own()),
+                pick(
+                    second
+                        .names()
+                        .own()
+                        .subList(first.names().own().size(), second.names().own().size())));
     return new From(
         "%s %s JOIN %s%s%s"
             .formatted(
@@ -302,7 +338,11 @@ final class RandomSubqueries {
                 second.text(),
                 kind.equals("CROSS")
                     ? ""
-                    : " ON " + pick(on, on + " AND " + condition(second.names()), condition(second.names()))),
+                    : " ON "
+                        + pick(
+                            on,
+                            on + " AND " + condition(second.names()),
+                            condition(second.names()))),
         second.names());
   }
 }

@@ -1,18 +1,19 @@
 package io.coppice.jdbc;
 
-import java.nio.file.Path;
-import org.junit.jupiter.api.io.TempDir;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.coppice.base.seed.Seeds;
 import io.coppice.fixtures.Sweep;
 import io.coppice.fixtures.peer.PostgresPeer;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Random nested correlated subqueries give the rows that DuckDB gives, in both dialects. */
 @Tag("sweep")
@@ -66,7 +67,8 @@ class SubqueriesPropertyTest {
   /**
    * @param second decides where Coppice and the first differ
    */
-  private void run(long seed, boolean standard, ComparedDatabase first, ComparedDatabase second) throws SQLException {
+  private void run(long seed, boolean standard, ComparedDatabase first, ComparedDatabase second)
+      throws SQLException {
     RandomSubqueries random = new RandomSubqueries(seed, standard);
     try (ComparedDatabase coppice = ComparedDatabase.coppice()) {
       for (String definition : random.definitions()) {
@@ -84,7 +86,9 @@ class SubqueriesPropertyTest {
         boolean fails = found.equals(ComparedDatabase.ERROR);
         if (fails || !expected.equals(ComparedDatabase.ERROR)) {
           compared++;
-          if (fails || !found.equals(expected) && !found.equals(second.answer(sql.replace(" DISTINCT (", " (")))) {
+          if (fails
+              || !found.equals(expected)
+                  && !found.equals(second.answer(sql.replace(" DISTINCT (", " (")))) {
             differences.add(
                 "-Dcoppice.seed=%s: %s%nexpected %s%nfound    %s"
                     .formatted(seed, sql, expected, fails ? coppice.lastError() : found));

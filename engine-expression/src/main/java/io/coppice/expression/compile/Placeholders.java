@@ -8,10 +8,11 @@ import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import java.util.ArrayList;
 import java.util.List;
+
 /**
- * Stands for the outer values and the result of a correlated subquery until its plan is unnested.
- * A placeholder is a name that holds its type, so an expression with one can be typed anywhere. It
- * is never computed. Stateless.
+ * Stands for the outer values and the result of a correlated subquery until its plan is unnested. A
+ * placeholder is a name that holds its type, so an expression with one can be typed anywhere. It is
+ * never computed. Stateless.
  */
 public final class Placeholders {
   /** No UTF-8 text has this unpaired surrogate. */
@@ -77,7 +78,8 @@ public final class Placeholders {
   }
 
   private static String field(Expression placeholder, int place) {
-    Identifier name = (Identifier) (isCall(placeholder) ? placeholder.children().get(0) : placeholder);
+    Identifier name =
+        (Identifier) (isCall(placeholder) ? placeholder.children().get(0) : placeholder);
     return name.name().substring(PREFIX.length()).split(" ", 3)[place];
   }
 }

@@ -7,11 +7,11 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.call.Call;
 import io.coppice.expression.call.Function;
-import io.coppice.expression.compile.Placeholders;
 import io.coppice.expression.compile.DocumentConstants;
 import io.coppice.expression.compile.FunctionRegistry;
 import io.coppice.expression.compile.LazyBranches;
 import io.coppice.expression.compile.PinnedSettings;
+import io.coppice.expression.compile.Placeholders;
 import io.coppice.expression.compile.ShortCircuit;
 import io.coppice.expression.compile.ValueChecks;
 import io.coppice.expression.convert.VariantConversions;
@@ -287,7 +287,10 @@ public final class ExpressionCompiler {
 
   private TypedExpression column(Identifier identifier) {
     String name = identifier.name();
-    DataType type = Placeholders.isName(identifier) ? Placeholders.type(identifier) : schema.get(name); if (type != null) { return constants.containsKey(name)
+    DataType type =
+        Placeholders.isName(identifier) ? Placeholders.type(identifier) : schema.get(name);
+    if (type != null) {
+      return constants.containsKey(name)
           ? new TypedExpression.Constant(constants.get(name), type, identifier.text())
           : new TypedExpression.ColumnReference(name, type, identifier.text());
     }
@@ -341,7 +344,8 @@ public final class ExpressionCompiler {
     if (PinnedSettings.isCall(call)) {
       return pinned(call);
     }
-    if (Placeholders.isCall(call)) { return compile(call.arguments().get(0));
+    if (Placeholders.isCall(call)) {
+      return compile(call.arguments().get(0));
     }
     if (DocumentConstants.isCall(call)) {
       return DocumentConstants.compile(call);

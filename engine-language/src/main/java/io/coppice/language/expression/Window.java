@@ -31,10 +31,7 @@ public record Window(
    */
   public record Order(Expression expression, boolean descending, Optional<Boolean> nullsFirst) {}
 
-  /**
-   * The rows around the current one.
-   *
-   */
+  /** The rows around the current one. */
   public record Frame(Unit unit, Bound start, Bound end, Exclusion exclusion) {
     /** A frame of ROWS or of RANGE that leaves out no row. */
     public Frame(boolean rows, Bound start, Bound end) {
@@ -107,7 +104,8 @@ public record Window(
         orderBy.stream()
             .map(by -> new Order(change.apply(by.expression()), by.descending(), by.nullsFirst()))
             .toList(),
-        frame.map(f -> new Frame(f.unit(), f.start().with(change), f.end().with(change), f.exclusion())));
+        frame.map(
+            f -> new Frame(f.unit(), f.start().with(change), f.end().with(change), f.exclusion())));
   }
 
   /** What follows OVER: a name, or a definition in brackets. */
@@ -137,7 +135,10 @@ public record Window(
                     + " BETWEEN "
                     + f.start().text(print)
                     + " AND "
-                    + f.end().text(print) + (f.exclusion() == Exclusion.NO_OTHERS ? "" : " EXCLUDE " + f.exclusion().name().replace('_', ' '))));
+                    + f.end().text(print)
+                    + (f.exclusion() == Exclusion.NO_OTHERS
+                        ? ""
+                        : " EXCLUDE " + f.exclusion().name().replace('_', ' '))));
     return String.join(" ", parts);
   }
 

@@ -73,7 +73,7 @@ final class JoinBuilder {
         ClickHouseParser.TableJoinContext join = (ClickHouseParser.TableJoinContext) node;
         refuseKindAsAlias(before);
         joins.add(table(join));
-before = addCommas(join.source().alias(), join.commaJoin(), joins);
+        before = addCommas(join.source().alias(), join.commaJoin(), joins);
       }
     }
   }

@@ -1,7 +1,5 @@
 package io.coppice.language.parse;
 
-import java.util.HashSet;
-import java.util.Set;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Explain;
@@ -10,10 +8,12 @@ import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.antlr.v4.runtime.Token;
@@ -343,7 +343,9 @@ final class QueryBuilder {
           new Select.With.Table(
               TreeBuilder.name(query.identifier()),
               query.valueRows() != null ? rows(query.valueRows()) : union(query.selectUnion()),
-              names(query.columnAliases()), recursive, query.MATERIALIZED() != null && query.NOT() == null));
+              names(query.columnAliases()),
+              recursive,
+              query.MATERIALIZED() != null && query.NOT() == null));
     }
     ClickHouseParser.WithExpressionContext value = (ClickHouseParser.WithExpressionContext) node;
     Expression expression = expressions.expression(value.expression());
@@ -364,7 +366,9 @@ final class QueryBuilder {
     if (node.identifier() != null) {
       return new Expression.Aliased(expression, TreeBuilder.name(node.identifier()));
     }
-    return bareAlias(node.alias()).or(() -> Optional.ofNullable(node.word).map(Token::getText)) .<Expression>map(alias -> new Expression.Aliased(expression, alias))
+    return bareAlias(node.alias())
+        .or(() -> Optional.ofNullable(node.word).map(Token::getText))
+        .<Expression>map(alias -> new Expression.Aliased(expression, alias))
         .orElse(expression);
   }
 
@@ -389,7 +393,9 @@ final class QueryBuilder {
             : Optional.ofNullable(node.tableFunction()).flatMap(this::unnested);
     if (rows.isPresent()) {
       // UNNEST may use the tables before it without LATERAL.
-      boolean lateral = node.lateral != null || node.valueRows() == null && hasNames(function(node.tableFunction()));
+      boolean lateral =
+          node.lateral != null
+              || node.valueRows() == null && hasNames(function(node.tableFunction()));
       return new Select.Source.Subquery(rows.get(), alias, names(node.columnAliases()), lateral);
     }
     if (node.columnAliases() != null && node.selectUnion() == null) {
@@ -407,7 +413,9 @@ final class QueryBuilder {
     }
     return node.tableFunction() != null
         ? new Select.Source.Function(function(node.tableFunction()), alias)
-        : new Select.Source.Subquery(union(node.selectUnion()), alias, names(node.columnAliases()), node.lateral != null); }
+        : new Select.Source.Subquery(
+            union(node.selectUnion()), alias, names(node.columnAliases()), node.lateral != null);
+  }
 
   private static boolean hasNames(Expression expression) {
     Set<String> names = new HashSet<>();

@@ -1,13 +1,13 @@
 package io.coppice.language.parse;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Window;
 import io.coppice.language.statement.Select;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The trees of OVER and WINDOW. */
 final class WindowBuilder {
@@ -83,7 +83,8 @@ final class WindowBuilder {
     return Stream.of(Window.Exclusion.values())
         .filter(one -> one.name().equals(words))
         .findFirst()
-        .orElseThrow(() -> SyntaxErrors.error(node.getStop(), "CURRENT ROW, GROUP, TIES or NO OTHERS"));
+        .orElseThrow(
+            () -> SyntaxErrors.error(node.getStop(), "CURRENT ROW, GROUP, TIES or NO OTHERS"));
   }
 
   private Window.Bound bound(ClickHouseParser.FrameBoundContext node) {

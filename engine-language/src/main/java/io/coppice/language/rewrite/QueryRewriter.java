@@ -132,7 +132,8 @@ public abstract class QueryRewriter {
             .map(
                 join ->
                     join instanceof Join.Table table
-                        ? table.withSource(source(table.source(), table.source().lateral() ? scope : named))
+                        ? table.withSource(
+                            source(table.source(), table.source().lateral() ? scope : named))
                         : join)
             .map(join -> join.withExpressions(change))
             .toList();

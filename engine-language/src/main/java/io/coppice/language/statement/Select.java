@@ -256,15 +256,18 @@ public record Select(
      * @param recursive whether its WITH is RECURSIVE, so that the query may read itself
      * @param materialized whether it runs once, however often it is read
      */
-    record Table(String name, Query.Body body, List<String> columns, boolean recursive, boolean materialized)
+    record Table(
+        String name, Query.Body body, List<String> columns, boolean recursive, boolean materialized)
         implements With {
       public Table {
         columns = List.copyOf(columns);
       }
 
-      public Table(String name, Query.Body body, List<String> columns, boolean recursive) { this(name, body, columns, recursive, false); }
+      public Table(String name, Query.Body body, List<String> columns, boolean recursive) {
+        this(name, body, columns, recursive, false);
+      }
 
- public Table(String name, Query.Body body) {
+      public Table(String name, Query.Body body) {
         this(name, body, List.of(), false);
       }
 
@@ -281,7 +284,9 @@ public record Select(
     Optional<String> alias();
 
     /** Whether it is a subquery that may use the tables before it. */
-    default boolean lateral() { return false; }
+    default boolean lateral() {
+      return false;
+    }
 
     /** The same source under an alias. */
     default Source as(String name) {
@@ -311,7 +316,9 @@ public record Select(
         columns = List.copyOf(columns);
       }
 
-      public Subquery(Query.Body body, Optional<String> alias, List<String> columns) { this(body, alias, columns, false); }
+      public Subquery(Query.Body body, Optional<String> alias, List<String> columns) {
+        this(body, alias, columns, false);
+      }
 
       public Subquery(Query.Body body, Optional<String> alias) {
         this(body, alias, List.of());

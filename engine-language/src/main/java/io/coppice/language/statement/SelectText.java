@@ -84,7 +84,8 @@ final class SelectText {
     } else if (source instanceof Source.Function function) {
       text = function.call().text(indent);
     } else {
-      text = (source.lateral() ? "LATERAL " : "") + nested(((Source.Subquery) source).body(), indent);
+      text =
+          (source.lateral() ? "LATERAL " : "") + nested(((Source.Subquery) source).body(), indent);
     }
     return text
         + source.alias().map(alias -> " AS " + StatementText.name(alias)).orElse("")
@@ -239,7 +240,8 @@ final class SelectText {
     String inner = "\n" + " ".repeat(at);
     return StatementText.name(table.name())
         + columns(table.columns())
-        + (table.materialized() ? " AS MATERIALIZED" : " AS") + inner
+        + (table.materialized() ? " AS MATERIALIZED" : " AS")
+        + inner
         + "("
         + inner
         + " ".repeat(STEP)

@@ -1,6 +1,5 @@
 package io.coppice.query.analyze;
 
-import io.coppice.query.unnest.Unnesting;
 import io.coppice.base.error.Closing;
 import io.coppice.language.expression.Expression;
 import io.coppice.query.context.Context;
@@ -8,6 +7,7 @@ import io.coppice.query.file.FilesSource;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.RepeatedGroups;
 import io.coppice.query.plan.Source;
+import io.coppice.query.unnest.Unnesting;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -68,7 +68,10 @@ public final class Analysis implements AutoCloseable {
 
   /** Notes the plan of a query of WITH. */
   void reads(String name, PlanNode plan) {
-    if (inner && RepeatedGroups.mayOccurIn(plan) && shared.isRepeated(name) && !Unnesting.isNeededBy(plan)) {
+    if (inner
+        && RepeatedGroups.mayOccurIn(plan)
+        && shared.isRepeated(name)
+        && !Unnesting.isNeededBy(plan)) {
       repeated.add(plan);
     }
   }

@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+
 /**
  * Analyses the correlated subqueries of one SELECT. Each becomes a call of the outer values that it
  * uses, which {@link Unnesting} replaces by a join.
@@ -114,7 +115,9 @@ final class Correlations {
     @Override
     public Optional<Expression> resolve(Identifier identifier, boolean isTable) {
       Optional<Expression> answer =
-          names.own(identifier, isTable).map(value -> NameResolver.isConstant(value) ? value : placeholder(value));
+          names
+              .own(identifier, isTable)
+              .map(value -> NameResolver.isConstant(value) ? value : placeholder(value));
       answer.ifPresent(value -> answers.put(Map.entry(identifier, isTable), value));
       return answer;
     }
@@ -146,7 +149,10 @@ final class Correlations {
               .map(
                   one ->
                       Placeholders.isValue(one)
-                          ? Placeholders.value(subquery, Placeholders.index(one), others.get(Placeholders.index(one)))
+                          ? Placeholders.value(
+                              subquery,
+                              Placeholders.index(one),
+                              others.get(Placeholders.index(one)))
                           : one);
         }
       };

@@ -2,7 +2,6 @@ package io.coppice.query.analyze;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-
 import io.coppice.expression.setting.CorrectedCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -281,8 +280,7 @@ final class DistributedSelect {
 
   /** The set that a subquery has given has no text for a shard, nor has a deferred error. */
   static boolean hasText(Expression expression) {
-    return !Expressions.any(
-        expression, Expression.Subquery.class::isInstance);
+    return !Expressions.any(expression, Expression.Subquery.class::isInstance);
   }
 
   /** The columns that a shard is to send: those of its SELECT planned here over no rows. */

@@ -97,7 +97,9 @@ final class JoinAnalyzer {
         behindComma |= table.kind() == Join.Kind.COMMA;
         if (behindComma && table.natural()) {
           // The standard leaves out the tables before the comma, and USING does not.
-          throw new EngineException(ErrorCode.NOT_IMPLEMENTED, "NATURAL JOIN behind a comma needs standard_sql; write USING");
+          throw new EngineException(
+              ErrorCode.NOT_IMPLEMENTED,
+              "NATURAL JOIN behind a comma needs standard_sql; write USING");
         }
         table(table);
       } else {
@@ -163,7 +165,7 @@ final class JoinAnalyzer {
     List<Expression> conditions =
         new ArrayList<>(on.map(all -> Expressions.operands("and", all)).orElse(List.of()));
     side.call().ifPresent(conditions::add);
- Map<String, String> merged = new LinkedHashMap<>();
+    Map<String, String> merged = new LinkedHashMap<>();
     Map<String, String> filled = new HashMap<>();
     for (Map.Entry<String, String> key : leftKeys.entrySet()) {
       String name = key.getKey();

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+
 /** The rows of the MATERIALIZED queries of one statement. Confined to one thread. */
 final class KeptQueries {
   /** The analysis of the SELECT that has each query in its WITH. It outlives all uses. */

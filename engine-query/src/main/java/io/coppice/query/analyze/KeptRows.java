@@ -9,7 +9,6 @@ import io.coppice.query.exec.NamedRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.Rows;
 import io.coppice.query.exec.SharedRows;
-import io.coppice.query.physical.KeptGroups;
 import io.coppice.query.physical.PhysicalPlanner;
 import io.coppice.query.plan.Estimates;
 import io.coppice.query.plan.PlanNode;
@@ -23,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.UnaryOperator;
+
 /**
  * The rows of a query that a plan reads more than once. They are computed when the first reader
  * asks, and stay in memory or in a temporary file until this is closed. Confined to one thread.
@@ -32,9 +32,9 @@ final class KeptRows implements AutoCloseable {
   private final PlanNode plan;
   private final UnaryOperator<PlanNode> optimizer;
   private final Analysis owner;
- private int readerCount;
- private Optional<OptionalLong> estimate = Optional.empty();
- private boolean inlined;
+  private int readerCount;
+  private Optional<OptionalLong> estimate = Optional.empty();
+  private boolean inlined;
 
   /** Null until it is needed, as is {@link #rows}. */
   private PlanNode optimized;
@@ -72,7 +72,8 @@ final class KeptRows implements AutoCloseable {
     }
     KeptRows kept = reader.kept();
     kept.inlined = kept.readerCount == 1 && kept.owner == analysis && kept.optimized == null;
-    return Optional.<PlanNode>of(new PlanNode.Subquery(kept.plan, List.of())).filter(any -> kept.inlined);
+    return Optional.<PlanNode>of(new PlanNode.Subquery(kept.plan, List.of()))
+        .filter(any -> kept.inlined);
   }
 
   boolean isInlined() {
@@ -94,8 +95,9 @@ final class KeptRows implements AutoCloseable {
   }
 
   private final class Reader implements Source {
- KeptRows kept() { return KeptRows.this; }
-
+    KeptRows kept() {
+      return KeptRows.this;
+    }
 
     @Override
     public List<OutputColumn> visible() {
@@ -121,8 +123,14 @@ final class KeptRows implements AutoCloseable {
     @Override
     public OptionalLong estimatedRows() {
       if (estimate.isEmpty()) {
-        boolean unknown = Plans.has(plan, PlanNode.Sort.class::isInstance) || Double.isNaN(Estimates.largestTable(optimized()));
-        estimate = Optional.of(unknown ? OptionalLong.empty() : OptionalLong.of((long) new Estimates().rows(optimized())));
+        boolean unknown =
+            Plans.has(plan, PlanNode.Sort.class::isInstance)
+                || Double.isNaN(Estimates.largestTable(optimized()));
+        estimate =
+            Optional.of(
+                unknown
+                    ? OptionalLong.empty()
+                    : OptionalLong.of((long) new Estimates().rows(optimized())));
       }
       return estimate.get();
     }

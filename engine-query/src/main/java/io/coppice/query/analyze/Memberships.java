@@ -11,7 +11,6 @@ import io.coppice.language.expression.Expression.Lambda;
 import io.coppice.language.expression.Expression.Subquery;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.rewrite.ExpressionRewriter;
-import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.query.clause.NullMembers;
 import io.coppice.query.plan.Expressions;

@@ -1,10 +1,9 @@
 package io.coppice.query.analyze;
 
-import io.coppice.expression.compile.Placeholders;
-import io.coppice.query.unnest.Unnesting;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.Placeholders;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Aliased;
 import io.coppice.language.expression.Expression.Asterisk;
@@ -50,6 +49,7 @@ import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.shard.Trees;
+import io.coppice.query.unnest.Unnesting;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -185,7 +185,9 @@ public final class NameResolver {
   }
 
   /** Lets subqueries be correlated. */
-  void correlate(Correlations given) { correlations = Optional.of(given); }
+  void correlate(Correlations given) {
+    correlations = Optional.of(given);
+  }
 
   private boolean knows(Identifier identifier) {
     return column(identifier).isPresent()
@@ -218,7 +220,9 @@ public final class NameResolver {
     return declaredType(value)
         .orElseGet(
             () -> {
-              if (AggregatePlan.in(value) || WindowAnalyzer.in(value) || ArrayExpansions.in(value)) {
+              if (AggregatePlan.in(value)
+                  || WindowAnalyzer.in(value)
+                  || ArrayExpansions.in(value)) {
                 throw Unnesting.refused("with the outer value " + ColumnNames.of(value));
               }
               return subqueries.compiler(source.types()).typeOf(value);
@@ -329,16 +333,12 @@ public final class NameResolver {
       throw Unnesting.refused("with the parameter of a lambda");
     }
     Correlations.Use use = new Correlations.Use(subqueries.scope(), Optional.of(value));
-    return correlations
-        .flatMap(all -> all.known(use))
-        .orElseGet(() -> correlated(subquery, use));
+    return correlations.flatMap(all -> all.known(use)).orElseGet(() -> correlated(subquery, use));
   }
 
   private Expression correlated(Subquery subquery, Correlations.Use use) {
     try {
-      return correlations
-          .orElseThrow(() -> Unnesting.refused("in this clause"))
-          .add(subquery, use);
+      return correlations.orElseThrow(() -> Unnesting.refused("in this clause")).add(subquery, use);
     } catch (IOException e) {
       throw Subqueries.failed(e);
     }

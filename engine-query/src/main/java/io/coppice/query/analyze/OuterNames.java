@@ -1,12 +1,10 @@
 package io.coppice.query.analyze;
 
 import io.coppice.expression.compile.Placeholders;
-import java.util.function.Supplier;
-import io.coppice.base.error.EngineException;
-import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Resolves the names that a subquery's own SELECT does not know. */
 interface OuterNames {
@@ -32,7 +30,9 @@ interface OuterNames {
     }
   }
 
-  /** Whether the names may be {@link Placeholders}, so that the query around it unnests the plan. */
+  /**
+   * Whether the names may be {@link Placeholders}, so that the query around it unnests the plan.
+   */
   default boolean areVariable() {
     return false;
   }

@@ -1,13 +1,11 @@
 package io.coppice.query.analyze;
 
-import io.coppice.expression.compile.Effects;
-import io.coppice.query.plan.Plans;
-import io.coppice.query.unnest.Unnesting;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.DistributedTable;
 import io.coppice.engine.view.TableVersion;
+import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -33,6 +31,7 @@ import io.coppice.query.file.FilesSource;
 import io.coppice.query.physical.PhysicalPlanner;
 import io.coppice.query.plan.Optimizer;
 import io.coppice.query.plan.PlanNode;
+import io.coppice.query.plan.Plans;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.plan.Source;
 import io.coppice.query.shard.ShardFunctions;
@@ -47,6 +46,7 @@ import io.coppice.query.source.TableSource;
 import io.coppice.query.system.InformationSchema;
 import io.coppice.query.system.SystemAccess;
 import io.coppice.query.system.SystemTables;
+import io.coppice.query.unnest.Unnesting;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -73,7 +73,7 @@ public final class QueryPlanner {
 
   private final OuterNames outer;
   private final WithValues values;
- private final KeptQueries kept;
+  private final KeptQueries kept;
 
   /** Whether it plans a subquery. The settings of the outermost query are in the context. */
   private final boolean nested;
@@ -84,7 +84,9 @@ public final class QueryPlanner {
       Map<String, Supplier<Rows>> steps,
       OuterNames outer,
       WithValues values,
-      boolean nested, KeptQueries kept) { this.kept = kept;
+      boolean nested,
+      KeptQueries kept) {
+    this.kept = kept;
 
     this.steps = steps;
     this.outer = outer;
@@ -97,13 +99,25 @@ public final class QueryPlanner {
   /** A planner of subqueries: it applies their SETTINGS clauses. */
   public static QueryPlanner ofSubqueries(Context context) {
     return new QueryPlanner(
-        context, WithQueries.NONE, Map.of(), OuterNames.HIDDEN, WithValues.NONE, true, new KeptQueries());
+        context,
+        WithQueries.NONE,
+        Map.of(),
+        OuterNames.HIDDEN,
+        WithValues.NONE,
+        true,
+        new KeptQueries());
   }
 
   /** A planner of whole statements, whose settings are in the context. */
   public static QueryPlanner of(Context context) {
     return new QueryPlanner(
-        context, WithQueries.NONE, Map.of(), OuterNames.NONE, WithValues.NONE, false, new KeptQueries());
+        context,
+        WithQueries.NONE,
+        Map.of(),
+        OuterNames.NONE,
+        WithValues.NONE,
+        false,
+        new KeptQueries());
   }
 
   /** A planner that knows what WITH names as well. */
@@ -141,12 +155,15 @@ public final class QueryPlanner {
 
   /** A planner for a place that cannot use the columns of the queries around it. */
   QueryPlanner withoutOuterValues(Supplier<RuntimeException> otherwise) {
-    return new QueryPlanner(context, queries, steps, outer.constant(otherwise), values, nested, kept);
+    return new QueryPlanner(
+        context, queries, steps, outer.constant(otherwise), values, nested, kept);
   }
 
   /** A plan with joins in the place of its correlated subqueries. */
   PlanNode unnested(PlanNode plan, Analysis analysis) throws IOException {
-    return new Unnesting(context, analysis.shared()::correlated, query -> kept(query, analysis)::read).of(plan);
+    return new Unnesting(
+            context, analysis.shared()::correlated, query -> kept(query, analysis)::read)
+        .of(plan);
   }
 
   private KeptRows kept(PlanNode query, Analysis analysis) {
@@ -329,14 +346,17 @@ public final class QueryPlanner {
       analysis.shared().addScope(body);
       return union((Query.Union) body, analysis);
     }
-    if (!select.with().isEmpty()) { analysis.shared().addScope(body); kept.define(select.with(), analysis);
+    if (!select.with().isEmpty()) {
+      analysis.shared().addScope(body);
+      kept.define(select.with(), analysis);
     }
     if (!nested || select.settings().isEmpty()) {
       return new SelectAnalyzer(context, with(select.with()), select, analysis).analyze();
     }
     Context inner = context.nested(select.settings());
-    QueryPlanner apart = new QueryPlanner(inner, queries, steps, outer, values, false, kept)
-      .withoutOuterValues(() -> Unnesting.refused("with a SETTINGS clause"));
+    QueryPlanner apart =
+        new QueryPlanner(inner, queries, steps, outer, values, false, kept)
+            .withoutOuterValues(() -> Unnesting.refused("with a SETTINGS clause"));
     PlanNode plan = limited(apart.analyze(select, analysis), select.settings());
     return new SettingsSource(context, inner, plan, analysis).whole();
   }
@@ -401,7 +421,8 @@ public final class QueryPlanner {
       Optional<WithQueries.Found> query = queries.find(named.name());
       if (query.isPresent()) {
         PlanNode plan =
-            new QueryPlanner(context, query.get().visible(), steps, outer, values.unhidden(), true, kept)
+            new QueryPlanner(
+                    context, query.get().visible(), steps, outer, values.unhidden(), true, kept)
                 .read(query.get().query(), analysis);
         return new PlanNode.Subquery(
             plan, List.of(List.of(named.alias().orElse(named.name().table()))));
@@ -520,7 +541,8 @@ public final class QueryPlanner {
     if (query.materialized()) {
       QueryPlanner apart = withoutOuterValues(OuterNames.Correlated::new);
       try {
-        return kept.read(query, analysis, owner -> kept(RepeatedNames.apart(apart.named(query, owner)), owner));
+        return kept.read(
+            query, analysis, owner -> kept(RepeatedNames.apart(apart.named(query, owner)), owner));
       } catch (OuterNames.Correlated e) {
         // It has other rows for each outer row.
       }
@@ -539,7 +561,12 @@ public final class QueryPlanner {
   private PlanNode named(Select.With.Table query, Analysis analysis) throws IOException {
     Optional<Rows> recursive =
         query.recursive() && query.body() instanceof Query.Union union
-            ? new RecursiveQuery(context, withoutOuterValues(() -> Unnesting.refused("in a recursive query")), query, union).open()
+            ? new RecursiveQuery(
+                    context,
+                    withoutOuterValues(() -> Unnesting.refused("in a recursive query")),
+                    query,
+                    union)
+                .open()
             : Optional.empty();
     return recursive.isPresent()
         ? new PlanNode.Opaque(

@@ -105,7 +105,9 @@ abstract class QuerySource extends DeclaredSource {
       return query.inlined(analysis).orElse(node);
     }
     if (node instanceof PlanNode.Read read) {
-      return KeptRows.inlined(read.source(), analysis).map(query -> expanded(query, analysis)).orElse(node);
+      return KeptRows.inlined(read.source(), analysis)
+          .map(query -> expanded(query, analysis))
+          .orElse(node);
     }
     if (node instanceof PlanNode.Opaque opaque && opaque.source() instanceof QuerySource query) {
       return query.inlined(analysis).orElse(node);

@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Plans a query of WITH RECURSIVE. The operands of its UNION that read the query itself are
- * planned anew for each step, over the rows of the step before. Used once.
+ * Plans a query of WITH RECURSIVE. The operands of its UNION that read the query itself are planned
+ * anew for each step, over the rows of the step before. Used once.
  */
 final class RecursiveQuery {
   /** The types of the columns widen with each step at first, as that of n + 1 does. */
@@ -33,7 +33,7 @@ final class RecursiveQuery {
   private final List<Query.Body> recursive = new ArrayList<>();
   private List<OutputColumn> columns;
   private List<Query.Operator> operators;
- private boolean readsItself;
+  private boolean readsItself;
 
   /**
    * @param planner for which the query's name means no query
@@ -70,11 +70,14 @@ final class RecursiveQuery {
     return Optional.of(new RecursiveRows(columns, this::step, distinct, context.allocator()));
   }
 
-  /** Only the first operands, which do not read the query, may have other operators between them. */
+  /**
+   * Only the first operands, which do not read the query, may have other operators between them.
+   */
   private void requireOneUnion() {
     Query.Operator last = operators.get(operators.size() - 1);
     for (Query.Operator operator : operators.subList(leadingAnchors() - 1, operators.size())) {
-      if (operator != last || last != Query.Operator.UNION_ALL && last != Query.Operator.UNION_DISTINCT) {
+      if (operator != last
+          || last != Query.Operator.UNION_ALL && last != Query.Operator.UNION_DISTINCT) {
         throw EngineException.of(
             ErrorCode.UNSUPPORTED_METHOD,
             "the recursive query %s has %s; join its steps either by UNION ALL or by UNION DISTINCT",
@@ -147,7 +150,8 @@ final class RecursiveQuery {
           if (depth == 0) {
             int leading = leadingAnchors();
             List<PlanNode> first = parts.subList(0, leading);
-            PlanNode combined = new SetOperations(context, analysis).of(first, operators.subList(0, leading - 1));
+            PlanNode combined =
+                new SetOperations(context, analysis).of(first, operators.subList(0, leading - 1));
             first.clear();
             parts.add(0, combined);
           }

@@ -1,12 +1,9 @@
 package io.coppice.query.analyze;
 
-import io.coppice.expression.compile.Placeholders;
-import io.coppice.query.unnest.Unnesting;
-import java.util.LinkedHashSet;
-import java.util.Set;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.Placeholders;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
@@ -33,8 +30,6 @@ import io.coppice.query.context.CustomSettings;
 import io.coppice.query.context.QueryConstants;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.SortKey;
-import io.coppice.query.plan.Expressions;
-import io.coppice.query.plan.Guards;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.plan.SearchedIndex;
@@ -43,13 +38,16 @@ import io.coppice.query.settings.Settings;
 import io.coppice.query.shard.ResolvedSelect;
 import io.coppice.query.shard.StagedSelect;
 import io.coppice.query.shard.Trees;
+import io.coppice.query.unnest.Unnesting;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -70,7 +68,7 @@ final class SelectAnalyzer {
   private NameResolver names;
   private Optional<List<String>> givenNames = Optional.empty();
   private Subqueries subqueries;
- private Correlations correlations;
+  private Correlations correlations;
   private Optional<Expression> randomPrewhere = Optional.empty();
   private RandomColumns random = new RandomColumns();
   private Optional<ShardJoins> shardJoins = Optional.empty();
@@ -91,7 +89,8 @@ final class SelectAnalyzer {
     }
     QueryPlanner apart = planner.withoutOuterValues(OuterNames.Correlated::new);
     try {
-      Optional<PlanNode> plan = new SelectAnalyzer(context, apart, select, analysis).onShards(shards);
+      Optional<PlanNode> plan =
+          new SelectAnalyzer(context, apart, select, analysis).onShards(shards);
       if (plan.isPresent()) {
         return plan.get();
       }
@@ -108,11 +107,14 @@ final class SelectAnalyzer {
         || select.sources().stream().anyMatch(Select.Source::lateral)
         || ShardJoins.needAllRows(context, shards, select, new JoinedTables()::selfContained)
         || !select.joins().isEmpty()
-            && select.sources().stream().anyMatch(one -> TableFilters.of(context, one).isPresent())) {
+            && select.sources().stream()
+                .anyMatch(one -> TableFilters.of(context, one).isPresent())) {
       return Optional.empty();
     }
     ResolvedSelect query = rewritable(shards, Subqueries.Left.FOR_SHARDS);
-    return Optional.of(new DistributedSelect(context, shards, scope, shardJoins).plan(query, itemNames(), analysis));
+    return Optional.of(
+        new DistributedSelect(context, shards, scope, shardJoins)
+            .plan(query, itemNames(), analysis));
   }
 
   /**
@@ -295,14 +297,16 @@ final class SelectAnalyzer {
         throw Unnesting.refused("beside WITH TOTALS, unless it uses only keys");
       } else if (Placeholders.isCall(part)) {
         all.add(part);
-      } else if (!keys.contains(part) && !(part instanceof FunctionCall call && AggregatePlan.aggregates(call))) {
+      } else if (!keys.contains(part)
+          && !(part instanceof FunctionCall call && AggregatePlan.aggregates(call))) {
         all.addAll(withSubqueries(keys, part.children()));
       }
     }
     return List.copyOf(all);
   }
 
-  private record NamesOfIn(NameResolver names, Subqueries subqueries) implements InSubqueries.Names {
+  private record NamesOfIn(NameResolver names, Subqueries subqueries)
+      implements InSubqueries.Names {
     @Override
     public Expression resolve(Expression written) {
       return names.resolve(written);
@@ -317,8 +321,6 @@ final class SelectAnalyzer {
     public boolean takeAnalysed(PlanNode plan) {
       return subqueries.takeAnalysed(plan);
     }
-
-    
   }
 
   /** Adds the steps from the items to LIMIT. */
@@ -372,8 +374,10 @@ final class SelectAnalyzer {
       rows = PlanNode.Read.of(new ShardTableSource(context, shards, all, analysis), name);
       rows = filter(rows, prewhere, PlanNode.Filter.Clause.PREWHERE);
     } else if (finalRead || from.isFinalBySetting()) {
-      if (prewhere.filter(Placeholders::in).isPresent()) { throw Unnesting.refused("in PREWHERE beside FINAL"); }
- Source merged = from.merged(prewhere);
+      if (prewhere.filter(Placeholders::in).isPresent()) {
+        throw Unnesting.refused("in PREWHERE beside FINAL");
+      }
+      Source merged = from.merged(prewhere);
       analysis.lookups().ifPresent(lookups -> lookups.merged(from, prewhere, merged));
       rows = PlanNode.Read.of(merged, name);
     } else {
@@ -407,7 +411,8 @@ final class SelectAnalyzer {
       return joined;
     }
 
-    @Override public PlanNode rows(Relation relation, Join.Table join) {
+    @Override
+    public PlanNode rows(Relation relation, Join.Table join) {
       if (relation instanceof DistributedSource shards) {
         Select all = Trees.all(join.source(), join.finalRead(), join.sample());
         return filter(
@@ -605,7 +610,9 @@ final class SelectAnalyzer {
 
   private long count(String what, Expression expression) {
     Expression resolved = names.resolve(expression);
-    if (Placeholders.in(resolved)) { throw Unnesting.refused("in " + what); }
+    if (Placeholders.in(resolved)) {
+      throw Unnesting.refused("in " + what);
+    }
     return QueryConstants.count(context, what, resolved);
   }
 

@@ -1,6 +1,5 @@
 package io.coppice.query.analyze;
 
-import io.coppice.query.unnest.CorrelatedQuery;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -12,6 +11,7 @@ import io.coppice.parts.expression.Functions;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.context.Context;
 import io.coppice.query.physical.KeptGroups;
+import io.coppice.query.unnest.CorrelatedQuery;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.HashMap;
@@ -38,8 +38,8 @@ final class SharedResults implements AutoCloseable {
 
   private final Set<String> repeatedNames = new HashSet<>();
   private final Map<Expression, Expression> drawn = new HashMap<>();
- private final Map<Integer, CorrelatedQuery> correlated = new HashMap<>();
- private int correlatedCount;
+  private final Map<Integer, CorrelatedQuery> correlated = new HashMap<>();
+  private int correlatedCount;
 
   /**
    * The value of a scalar subquery.
@@ -49,11 +49,17 @@ final class SharedResults implements AutoCloseable {
   record Scalar(Expression value, List<Identifier> tables) {}
 
   /** A number for a correlated subquery that is about to be analysed. */
-  int nextCorrelated() { return ++correlatedCount; }
+  int nextCorrelated() {
+    return ++correlatedCount;
+  }
 
-  void addCorrelated(int number, CorrelatedQuery query) { correlated.put(number, query); }
+  void addCorrelated(int number, CorrelatedQuery query) {
+    correlated.put(number, query);
+  }
 
-  CorrelatedQuery correlated(int number) { return correlated.get(number); }
+  CorrelatedQuery correlated(int number) {
+    return correlated.get(number);
+  }
 
   /** The value of each call such as {@code randConstant()}. */
   Map<Expression, Expression> drawn() {

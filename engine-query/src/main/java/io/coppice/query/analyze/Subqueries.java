@@ -287,7 +287,8 @@ public final class Subqueries implements AutoCloseable {
     requireRunnableInCheck(body);
     try (Rows rows = MeasuredRows.of(rows(inner, body), context.read().meter())) {
       List<OutputColumn> columns = rows.columns();
-      DataType type = columns.size() == 1 ? nullable(columns.get(0).type()) : ResultTypes.tupleOf(columns);
+      DataType type =
+          columns.size() == 1 ? nullable(columns.get(0).type()) : ResultTypes.tupleOf(columns);
       Expression value = null;
       while (rows.next()) {
         if (value != null || rows.batchRows() > 1) {

@@ -1,9 +1,9 @@
 package io.coppice.query.clause;
 
-import io.coppice.expression.compile.Placeholders;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.Placeholders;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -150,7 +150,9 @@ public final class AggregatePlan {
           call.arguments().stream().map(this::rewrite).toList(),
           false);
     } catch (EngineException e) {
-      throw e.code() == ErrorCode.NOT_AN_AGGREGATE && !Placeholders.isCall(call) ? unknownFunction(call).orElse(e) : e;
+      throw e.code() == ErrorCode.NOT_AN_AGGREGATE && !Placeholders.isCall(call)
+          ? unknownFunction(call).orElse(e)
+          : e;
     }
   }
 

@@ -1,7 +1,7 @@
 package io.coppice.query.clause;
 
-import io.coppice.expression.compile.Placeholders;
 import io.coppice.expression.compile.Effects;
+import io.coppice.expression.compile.Placeholders;
 import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -45,8 +45,7 @@ public record InSubqueries(Context context, Names names) {
 
     /** Takes such a plan for a join; false if a set has used it meanwhile. */
     boolean takeAnalysed(PlanNode plan);
-
-    }
+  }
 
   /** Rows, and the part of WHERE that is still to be tested, as it is written. */
   public record Joined(PlanNode rows, Optional<Expression> where) {}

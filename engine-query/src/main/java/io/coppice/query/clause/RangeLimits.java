@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+
 /**
  * The bounds of a RANGE frame as expressions of one type, which is wide enough that none overflows.
  *
@@ -29,13 +30,19 @@ import java.util.stream.Stream;
 record RangeLimits(Expression key, Expression start, Expression end) {
   private static final int DECIMAL_DIGITS = 76;
 
-  /** Empty if the operator can add the offsets itself: they are small integers, and the key has 64 bits at most. */
-  static Optional<RangeLimits> of(Context context, ExpressionCompiler compiler, Window.Order by, Window.Frame frame) {
+  /**
+   * Empty if the operator can add the offsets itself: they are small integers, and the key has 64
+   * bits at most.
+   */
+  static Optional<RangeLimits> of(
+      Context context, ExpressionCompiler compiler, Window.Order by, Window.Frame frame) {
     DataType type = compiler.typeOf(by.expression()).bare();
-    List<Expression> offsets = Stream.of(frame.start(), frame.end()).flatMap(one -> one.offset().stream()).toList();
+    List<Expression> offsets =
+        Stream.of(frame.start(), frame.end()).flatMap(one -> one.offset().stream()).toList();
     String zone = context.surroundings().zone().getId();
     boolean isTime = type.isDateOrInstant() || type.isTimeOrTime64();
-    if (isTime && offsets.stream().allMatch(one -> compiler.typeOf(one).contains(DataType::isInterval))) {
+    if (isTime
+        && offsets.stream().allMatch(one -> compiler.typeOf(one).contains(DataType::isInterval))) {
       offsets.forEach(one -> requireForward(one, compiler, zone));
       return Optional.of(of(wideTime(by.expression(), type), by, frame, UnaryOperator.identity()));
     }
@@ -43,12 +50,24 @@ record RangeLimits(Expression key, Expression start, Expression end) {
     offsets.forEach(one -> numbers.put(one, number(one, compiler, zone)));
     boolean small =
         offsets.stream()
-            .allMatch(one -> compiler.typeOf(one).bare().isInteger() && numbers.get(one).toBigInteger().bitLength() < Integer.SIZE);
-    if (small && (type.isDateTime() || type.isNativeInteger() || type.isDateOrDate32() || type == PlainType.FLOAT32 || type == PlainType.FLOAT64)) {
+            .allMatch(
+                one ->
+                    compiler.typeOf(one).bare().isInteger()
+                        && numbers.get(one).toBigInteger().bitLength() < Integer.SIZE);
+    if (small
+        && (type.isDateTime()
+            || type.isNativeInteger()
+            || type.isDateOrDate32()
+            || type == PlainType.FLOAT32
+            || type == PlainType.FLOAT64)) {
       return Optional.empty();
     } else if (type.isFloat()) {
       return Optional.of(
-          of(FunctionCall.of("toFloat64", by.expression()), by, frame, one -> new Literal.FloatLiteral(numbers.get(one).doubleValue())));
+          of(
+              FunctionCall.of("toFloat64", by.expression()),
+              by,
+              frame,
+              one -> new Literal.FloatLiteral(numbers.get(one).doubleValue())));
     } else if (!type.isInteger() && !type.isDecimal()) {
       throw EngineException.of(
           isTime ? ErrorCode.BAD_ARGUMENTS : ErrorCode.NOT_IMPLEMENTED,
@@ -56,20 +75,39 @@ record RangeLimits(Expression key, Expression start, Expression end) {
           offsets.get(0).text(),
           type.text());
     }
-    Literal scale = Literal.IntegerLiteral.of(Math.min(DECIMAL_DIGITS, numbers.values().stream().mapToInt(BigDecimal::scale).reduce(type.scale(), Math::max)));
+    Literal scale =
+        Literal.IntegerLiteral.of(
+            Math.min(
+                DECIMAL_DIGITS,
+                numbers.values().stream()
+                    .mapToInt(BigDecimal::scale)
+                    .reduce(type.scale(), Math::max)));
     return Optional.of(
         of(
             FunctionCall.of("toDecimal256", by.expression(), scale),
             by,
             frame,
-            one -> FunctionCall.of("toDecimal256", new Literal.StringLiteral(numbers.get(one).toPlainString()), scale)));
+            one ->
+                FunctionCall.of(
+                    "toDecimal256",
+                    new Literal.StringLiteral(numbers.get(one).toPlainString()),
+                    scale)));
   }
 
-  private static RangeLimits of(Expression key, Window.Order by, Window.Frame frame, UnaryOperator<Expression> offset) {
+  private static RangeLimits of(
+      Expression key, Window.Order by, Window.Frame frame, UnaryOperator<Expression> offset) {
     Function<Window.Bound, Expression> moved =
         bound ->
-            bound.offset()
-                .<Expression>map(one -> FunctionCall.of((bound.side() == Window.Side.PRECEDING) == by.descending() ? "plus" : "minus", key, offset.apply(one)))
+            bound
+                .offset()
+                .<Expression>map(
+                    one ->
+                        FunctionCall.of(
+                            (bound.side() == Window.Side.PRECEDING) == by.descending()
+                                ? "plus"
+                                : "minus",
+                            key,
+                            offset.apply(one)))
                 .orElse(key);
     return new RangeLimits(key, moved.apply(frame.start()), moved.apply(frame.end()));
   }
@@ -84,10 +122,20 @@ record RangeLimits(Expression key, Expression start, Expression end) {
     return FunctionCall.of("toDateTime64", value, digits, new Literal.StringLiteral("UTC"));
   }
 
-  private static void requireForward(Expression interval, ExpressionCompiler compiler, String zone) {
-    Expression start = FunctionCall.of("toDateTime64", Literal.IntegerLiteral.of(0), Literal.IntegerLiteral.of(6), new Literal.StringLiteral("UTC"));
-    Expression forward = FunctionCall.of("greaterOrEquals", FunctionCall.of("plus", start, interval), start);
-    if (ConstantText.of(compiler.compile(forward), zone).flatMap(ConstantText::whole).filter(BigInteger.ONE::equals).isEmpty()) {
+  private static void requireForward(
+      Expression interval, ExpressionCompiler compiler, String zone) {
+    Expression start =
+        FunctionCall.of(
+            "toDateTime64",
+            Literal.IntegerLiteral.of(0),
+            Literal.IntegerLiteral.of(6),
+            new Literal.StringLiteral("UTC"));
+    Expression forward =
+        FunctionCall.of("greaterOrEquals", FunctionCall.of("plus", start, interval), start);
+    if (ConstantText.of(compiler.compile(forward), zone)
+        .flatMap(ConstantText::whole)
+        .filter(BigInteger.ONE::equals)
+        .isEmpty()) {
       throw wrong(interval);
     }
   }
@@ -98,7 +146,10 @@ record RangeLimits(Expression key, Expression start, Expression end) {
         .filter(constant -> constant.floating().map(Double::isFinite).orElse(true))
         .map(
             constant ->
-                constant.whole().filter(any -> constant.type().bare().isInteger()).map(BigDecimal::new)
+                constant
+                    .whole()
+                    .filter(any -> constant.type().bare().isInteger())
+                    .map(BigDecimal::new)
                     .or(() -> constant.floating().map(BigDecimal::valueOf))
                     .orElseGet(() -> new BigDecimal(constant.written().replace("'", ""))))
         .filter(number -> number.signum() >= 0)

@@ -1,6 +1,5 @@
 package io.coppice.query.clause;
 
-import io.coppice.query.exec.OutputColumn;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.language.expression.Expression;
@@ -10,6 +9,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.expression.ExpressionCompiler;
 import io.coppice.parts.expression.TypedExpression;
+import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
 import java.util.List;
 import java.util.Optional;
@@ -28,7 +28,9 @@ public final class ResultTypes {
     boolean named = columns.stream().map(OutputColumn::name).distinct().count() == columns.size();
     return new DataType.TupleType(
         columns.stream()
-            .map(one -> new DataType.Element(Optional.of(one.name()).filter(any -> named), one.type()))
+            .map(
+                one ->
+                    new DataType.Element(Optional.of(one.name()).filter(any -> named), one.type()))
             .toList());
   }
 

@@ -1,9 +1,9 @@
 package io.coppice.query.clause;
 
-import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Expression.Over;
 import io.coppice.language.expression.Window;
@@ -58,7 +58,9 @@ public final class WindowAnalyzer {
     if (window.orderBy().isEmpty()) {
       throw new EngineException(ErrorCode.BAD_ARGUMENTS, "a frame of GROUPS needs ORDER BY");
     }
-    return new Over(FunctionCall.of("denseRank"), new Window(Optional.empty(), window.partitionBy(), window.orderBy(), Optional.empty()));
+    return new Over(
+        FunctionCall.of("denseRank"),
+        new Window(Optional.empty(), window.partitionBy(), window.orderBy(), Optional.empty()));
   }
 
   /** A frame of GROUPS is a RANGE over the numbers of the groups. */
@@ -70,7 +72,9 @@ public final class WindowAnalyzer {
             Optional.empty(),
             call.window().partitionBy(),
             List.of(new Window.Order(rank, false, Optional.empty())),
-            Optional.of(new Window.Frame(Window.Unit.RANGE, frame.start(), frame.end(), frame.exclusion()))));
+            Optional.of(
+                new Window.Frame(
+                    Window.Unit.RANGE, frame.start(), frame.end(), frame.exclusion()))));
   }
 
   private void add(Context context, Set<Over> calls) {

@@ -126,7 +126,8 @@ public final class WindowPlan {
 
   private WindowCall call(Over over) {
     FunctionCall function = over.function();
-    Optional<WindowCall.Frame> frame = over.window().frame().map(written -> frame(written, over.window()));
+    Optional<WindowCall.Frame> frame =
+        over.window().frame().map(written -> frame(written, over.window()));
     WindowCall.Kind kind = Functions.window(function.name()).map(WindowPlan::kind).orElse(null);
     if (kind == null) {
       AggregatePlan one = new AggregatePlan(context, types, List.of());
@@ -223,25 +224,34 @@ public final class WindowPlan {
   }
 
   private WindowCall.Frame frame(Window.Frame written, Window window) {
-    boolean measures = !written.rows() && (written.start().offset().isPresent() || written.end().offset().isPresent());
+    boolean measures =
+        !written.rows()
+            && (written.start().offset().isPresent() || written.end().offset().isPresent());
     if (measures && order.size() != 1) {
-      throw new EngineException(ErrorCode.BAD_ARGUMENTS, "RANGE with an offset needs exactly one key in ORDER BY");
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS, "RANGE with an offset needs exactly one key in ORDER BY");
     }
     Optional<WindowCall.Limits> limits =
         measures
             ? RangeLimits.of(context, compiler, window.orderBy().get(0), written)
-                .map(all -> new WindowCall.Limits(input(all.key()), input(all.start()), input(all.end())))
+                .map(
+                    all ->
+                        new WindowCall.Limits(
+                            input(all.key()), input(all.start()), input(all.end())))
             : Optional.empty();
     long start = limits.isPresent() ? sign(written.start()) : offset(written.start());
     long end = limits.isPresent() ? sign(written.end()) : offset(written.end());
     if (start > end || start == WindowCall.Frame.LAST || end == WindowCall.Frame.FIRST) {
-      throw new EngineException(ErrorCode.BAD_ARGUMENTS, "a window's frame must start before it ends");
+      throw new EngineException(
+          ErrorCode.BAD_ARGUMENTS, "a window's frame must start before it ends");
     }
     return new WindowCall.Frame(written.rows(), start, end, written.exclusion(), limits);
   }
 
   private long sign(Window.Bound bound) {
-    return bound.offset().isEmpty() ? offset(bound) : bound.side() == Window.Side.PRECEDING ? -1 : 1;
+    return bound.offset().isEmpty()
+        ? offset(bound)
+        : bound.side() == Window.Side.PRECEDING ? -1 : 1;
   }
 
   private long offset(Window.Bound bound) {

@@ -1,6 +1,5 @@
 package io.coppice.query.exec;
 
-import java.util.ArrayList;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.check.Threshold;
 import io.coppice.expression.vector.BatchColumn;
@@ -12,6 +11,7 @@ import io.coppice.parts.aggregate.AggregateFunctions;
 import io.coppice.parts.aggregate.Aggregator;
 import io.coppice.parts.aggregate.Reserved;
 import io.coppice.parts.expression.Values;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
@@ -22,7 +22,8 @@ import org.apache.arrow.memory.BufferAllocator;
  * An aggregate function over the frame of each row. No function can take a row back, so
  * neighbouring frames are worked off together, each as a group. The rows that all of them share are
  * aggregated once and merged into each group. That shared state grows on while frames start at the
- * same row. Every state gets its rows in their order. EXCLUDE cuts a frame into parts, of which each has its own shared state.
+ * same row. Every state gets its rows in their order. EXCLUDE cuts a frame into parts, of which
+ * each has its own shared state.
  */
 final class FrameAggregation implements AutoCloseable {
 
@@ -39,10 +40,10 @@ final class FrameAggregation implements AutoCloseable {
   private final Runnable check;
   private final BufferAllocator allocator;
   private final List<Part> parts = new ArrayList<>();
-private final int[] listed = new int[MAX_OWN_ROWS];
+  private final int[] listed = new int[MAX_OWN_ROWS];
   private final int[] groups = new int[MAX_OWN_ROWS];
-  
-FrameAggregation(
+
+  FrameAggregation(
       AggregateFunctions.Resolved function,
       WindowInput input,
       List<Integer> arguments,
@@ -97,7 +98,9 @@ FrameAggregation(
   }
 
   private long sharedBytes() {
-    return parts.stream().mapToLong(part -> part.shared == null ? 0 : part.shared.heapBytes()).sum();
+    return parts.stream()
+        .mapToLong(part -> part.shared == null ? 0 : part.shared.heapBytes())
+        .sum();
   }
 
   /** Whether a row has the last of {@code count} frames. */
@@ -209,26 +212,30 @@ FrameAggregation(
       }
     }
 
-/** Makes {@link #shared} the state of the rows [from, to). */
-  private void share(int from, int to) {
-    if (shared == null || sharedStart != from || sharedEnd > to) { dropShared();
-      shared = function.create(allocator);
-      sharedStart = from;
-      sharedEnd = from;
-    }
-    while (sharedEnd < to) {
-      check.run();
-      int[] rows =
-          IntStream.range(sharedEnd, sharedEnd + Math.min(to - sharedEnd, input.mostRows()))
-              .toArray();
-      try (BatchMemory memory = new BatchMemory(allocator)) {
-        // Not Aggregator.oneGroup, for which floats may be summed in another order.
-        shared.addColumns(
-            input.pick(arguments, rows, rows.length, memory), new int[rows.length], rows.length, 1);
+    /** Makes {@link #shared} the state of the rows [from, to). */
+    private void share(int from, int to) {
+      if (shared == null || sharedStart != from || sharedEnd > to) {
+        dropShared();
+        shared = function.create(allocator);
+        sharedStart = from;
+        sharedEnd = from;
       }
-      reserved.growTo(shared.heapBytes());
-      sharedEnd += rows.length;
+      while (sharedEnd < to) {
+        check.run();
+        int[] rows =
+            IntStream.range(sharedEnd, sharedEnd + Math.min(to - sharedEnd, input.mostRows()))
+                .toArray();
+        try (BatchMemory memory = new BatchMemory(allocator)) {
+          // Not Aggregator.oneGroup, for which floats may be summed in another order.
+          shared.addColumns(
+              input.pick(arguments, rows, rows.length, memory),
+              new int[rows.length],
+              rows.length,
+              1);
+        }
+        reserved.growTo(shared.heapBytes());
+        sharedEnd += rows.length;
+      }
     }
   }
-}
 }

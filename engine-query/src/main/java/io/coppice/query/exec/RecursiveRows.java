@@ -1,12 +1,12 @@
 package io.coppice.query.exec;
 
-import java.util.stream.IntStream;
 import io.coppice.base.error.Closing;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.arrow.memory.BufferAllocator;
 
@@ -16,7 +16,7 @@ import org.apache.arrow.memory.BufferAllocator;
  */
 public final class RecursiveRows extends BlockRows {
   private final Steps steps;
- private final Rows all;
+  private final Rows all;
   private final BufferAllocator allocator;
   private List<Block> before = new ArrayList<>();
   private List<Block> given = new ArrayList<>();
@@ -35,15 +35,20 @@ public final class RecursiveRows extends BlockRows {
   }
 
   /**
-   * @param distinct whether a row is dropped if an equal one has been given. All of them are then held in memory
+   * @param distinct whether a row is dropped if an equal one has been given. All of them are then
+   *     held in memory
    */
-  public RecursiveRows(List<OutputColumn> columns, Steps steps, boolean distinct, BufferAllocator allocator) {
+  public RecursiveRows(
+      List<OutputColumn> columns, Steps steps, boolean distinct, BufferAllocator allocator) {
     super(columns, allocator);
     this.steps = steps;
     this.allocator = allocator;
     Rows each = BlockRows.of(columns, this::nextOfSteps, allocator);
     // It reads no batch ahead, so a step has all its rows before the next begins.
-    this.all = distinct ? new LimitByRows(each, IntStream.range(0, columns.size()).toArray(), 1, 0, allocator) : each;
+    this.all =
+        distinct
+            ? new LimitByRows(each, IntStream.range(0, columns.size()).toArray(), 1, 0, allocator)
+            : each;
   }
 
   @Override

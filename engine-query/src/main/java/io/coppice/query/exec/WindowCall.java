@@ -44,7 +44,8 @@ public record WindowCall(
    * @param end {@link #LAST} for the end of the partition
    * @param limits if present, it has the bounds of RANGE, and the offsets are only their signs
    */
-  public record Frame(boolean rows, long start, long end, Window.Exclusion exclusion, Optional<Limits> limits) {
+  public record Frame(
+      boolean rows, long start, long end, Window.Exclusion exclusion, Optional<Limits> limits) {
     public static final long FIRST = Long.MIN_VALUE;
     public static final long LAST = Long.MAX_VALUE;
 

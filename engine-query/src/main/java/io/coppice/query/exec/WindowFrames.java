@@ -1,21 +1,22 @@
 package io.coppice.query.exec;
 
-import io.coppice.language.expression.Window;
-import java.util.Arrays;
-import java.util.Optional;
-import java.util.function.IntUnaryOperator;
 import io.coppice.base.bytes.Heap;
+import io.coppice.language.expression.Window;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.IntBinaryOperator;
+import java.util.function.IntUnaryOperator;
 
 /**
  * The partitions, peers and frames of the rows of a {@link WindowInput}, one piece after the other.
- * Peers are rows that are equal in the window's order. An end is the row behind the last. A bound of a frame moves back from row to row only where months are added to a time. Arrays have an element for each row of the present
- * piece, and hold the numbers of rows in the input.
+ * Peers are rows that are equal in the window's order. An end is the row behind the last. A bound
+ * of a frame moves back from row to row only where months are added to a time. Arrays have an
+ * element for each row of the present piece, and hold the numbers of rows in the input.
  */
 final class WindowFrames {
 
@@ -46,8 +47,8 @@ final class WindowFrames {
    */
   private record Bound(boolean rows, long offset, int behind, Optional<WindowCall.Limits> limits) {}
 
- /** One range of rows for each row of the piece. */
- record Ranges(int[] starts, int[] ends) {}
+  /** One range of rows for each row of the piece. */
+  record Ranges(int[] starts, int[] ends) {}
 
   WindowFrames(
       WindowInput input, List<SortKey> partition, List<SortKey> order, List<WindowCall> calls) {
@@ -63,8 +64,11 @@ final class WindowFrames {
     WindowCall.Frame frame = call.frame();
     return switch (call.kind()) {
       case RANK, DENSE_RANK, PERCENT_RANK, CUME_DIST -> true;
-      default -> frame.exclusion() != Window.Exclusion.NO_OTHERS || !frame.rows()
-              && (frame.start() != WindowCall.Frame.FIRST || frame.end() != WindowCall.Frame.LAST);
+      default ->
+          frame.exclusion() != Window.Exclusion.NO_OTHERS
+              || !frame.rows()
+                  && (frame.start() != WindowCall.Frame.FIRST
+                      || frame.end() != WindowCall.Frame.LAST);
     };
   }
 
@@ -122,14 +126,16 @@ final class WindowFrames {
   int[] starts(WindowCall.Frame frame) {
     return frame.start() == WindowCall.Frame.FIRST
         ? partitionStarts
-        : bounds.computeIfAbsent(new Bound(frame.rows(), frame.start(), 0, frame.limits()), this::compute);
+        : bounds.computeIfAbsent(
+            new Bound(frame.rows(), frame.start(), 0, frame.limits()), this::compute);
   }
 
   /** The end of each row's frame; nobody may change the array. */
   int[] ends(WindowCall.Frame frame) {
     return frame.end() == WindowCall.Frame.LAST
         ? partitionEnds
-        : bounds.computeIfAbsent(new Bound(frame.rows(), frame.end(), 1, frame.limits()), this::compute);
+        : bounds.computeIfAbsent(
+            new Bound(frame.rows(), frame.end(), 1, frame.limits()), this::compute);
   }
 
   /** The parts of each row's frame that EXCLUDE leaves, in their order. Any may be empty. */
@@ -176,7 +182,9 @@ final class WindowFrames {
         bound = peers[row];
       } else {
         bound = Math.max(bound, partitionStarts[row]);
-        while (of.limits().isPresent() && bound > partitionStarts[row] && !before(bound - 1, row, of, distance)) {
+        while (of.limits().isPresent()
+            && bound > partitionStarts[row]
+            && !before(bound - 1, row, of, distance)) {
           bound--;
         }
         while (bound < partitionEnds[row] && before(bound, row, of, distance)) {
@@ -199,7 +207,9 @@ final class WindowFrames {
     }
     WindowCall.Limits limits = bound.limits().get();
     SortKey by = order.get(0);
-    RowKeys ends = new RowKeys(piece.block(), List.of(by.at(bound.behind() == 0 ? limits.start() : limits.end())));
+    RowKeys ends =
+        new RowKeys(
+            piece.block(), List.of(by.at(bound.behind() == 0 ? limits.start() : limits.end())));
     return new IntBinaryOperator() {
       private WindowInput.Piece known;
       private RowKeys keys;

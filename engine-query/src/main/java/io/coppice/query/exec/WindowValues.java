@@ -1,7 +1,5 @@
 package io.coppice.query.exec;
 
-import java.util.List;
-import java.util.stream.IntStream;
 import io.coppice.base.bytes.Heap;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -13,8 +11,10 @@ import io.coppice.expression.vector.ScratchArrays;
 import io.coppice.parts.expression.Values;
 import java.util.Arrays;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
 
 /** Computes window functions over a {@link WindowInput}, one piece after the other. */
@@ -73,12 +73,17 @@ final class WindowValues implements AutoCloseable {
     List<WindowFrames.Ranges> parts = frames.parts(call.frame());
     int[] starts = parts.get(0).starts();
     int[] ends = parts.get(0).ends();
-    boolean slides = parts.size() == 1 && (call.frame().limits().isEmpty() || ascends(starts) && ascends(ends));
+    boolean slides =
+        parts.size() == 1 && (call.frame().limits().isEmpty() || ascends(starts) && ascends(ends));
     CompactColumn slid =
         slides
-            ? sliding.computeIfAbsent(call, any -> new SlidingAggregation(call, input, allocator)).compute(piece, starts, ends)
+            ? sliding
+                .computeIfAbsent(call, any -> new SlidingAggregation(call, input, allocator))
+                .compute(piece, starts, ends)
             : null;
-    return slid != null ? slid : aggregations.computeIfAbsent(call, this::aggregation).compute(parts);
+    return slid != null
+        ? slid
+        : aggregations.computeIfAbsent(call, this::aggregation).compute(parts);
   }
 
   private static boolean ascends(int[] bounds) {
@@ -157,7 +162,8 @@ final class WindowValues implements AutoCloseable {
   /** The value of another row of the frame, or the default. */
   private CompactColumn pick(WindowCall call, Block arguments) {
     int count = piece.block().rows();
-    WindowFrames.Ranges[] parts = frames.parts(call.frame()).toArray(WindowFrames.Ranges[]::new); boolean ownDefaults = arguments.types().size() > 2;
+    WindowFrames.Ranges[] parts = frames.parts(call.frame()).toArray(WindowFrames.Ranges[]::new);
+    boolean ownDefaults = arguments.types().size() > 2;
     int defaults = ownDefaults ? count : 1;
     // Places among the piece's values, then the defaults, then the values of other pieces.
     int[] picked = Heap.ints(count);
@@ -168,7 +174,8 @@ final class WindowValues implements AutoCloseable {
     int sign = call.kind() == WindowCall.Kind.LAG ? -1 : 1;
     for (int at = 0; at < count; at++) {
       long distance = number(call.kind(), distances, at, nth ? 1 : 0);
-      long other = nth ? nth(parts, at, distance) : within(parts, at, piece.first() + at + sign * distance);
+      long other =
+          nth ? nth(parts, at, distance) : within(parts, at, piece.first() + at + sign * distance);
       if (other < 0) {
         picked[at] = count + (ownDefaults ? at : 0);
       } else if (other >= piece.first() && other < piece.end()) {

@@ -124,7 +124,7 @@ public final class Guards {
   }
 
   /** A condition in a form that no join takes for a key. */
- public static Expression falseForNull(Expression condition) {
+  public static Expression falseForNull(Expression condition) {
     return FunctionCall.of("ifNull", condition, Literal.IntegerLiteral.of(0));
   }
 

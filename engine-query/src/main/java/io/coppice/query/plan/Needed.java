@@ -19,7 +19,7 @@ public final class Needed {
   }
 
   /** The same among columns of these types. */
- public static Optional<String> column(Identifier identifier, Map<String, DataType> types) {
+  public static Optional<String> column(Identifier identifier, Map<String, DataType> types) {
     List<String> parts = identifier.parts();
     for (int size = parts.size(); size > 0; size--) {
       String name = String.join(".", parts.subList(0, size));

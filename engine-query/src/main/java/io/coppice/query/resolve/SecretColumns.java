@@ -69,9 +69,7 @@ final class SecretColumns {
         select.with().stream()
             .map(
                 one ->
-                    one instanceof Select.With.Table table
-                        ? table.withBody(of(table.body()))
-                        : one)
+                    one instanceof Select.With.Table table ? table.withBody(of(table.body())) : one)
             .toList();
     return select
         .withItems(with, select.items().stream().map(this::of).toList())

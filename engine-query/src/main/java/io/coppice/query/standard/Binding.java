@@ -48,7 +48,7 @@ final class Binding {
   private final Map<Expression, Long> sizes = new IdentityHashMap<>();
 
   /** The scope of each use of a column. */
- final List<Scope> usedScopes = new ArrayList<>();
+  final List<Scope> usedScopes = new ArrayList<>();
 
   private final List<Translations.Fact> facts = new ArrayList<>();
   private final Set<String> warnings = new HashSet<>();

@@ -81,7 +81,9 @@ final class ExpressionBinder {
   ExpressionBinder(Binding binding, Scope scope) {
     this.binding = binding;
     this.calls = binding.calls;
-    this.own = scope; this.outerValues = new OuterValues(binding); scope.computedBy(this);
+    this.own = scope;
+    this.outerValues = new OuterValues(binding);
+    scope.computedBy(this);
     this.scope = scope;
   }
 
@@ -163,7 +165,8 @@ final class ExpressionBinder {
                     call.name(), call.arguments().stream().map(this::condition).toList()));
       }
       if (InBinder.isIn(call)) {
-        return binding.bounded(() -> withOuterValues(() -> new InBinder(binding, this, call).bind(true)));
+        return binding.bounded(
+            () -> withOuterValues(() -> new InBinder(binding, this, call).bind(true)));
       }
     }
     Value test = binding.comparisons.truth(bind(written));
@@ -222,7 +225,8 @@ final class ExpressionBinder {
       windowCount++;
       return aggregate(over.function(), Optional.of(window(over.window())));
     } else if (written instanceof Expression.Subquery subquery) {
-      return once(subquery); }
+      return once(subquery);
+    }
     List<Expression> columns = written instanceof Expression.Asterisk ? expand(written) : List.of();
     if (columns.size() != 1) {
       throw Refusals.unsupported(Names.label(written) + " in this place");
@@ -262,7 +266,10 @@ final class ExpressionBinder {
 
   /** Of this scope and those around it, the ones that have been used, the nearest first. */
   private List<Scope> scopesSince(int useCount) {
-    return scope.outwards().filter(binding.usedScopes.subList(useCount, binding.usedScopes.size())::contains).toList();
+    return scope
+        .outwards()
+        .filter(binding.usedScopes.subList(useCount, binding.usedScopes.size())::contains)
+        .toList();
   }
 
   private Value subquery(Expression.Subquery subquery) {
@@ -287,9 +294,7 @@ final class ExpressionBinder {
                                 Optional.empty(), Types.nullable(one.type(), one.nullable())))
                     .toList());
     Value value = Value.of(new Expression.Subquery(query.body(binding), false), type);
-    if (NullContainers.lacksNull(value)
-        && !scopesSince(before).isEmpty()
-        && !query.isOneGroup()) {
+    if (NullContainers.lacksNull(value) && !scopesSince(before).isEmpty() && !query.isOneGroup()) {
       // Without a row, only a subquery that is not correlated fails by itself.
       Value empty = calls.test("not", BoundQuery.exists(query.body(binding)));
       return binding.containers.nullIf(empty, value);
@@ -315,7 +320,8 @@ final class ExpressionBinder {
 
   private Value name(Identifier name) {
     if (pinned.containsKey(name)) {
-      binding.usedScopes.add(own); return pinned.get(name).value();
+      binding.usedScopes.add(own);
+      return pinned.get(name).value();
     }
     Optional<Scope.Found> found = scope.column(name.parts());
     if (found.isPresent()) {
@@ -354,7 +360,12 @@ final class ExpressionBinder {
     binding.usedScopes.add(found.scope());
     if (found.scope() != own && !lambdas.contains(found.scope())) {
       found.scope().noteUseBySubquery();
-      value = found.scope().binder().map(outer -> outer.keyForSubquery(found.field().value())).orElse(value);
+      value =
+          found
+              .scope()
+              .binder()
+              .map(outer -> outer.keyForSubquery(found.field().value()))
+              .orElse(value);
     }
     if (found.subcolumn().isEmpty()) {
       return value;
@@ -365,7 +376,9 @@ final class ExpressionBinder {
 
   /** A column behind GROUP BY is its key, which a subtotal makes NULL and which has no -0. */
   private Value keyForSubquery(Value column) {
-    return changedKeys.containsKey(column.sql()) ? forSubquery(changedKeys.get(column.sql())) : column;
+    return changedKeys.containsKey(column.sql())
+        ? forSubquery(changedKeys.get(column.sql()))
+        : column;
   }
 
   private Value subcolumn(Value value, List<String> path) {
@@ -704,14 +717,15 @@ final class ExpressionBinder {
             .orElse(this);
     owner.aggregateCount += window.isEmpty() ? 1 : 0;
     Aggregates aggregates = new Aggregates(binding);
-    Value result = window
-        .flatMap(one -> aggregates.window(call.name(), arguments, one))
-        .or(
-            () ->
-                call.parameters().isEmpty()
-                    ? aggregates.call(call.name(), arguments, window, owner.grouped)
-                    : Optional.empty())
-        .orElseGet(() -> Aggregates.over(ofClickHouse(call, written, arguments), window));
+    Value result =
+        window
+            .flatMap(one -> aggregates.window(call.name(), arguments, one))
+            .or(
+                () ->
+                    call.parameters().isEmpty()
+                        ? aggregates.call(call.name(), arguments, window, owner.grouped)
+                        : Optional.empty())
+            .orElseGet(() -> Aggregates.over(ofClickHouse(call, written, arguments), window));
     return owner == this ? result : owner.ofGroups(result);
   }
 

@@ -1,7 +1,5 @@
 package io.coppice.query.standard;
 
-import java.util.HashSet;
-import java.util.Set;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
@@ -24,10 +22,12 @@ import io.coppice.query.analyze.TableFilters;
 import io.coppice.query.context.Context;
 import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -48,7 +48,7 @@ final class FromBinder {
   /** The number of fields before the last comma, which binds less tightly than JOIN. */
   private int beforeComma;
 
- private int sourcesBeforeComma;
+  private int sourcesBeforeComma;
 
   FromBinder(Binding binding, Scope around, Scope scope, ExpressionBinder expressions) {
     this.binding = binding;
@@ -61,7 +61,10 @@ final class FromBinder {
   Select.Source source(Select.Source written) {
     if (written instanceof Select.Source.Subquery subquery) {
       return derived(
-          new QueryBinder(binding).bind(subquery.body(), written.lateral() ? scope : around).renamed(subquery.columns()), written);
+          new QueryBinder(binding)
+              .bind(subquery.body(), written.lateral() ? scope : around)
+              .renamed(subquery.columns()),
+          written);
     }
     if (written instanceof Select.Source.Function function) {
       FunctionCall call = function.call();
@@ -129,8 +132,11 @@ final class FromBinder {
 
   private Select.Source derived(BoundQuery query, Select.Source written) {
     String alias = binding.fresh(written.alias().orElse("_q"));
-    add(written.alias().stream().map(List::of).toList(), BoundQuery.references(alias, query.fields()));
-    return new Select.Source.Subquery(query.body(binding), Optional.of(alias), List.of(), written.lateral());
+    add(
+        written.alias().stream().map(List::of).toList(),
+        BoundQuery.references(alias, query.fields()));
+    return new Select.Source.Subquery(
+        query.body(binding), Optional.of(alias), List.of(), written.lateral());
   }
 
   private Select.Source stored(
@@ -186,7 +192,11 @@ final class FromBinder {
     List<Expression> keys =
         join.kind() == Join.Kind.FULL ? List.of() : on.stream().flatMap(FromBinder::keys).toList();
     if (keepsRight) {
-      makeNullable(beforeComma, leftCount, scope.sources.subList(sourcesBeforeComma, scope.sources.size() - 1), keys);
+      makeNullable(
+          beforeComma,
+          leftCount,
+          scope.sources.subList(sourcesBeforeComma, scope.sources.size() - 1),
+          keys);
     }
     if (join.kind() == Join.Kind.LEFT || join.kind() == Join.Kind.FULL) {
       makeNullable(

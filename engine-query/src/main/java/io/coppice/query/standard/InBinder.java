@@ -120,12 +120,16 @@ final class InBinder {
     return filters ? found : withUnknown(subject, query, found);
   }
 
-  /** A row is unknown to equal a member if no pair of their elements differs, and one has a NULL. */
+  /**
+   * A row is unknown to equal a member if no pair of their elements differs, and one has a NULL.
+   */
   private Value withUnknownRows(List<Value> row, BoundQuery query) {
-    
+
     List<Value> inside = row.stream().map(expressions::forSubquery).toList();
     Value equal = query.hasRow(binding, members -> comparisons.rows("equals", inside, members));
-    Value unknown = query.hasRow(binding, members -> calls.test("isNull", comparisons.rows("equals", inside, members)));
+    Value unknown =
+        query.hasRow(
+            binding, members -> calls.test("isNull", comparisons.rows("equals", inside, members)));
     return calls.test("or", equal, calls.call("if", unknown, Value.NULL, Value.of(0)));
   }
 

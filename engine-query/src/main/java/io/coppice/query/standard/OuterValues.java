@@ -5,6 +5,7 @@ import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import java.util.ArrayList;
 import java.util.List;
+
 /**
  * Values that a subquery uses, and that the query around it must compute: its aggregates, or a key
  * of its groups. The subquery names each by an alias.
@@ -32,16 +33,21 @@ final class OuterValues {
     return aliases.size();
   }
 
-  /** A value with subqueries, together with the aliases that have come since there were {@code count}. */
+  /**
+   * A value with subqueries, together with the aliases that have come since there were {@code
+   * count}.
+   */
   Value around(Value value, int count) {
     List<Expression> used = aliases.subList(count, aliases.size());
     if (used.isEmpty()) {
       return value;
     } else if (binding.containers.has(value)) {
-      throw Refusals.unsupported("a subquery that uses an aggregate of the outer query and gives an array, a map or a tuple");
+      throw Refusals.unsupported(
+          "a subquery that uses an aggregate of the outer query and gives an array, a map or a tuple");
     }
     Expression defined = new FunctionCall("ignore", List.of(), List.copyOf(used), false);
     used.clear();
-    return Value.of(FunctionCall.of("if", defined, value.sql(), value.sql()), value.actual()).as(value.type());
+    return Value.of(FunctionCall.of("if", defined, value.sql(), value.sql()), value.actual())
+        .as(value.type());
   }
 }

@@ -96,7 +96,9 @@ final class QueryBinder {
             name,
             new Query.Union(
                 operands, union.operators().stream().map(QueryBinder::explicit).toList()),
-            List.of(), true, runsOnce(query, new Query.Union(operands, union.operators()))));
+            List.of(),
+            true,
+            runsOnce(query, new Query.Union(operands, union.operators()))));
   }
 
   private Value ofStep(Value value, Value first) {

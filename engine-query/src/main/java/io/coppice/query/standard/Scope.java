@@ -1,7 +1,5 @@
 package io.coppice.query.standard;
 
-import java.util.Objects;
-import java.util.stream.Stream;
 import io.coppice.language.expression.Expression.Aliased;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.TableName;
@@ -10,8 +8,10 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** The names of one query, or of one lambda. */
 final class Scope {
@@ -39,7 +39,7 @@ final class Scope {
   final List<Aliased> values = new ArrayList<>();
 
   private boolean usedBySubquery;
- private Optional<ExpressionBinder> binder = Optional.empty();
+  private Optional<ExpressionBinder> binder = Optional.empty();
 
   Scope() {
     this(Optional.empty());

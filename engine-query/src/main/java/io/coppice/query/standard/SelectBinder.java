@@ -1,16 +1,16 @@
 package io.coppice.query.standard;
 
-import io.coppice.language.expression.Expression.FunctionCall;
-import java.util.ArrayList;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Aliased;
+import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Join;
 import io.coppice.language.statement.Select;
 import java.math.BigInteger;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -50,7 +50,16 @@ final class SelectBinder {
       // A comma binds less tightly than JOIN, so the tables before it are joined last.
       first = (Join.Table) joins.get(start);
       List<Join> moved = new ArrayList<>(joins.subList(start + 1, joins.size()));
-      moved.add(new Join.Table(Join.Kind.COMMA, Optional.empty(), false, from.orElseThrow(), select.finalRead(), select.sample(), Optional.empty(), List.of()));
+      moved.add(
+          new Join.Table(
+              Join.Kind.COMMA,
+              Optional.empty(),
+              false,
+              from.orElseThrow(),
+              select.finalRead(),
+              select.sample(),
+              Optional.empty(),
+              List.of()));
       moved.addAll(joins.subList(0, start));
       from = Optional.of(first.source());
       joins = moved;
@@ -104,8 +113,14 @@ final class SelectBinder {
     if (!grouped
         && (having.isPresent() || !select.groupBy().isEmpty() || select.subtotals().isPresent())) {
       // An aggregate function makes one group of all rows.
-      Expression always = FunctionCall.operator("greaterOrEquals", FunctionCall.of("count"), Literal.IntegerLiteral.of(0));
-      having = Optional.of(having.<Expression>map(own -> FunctionCall.operator("and", own, always)).orElse(always));
+      Expression always =
+          FunctionCall.operator(
+              "greaterOrEquals", FunctionCall.of("count"), Literal.IntegerLiteral.of(0));
+      having =
+          Optional.of(
+              having
+                  .<Expression>map(own -> FunctionCall.operator("and", own, always))
+                  .orElse(always));
       grouped = true;
     }
     Select bound =
@@ -113,7 +128,10 @@ final class SelectBinder {
             with,
             select.distinct(),
             List.of(),
-            from, first == null ? select.finalRead() : first.finalRead(), first == null ? select.sample() : first.sample(), prewhere,
+            from,
+            first == null ? select.finalRead() : first.finalRead(),
+            first == null ? select.sample() : first.sample(),
+            prewhere,
             where,
             groups.keys(),
             select.groupByAll(),

@@ -15,6 +15,7 @@ import io.coppice.query.system.SystemTables;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+
 /** Tells whether two runs of a translated query within one statement could give different rows. */
 final class VaryingQueries extends QueryRewriter {
   /** The aggregate and window functions that the order of their rows does not affect. */
@@ -39,7 +40,8 @@ final class VaryingQueries extends QueryRewriter {
 
   @Override
   protected Select clauses(Select select) {
-    varies |= select.limit().isPresent() || select.offset().isPresent() || select.limitBy().isPresent();
+    varies |=
+        select.limit().isPresent() || select.offset().isPresent() || select.limitBy().isPresent();
     return select;
   }
 
@@ -59,7 +61,8 @@ final class VaryingQueries extends QueryRewriter {
     TableName full = name.in(context.database());
     return full.database().orElseThrow().equals(SystemTables.DATABASE)
         ? !full.table().equals("one")
-        : context.snapshot().catalog().find(full).isPresent() && context.table(full).present().isEmpty();
+        : context.snapshot().catalog().find(full).isPresent()
+            && context.table(full).present().isEmpty();
   }
 
   @Override

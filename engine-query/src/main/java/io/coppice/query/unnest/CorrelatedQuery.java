@@ -7,6 +7,7 @@ import io.coppice.query.plan.PlanNode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+
 /**
  * A correlated subquery that has been analysed. Its plan has {@link Placeholders} for the outer
  * values.
@@ -25,9 +26,7 @@ public final class CorrelatedQuery {
 
   /** Analyses the subquery once more, because a plan can be run only once. */
   public interface Analyzer {
-    /**
-     * @param types of the outer values
-     */
+    /** The plan for outer values of some types. */
     PlanNode analyze(List<DataType> types) throws IOException;
   }
 

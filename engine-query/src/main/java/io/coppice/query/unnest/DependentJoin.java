@@ -1,8 +1,8 @@
 package io.coppice.query.unnest;
 
-import io.coppice.expression.compile.SafeCalls;
 import io.coppice.expression.compile.Effects;
 import io.coppice.expression.compile.Placeholders;
+import io.coppice.expression.compile.SafeCalls;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -29,6 +29,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+
 /**
  * Joins the outer rows with one correlated subquery. The steps at the top of the subquery become a
  * part of the join or of its result. {@link DomainPushdown} runs the others. Used once.
@@ -51,7 +52,12 @@ final class DependentJoin {
    * @param asked the outer rows that need the result, unless all do
    */
   DependentJoin(
-      Unnesting unnesting, String name, Expression call, PlanNode outer, Set<String> used, Optional<Expression> asked) {
+      Unnesting unnesting,
+      String name,
+      Expression call,
+      PlanNode outer,
+      Set<String> used,
+      Optional<Expression> asked) {
     this.unnesting = unnesting;
     this.nodes = unnesting.nodes;
     this.name = name;
@@ -104,7 +110,8 @@ final class DependentJoin {
       results.put(ScalarValue.result(i), Identifier.of(name + " result " + (i + 1)));
     }
     results.put(ScalarValue.FOUND, joinAny(groups, columns));
-    return outside(Expressions.replace(scalar.value(), part -> Optional.ofNullable(results.get(part))));
+    return outside(
+        Expressions.replace(scalar.value(), part -> Optional.ofNullable(results.get(part))));
   }
 
   private static Map<String, Expression> byName(List<OutputColumn> columns) {
@@ -117,16 +124,22 @@ final class DependentJoin {
   Expression contains(PlanNode query, DataType type) throws IOException {
     PlanNode rows = Nodes.byPlace(query);
     List<Expression> row = Nodes.names(rows.columns());
-    Expression member = row.size() == 1 ? row.get(0) : new FunctionCall("tuple", List.of(), row, false);
+    Expression member =
+        row.size() == 1 ? row.get(0) : new FunctionCall("tuple", List.of(), row, false);
     return exists(
-        rows, List.of(FunctionCall.of("equals", member, Placeholders.value(subquery, values.size() - 1, type))));
+        rows,
+        List.of(
+            FunctionCall.of(
+                "equals", member, Placeholders.value(subquery, values.size() - 1, type))));
   }
 
   /** Whether a node has a row that fulfils some conditions. */
   Expression exists(PlanNode node, List<Expression> conditions) throws IOException {
     if (DomainPushdown.uses(node, subquery)) {
       if (node instanceof PlanNode.Filter filter) {
-        return exists(filter.input(), Nodes.both(JoinRewrite.conjuncts(filter.condition(), node.types()), conditions));
+        return exists(
+            filter.input(),
+            Nodes.both(JoinRewrite.conjuncts(filter.condition(), node.types()), conditions));
       }
       Optional<List<Expression>> below = below(node, conditions);
       if (below.isPresent()) {
@@ -137,7 +150,8 @@ final class DependentJoin {
     List<Expression> late = new ArrayList<>(conditions);
     List<Expression> own = new ArrayList<>();
     // A condition that is not repeatable has one value for each of the subquery's rows.
-    List<Expression> once = late.stream().filter(one -> !uses(one) && !Effects.isRepeatable(one)).toList();
+    List<Expression> once =
+        late.stream().filter(one -> !uses(one) && !Effects.isRepeatable(one)).toList();
     own.addAll(new Guards(types).take(late, one -> !uses(one), false));
     late.removeAll(once);
     own.addAll(once);
@@ -147,7 +161,9 @@ final class DependentJoin {
     int last = late.size();
     while (last > 0
         && !Nodes.hasCall(late.get(last - 1))
-        && (last == 1 && asked.isEmpty() || safe.cannotFail(late.get(last - 1)) || !Effects.isRepeatable(late.get(last - 1)))) {
+        && (last == 1 && asked.isEmpty()
+            || safe.cannotFail(late.get(last - 1))
+            || !Effects.isRepeatable(late.get(last - 1)))) {
       last--;
     }
     own.addAll(late.subList(0, last));
@@ -165,7 +181,9 @@ final class DependentJoin {
       names.put(column, Identifier.of(name + ": " + column));
       columns.put(name + ": " + column, Identifier.of(column));
     }
-    late.forEach(one -> on.add(outside(Expressions.renamed(Expressions.withOwnParameters(one, name), names))));
+    late.forEach(
+        one ->
+            on.add(outside(Expressions.renamed(Expressions.withOwnParameters(one, name), names))));
     return joinAny(rows, columns);
   }
 
@@ -191,7 +209,8 @@ final class DependentJoin {
             || node instanceof PlanNode.Distinct
             || node instanceof PlanNode.Window
             || node instanceof PlanNode.Totals
-            || node instanceof PlanNode.Fill fill && fill.spec().axes().stream().allMatch(axis -> axis.from() == null)
+            || node instanceof PlanNode.Fill fill
+                && fill.spec().axes().stream().allMatch(axis -> axis.from() == null)
             || node instanceof PlanNode.Limit limit && limit.limit() > 0 && limit.offset() == 0
             || node instanceof PlanNode.LimitBy by && by.limit() > 0 && by.offset() == 0
             || node instanceof PlanNode.Aggregate groups
@@ -200,14 +219,17 @@ final class DependentJoin {
     if (conditions.isEmpty()) {
       return Optional.of(conditions).filter(any -> keepsARow || Nodes.isProjection(node));
     }
-    if (!Nodes.isProjection(node) && !(node instanceof PlanNode.Distinct all && all.columnCount() == node.columns().size())) {
+    if (!Nodes.isProjection(node)
+        && !(node instanceof PlanNode.Distinct all && all.columnCount() == node.columns().size())) {
       return Optional.empty();
     }
     if (!(node instanceof PlanNode.Project) && input.types().size() < input.columns().size()) {
       return Optional.empty(); // a name would be ambiguous
     }
-    List<Expression> values = node instanceof PlanNode.Project ? node.expressions() : Nodes.names(input.columns());
-    return Optional.of(conditions.stream().flatMap(one -> Nodes.inlined(one, node, values).stream()).toList())
+    List<Expression> values =
+        node instanceof PlanNode.Project ? node.expressions() : Nodes.names(input.columns());
+    return Optional.of(
+            conditions.stream().flatMap(one -> Nodes.inlined(one, node, values).stream()).toList())
         .filter(all -> all.size() == conditions.size());
   }
 
@@ -241,7 +263,11 @@ final class DependentJoin {
       return ofOuterRows(rows);
     }
     for (OutputColumn key : equal.get().keys()) {
-      on.add(FunctionCall.of("equals", ifAsked(outside(equal.get().outer().get(on.size()))), Identifier.of(key.name())));
+      on.add(
+          FunctionCall.of(
+              "equals",
+              ifAsked(outside(equal.get().outer().get(on.size()))),
+              Identifier.of(key.name())));
     }
     return equal.get();
   }
@@ -273,7 +299,9 @@ final class DependentJoin {
     outer = reads.get();
     List<OutputColumn> all = nodes.computed(outer, columns).columns();
     List<OutputColumn> keys = comparable ? all : all.subList(all.size() - 1, all.size());
-    keys.forEach(key -> on.add(DomainPushdown.same(key, columns.get(key.name()), Identifier.of(key.name()))));
+    keys.forEach(
+        key ->
+            on.add(DomainPushdown.same(key, columns.get(key.name()), Identifier.of(key.name()))));
     return new DomainPushdown.Domain() {
       @Override
       public List<OutputColumn> columns() {
@@ -292,8 +320,10 @@ final class DependentJoin {
 
       @Override
       public PlanNode rows() {
-        PlanNode each = nodes.selected(JoinRewrite.filtered(reads.get(), asked.stream().toList()), columns);
-        return new PlanNode.Subquery(keys.equals(all) ? new PlanNode.Distinct(each, all.size()) : each, List.of());
+        PlanNode each =
+            nodes.selected(JoinRewrite.filtered(reads.get(), asked.stream().toList()), columns);
+        return new PlanNode.Subquery(
+            keys.equals(all) ? new PlanNode.Distinct(each, all.size()) : each, List.of());
       }
     };
   }
@@ -309,7 +339,8 @@ final class DependentJoin {
       return value;
     }
     Literal type = new Literal.StringLiteral(nodes.type(value, types).text());
-    return FunctionCall.of("if", asked.get(), value, FunctionCall.of("defaultValueOfTypeName", type));
+    return FunctionCall.of(
+        "if", asked.get(), value, FunctionCall.of("defaultValueOfTypeName", type));
   }
 
   private SortedSet<Integer> usedValues(PlanNode rows) {
@@ -326,7 +357,11 @@ final class DependentJoin {
 
   /** NaN equals nothing, and 0 equals -0. Outer rows with such types are told apart by a number. */
   private static boolean equalsOnlyItself(DataType type) {
-    return type.comparable() && type != PlainType.NOTHING && !type.isFloat() && !type.isContainer() && !type.isSemiStructured()
+    return type.comparable()
+        && type != PlainType.NOTHING
+        && !type.isFloat()
+        && !type.isContainer()
+        && !type.isSemiStructured()
         && type.children().isEmpty();
   }
 }

@@ -1,7 +1,6 @@
 package io.coppice.query.unnest;
 
 import io.coppice.expression.compile.Hints;
-import io.coppice.query.plan.Guards;
 import io.coppice.expression.compile.Placeholders;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
@@ -13,6 +12,7 @@ import io.coppice.language.statement.Select;
 import io.coppice.query.clause.WindowAnalyzer;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
+import io.coppice.query.plan.Guards;
 import io.coppice.query.plan.JoinRewrite;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Plans;
@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
+
 /**
  * Runs the plan of a correlated subquery for all outer values at once. The domain is the set of
  * those values. It is joined in where the plan no longer depends on them, and each step above keeps
@@ -67,7 +68,8 @@ final class DomainPushdown {
 
   /** Whether a node or one below it uses the outer values of a subquery. */
   static boolean uses(PlanNode plan, int subquery) {
-    return Plans.has(plan, node -> node.expressions().stream().anyMatch(one -> uses(one, subquery)));
+    return Plans.has(
+        plan, node -> node.expressions().stream().anyMatch(one -> uses(one, subquery)));
   }
 
   /** The test that a key of the domain has a value. NULL is a value like any other. */
@@ -85,14 +87,16 @@ final class DomainPushdown {
     } else if (node instanceof PlanNode.Join join) {
       return joined(join);
     } else if (node instanceof PlanNode.Union union) {
-      return new PlanNode.Union(union.inputs().stream().map(this::operand).toList(), columnsOf(node));
+      return new PlanNode.Union(
+          union.inputs().stream().map(this::operand).toList(), columnsOf(node));
     } else if (node instanceof PlanNode.Aggregate groups) {
       return withEmptyGroups(groups, grouped(groups));
     }
     PlanNode.Unary step = (PlanNode.Unary) node;
     PlanNode input = of(step.input());
     if (step instanceof PlanNode.Project) {
-      return PlanNode.Project.of(input, columnsOf(node), valuesOf(node), nodes.context().compiler(input.types()));
+      return PlanNode.Project.of(
+          input, columnsOf(node), valuesOf(node), nodes.context().compiler(input.types()));
     } else if (step instanceof PlanNode.Compute) {
       return new PlanNode.Compute(input, columnsOf(node), valuesOf(node));
     } else if (step instanceof PlanNode.Filter filter) {
@@ -108,7 +112,8 @@ final class DomainPushdown {
   }
 
   private List<Expression> valuesOf(PlanNode node) {
-    return Nodes.both(Nodes.names(domain.columns()), node.expressions().stream().map(domain::bound).toList());
+    return Nodes.both(
+        Nodes.names(domain.columns()), node.expressions().stream().map(domain::bound).toList());
   }
 
   /**
@@ -134,7 +139,10 @@ final class DomainPushdown {
     PlanNode table = Nodes.byPlace(query);
     PlanNode pairs = of(table);
     return PlanNode.Project.of(
-        pairs, columnsOf(table), Nodes.names(columnsOf(table)), nodes.context().compiler(pairs.types()));
+        pairs,
+        columnsOf(table),
+        Nodes.names(columnsOf(table)),
+        nodes.context().compiler(pairs.types()));
   }
 
   private Expression partitioned(Expression.Over call) {
@@ -158,10 +166,15 @@ final class DomainPushdown {
       return new PlanNode.Trim(input, shift + trim.columnCount());
     } else if (step instanceof PlanNode.Sort sort) {
       return new PlanNode.Sort(
-          input, sort.keys().stream().map(key -> key.at(shift + key.column())).toList(), sort.limit());
+          input,
+          sort.keys().stream().map(key -> key.at(shift + key.column())).toList(),
+          sort.limit());
     } else if (step instanceof PlanNode.LimitBy by) {
       return new PlanNode.LimitBy(
-          input, Nodes.both(keys, by.by().stream().map(place -> shift + place).toList()), by.limit(), by.offset());
+          input,
+          Nodes.both(keys, by.by().stream().map(place -> shift + place).toList()),
+          by.limit(),
+          by.offset());
     } else if (step instanceof PlanNode.Limit limit) {
       return limit.ties().isPresent()
           ? withTies(limit, input)
@@ -184,31 +197,50 @@ final class DomainPushdown {
             Optional.empty(),
             domain.keys().stream().map(key -> columns.get(domain.columns().indexOf(key))).toList(),
             sort.keys().stream()
-                .map(key -> new Window.Order(columns.get(key.column()), key.descending(), Optional.of(key.nullsFirst())))
+                .map(
+                    key ->
+                        new Window.Order(
+                            columns.get(key.column()),
+                            key.descending(),
+                            Optional.of(key.nullsFirst())))
                 .toList(),
             Optional.empty());
     Expression rank = new Expression.Over(FunctionCall.of("rank"), window);
     Expression number = new Expression.Over(FunctionCall.of("row_number"), window);
     WindowAnalyzer windows = new WindowAnalyzer(nodes.context(), rows, List.of(rank, number));
-    long last = limit.limit() == 0 ? 0 : limit.limit() + Math.min(limit.offset(), Long.MAX_VALUE - limit.limit());
+    long last =
+        limit.limit() == 0
+            ? 0
+            : limit.limit() + Math.min(limit.offset(), Long.MAX_VALUE - limit.limit());
     PlanNode kept =
         JoinRewrite.filtered(
             windows.plan(),
             List.of(
-                FunctionCall.of("lessOrEquals", windows.rewrite(rank), Literal.IntegerLiteral.of(last)),
-                FunctionCall.of("greater", windows.rewrite(number), Literal.IntegerLiteral.of(limit.offset()))));
-    return PlanNode.Project.of(kept, input.columns(), columns, nodes.context().compiler(kept.types()));
+                FunctionCall.of(
+                    "lessOrEquals", windows.rewrite(rank), Literal.IntegerLiteral.of(last)),
+                FunctionCall.of(
+                    "greater",
+                    windows.rewrite(number),
+                    Literal.IntegerLiteral.of(limit.offset()))));
+    return PlanNode.Project.of(
+        kept, input.columns(), columns, nodes.context().compiler(kept.types()));
   }
 
   /** The groups that have rows. */
   PlanNode.Aggregate grouped(PlanNode.Aggregate groups) {
     PlanNode input;
     if (groups.input() instanceof PlanNode.GroupingSets sets) {
-      PlanNode.GroupingSets bound = (PlanNode.GroupingSets) nodes.rebuilt(sets, of(sets.input()), domain::bound);
+      PlanNode.GroupingSets bound =
+          (PlanNode.GroupingSets) nodes.rebuilt(sets, of(sets.input()), domain::bound);
       // Unlike GROUPING SETS, this kind has no row of its own for an empty input.
       input =
           new PlanNode.GroupingSets(
-              bound.input(), bound.kept(), bound.made(), bound.expressions(), bound.sets(), Select.Subtotals.Kind.ROLLUP);
+              bound.input(),
+              bound.kept(),
+              bound.made(),
+              bound.expressions(),
+              bound.sets(),
+              Select.Subtotals.Kind.ROLLUP);
     } else {
       input = of(groups.input());
     }
@@ -225,10 +257,12 @@ final class DomainPushdown {
   /** An aggregation without keys, and an empty grouping set, have a row for every outer value. */
   private PlanNode withEmptyGroups(PlanNode.Aggregate written, PlanNode.Aggregate groups) {
     List<Expression> emptySets = new ArrayList<>();
-    if (written.input() instanceof PlanNode.GroupingSets sets && sets.kind() == Select.Subtotals.Kind.GROUPING_SETS) {
+    if (written.input() instanceof PlanNode.GroupingSets sets
+        && sets.kind() == Select.Subtotals.Kind.GROUPING_SETS) {
       IntStream.range(0, sets.sets().size())
           .filter(i -> sets.sets().get(i).isEmpty())
-          .forEach(i -> emptySets.add(FunctionCall.of("toUInt32", Literal.IntegerLiteral.of(i + 1))));
+          .forEach(
+              i -> emptySets.add(FunctionCall.of("toUInt32", Literal.IntegerLiteral.of(i + 1))));
     }
     if (!written.keys().isEmpty() && emptySets.isEmpty()) {
       return groups;
@@ -239,10 +273,15 @@ final class DomainPushdown {
     PlanNode all = nodes.computed(domain.rows(), renamed(domain.columns(), copy));
     if (!emptySets.isEmpty()) {
       OutputColumn set = written.columns().get(written.keys().size() - 1);
-      OutputColumn wanted = new OutputColumn(domain.columns().get(0).name() + copy + " set", set.type());
+      OutputColumn wanted =
+          new OutputColumn(domain.columns().get(0).name() + copy + " set", set.type());
       all =
           new PlanNode.ArrayJoin(
-              all, all.columns(), List.of(wanted), List.of(new FunctionCall("array", List.of(), emptySets, false)), false);
+              all,
+              all.columns(),
+              List.of(wanted),
+              List.of(new FunctionCall("array", List.of(), emptySets, false)),
+              false);
       on.add(FunctionCall.of("equals", Identifier.of(set.name()), Identifier.of(wanted.name())));
       filled.put(set.name(), wanted.name());
     }
@@ -255,7 +294,14 @@ final class DomainPushdown {
       values.set(place, nodes.orOfNoRows(groups, i, values.get(place), found));
     }
     return new PlanNode.Compute(
-        Nodes.join(nodes.computed(groups, marked), all, Join.Kind.FULL, Join.Strictness.ALL, on, filled, Map.of()),
+        Nodes.join(
+            nodes.computed(groups, marked),
+            all,
+            Join.Kind.FULL,
+            Join.Strictness.ALL,
+            on,
+            filled,
+            Map.of()),
         groups.columns(),
         values);
   }
@@ -267,7 +313,10 @@ final class DomainPushdown {
 
   private List<Expression> sameKeys(String copy) {
     List<Expression> on = new ArrayList<>();
-    domain.keys().forEach(key -> on.add(same(key, Identifier.of(key.name()), Identifier.of(key.name() + copy))));
+    domain
+        .keys()
+        .forEach(
+            key -> on.add(same(key, Identifier.of(key.name()), Identifier.of(key.name() + copy))));
     return on;
   }
 
@@ -280,20 +329,24 @@ final class DomainPushdown {
   private Map<String, Expression> renamed(List<OutputColumn> columns, String copy) {
     Map<String, String> names = copies(copy);
     Map<String, Expression> values = new LinkedHashMap<>();
-    columns.forEach(one -> values.put(names.getOrDefault(one.name(), one.name()), Identifier.of(one.name())));
+    columns.forEach(
+        one -> values.put(names.getOrDefault(one.name(), one.name()), Identifier.of(one.name())));
     return values;
   }
 
   /** A side needs the domain if it uses it, or if the join keeps or counts its rows. */
   private PlanNode joined(PlanNode.Join join) {
     Join.Kind kind = join.kind();
-    boolean choosesBoth = kind == Join.Kind.FULL || kind == Join.Kind.INNER && join.strictness() == Join.Strictness.ANY;
+    boolean choosesBoth =
+        kind == Join.Kind.FULL
+            || kind == Join.Kind.INNER && join.strictness() == Join.Strictness.ANY;
     boolean right = uses(join.right(), subquery) || kind == Join.Kind.RIGHT || choosesBoth;
     boolean left =
         uses(join.left(), subquery)
             || !right
             || choosesBoth
-            || kind != Join.Kind.RIGHT && (kind != Join.Kind.INNER || join.strictness() != Join.Strictness.ALL);
+            || kind != Join.Kind.RIGHT
+                && (kind != Join.Kind.INNER || join.strictness() != Join.Strictness.ALL);
     PlanNode first = left ? of(join.left()) : join.left();
     PlanNode second = right ? of(join.right()) : join.right();
     List<Expression> on = join.conditions().stream().map(domain::bound).toList();

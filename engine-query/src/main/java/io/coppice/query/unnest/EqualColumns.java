@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+
 /**
  * The domain of a subquery that uses the outer values only in equalities of one WHERE. Its own
  * columns then take the place of the values, and the outer rows are not needed to run it. It also
@@ -26,22 +27,27 @@ import java.util.Optional;
  * @param rows its rows with the columns of the domain
  * @param outer the expression of outer values that each column must equal
  */
-record EqualColumns(PlanNode filter, PlanNode rows, List<OutputColumn> columns, List<Expression> outer)
+record EqualColumns(
+    PlanNode filter, PlanNode rows, List<OutputColumn> columns, List<Expression> outer)
     implements DomainPushdown.Domain {
 
   /**
    * Empty if the subquery needs the outer rows.
    *
    * @param name begins the names of the columns
-   * @param isJoined whether a join with the outer rows stands in for a group without rows at the top
+   * @param isJoined whether a join with the outer rows stands in for a group without rows at the
+   *     top
    */
-  static Optional<EqualColumns> of(Nodes nodes, PlanNode plan, int subquery, String name, boolean isJoined) {
+  static Optional<EqualColumns> of(
+      Nodes nodes, PlanNode plan, int subquery, String name, boolean isJoined) {
     if (plan.inputs().size() != 1) {
       return Optional.empty();
     }
     PlanNode input = plan.inputs().get(0);
     if (!DomainPushdown.uses(input, subquery)) {
-      return plan instanceof PlanNode.Filter filter ? of(nodes, filter, subquery, name) : Optional.empty();
+      return plan instanceof PlanNode.Filter filter
+          ? of(nodes, filter, subquery, name)
+          : Optional.empty();
     }
     SafeCalls safe = new SafeCalls(input.types()).ignoringOverflow();
     boolean passes =
@@ -55,16 +61,19 @@ record EqualColumns(PlanNode filter, PlanNode rows, List<OutputColumn> columns, 
   }
 
   private static boolean cannotFail(Expression value, SafeCalls safe) {
-    if (value instanceof Expression.Over || value instanceof FunctionCall call && AggregatePlan.aggregates(call)) {
+    if (value instanceof Expression.Over
+        || value instanceof FunctionCall call && AggregatePlan.aggregates(call)) {
       return value.children().stream().allMatch(one -> cannotFail(one, safe));
     }
     return !(value instanceof FunctionCall) || !Nodes.hasCall(value) && safe.cannotFail(value);
   }
 
-  private static Optional<EqualColumns> of(Nodes nodes, PlanNode.Filter filter, int subquery, String name) {
+  private static Optional<EqualColumns> of(
+      Nodes nodes, PlanNode.Filter filter, int subquery, String name) {
     Map<String, DataType> types = filter.types();
     List<Expression> late = new ArrayList<>(JoinRewrite.conjuncts(filter.condition(), types));
-    List<Expression> own = new Guards(types).take(late, one -> !DomainPushdown.uses(one, subquery), false);
+    List<Expression> own =
+        new Guards(types).take(late, one -> !DomainPushdown.uses(one, subquery), false);
     SafeCalls safe = new SafeCalls(types).ignoringOverflow();
     Map<String, Expression> keys = new LinkedHashMap<>();
     List<Expression> outer = new ArrayList<>();
@@ -101,7 +110,8 @@ record EqualColumns(PlanNode filter, PlanNode rows, List<OutputColumn> columns, 
     Map<String, Expression> all = new LinkedHashMap<>(keys);
     all.putAll(Nodes.kept(filter));
     PlanNode rows = nodes.computed(Nodes.filter(filter.input(), own, filter.clause()), all);
-    return Optional.of(new EqualColumns(filter, rows, rows.columns().subList(0, keys.size()), outer));
+    return Optional.of(
+        new EqualColumns(filter, rows, rows.columns().subList(0, keys.size()), outer));
   }
 
   /** Values of other types may be equal and yet fall into several groups. */

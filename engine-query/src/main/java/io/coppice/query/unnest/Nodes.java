@@ -1,6 +1,5 @@
 package io.coppice.query.unnest;
 
-import io.coppice.language.type.TypeKind;
 import io.coppice.expression.compile.Effects;
 import io.coppice.expression.compile.Placeholders;
 import io.coppice.language.expression.Expression;
@@ -34,6 +33,7 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+
 /** Builds and rebuilds the nodes of a plan that is not optimized yet. */
 record Nodes(Context context) {
   static final Expression ONE = Literal.IntegerLiteral.of(1);
@@ -57,7 +57,8 @@ record Nodes(Context context) {
     return columns;
   }
 
-  static PlanNode filter(PlanNode input, List<Expression> conditions, PlanNode.Filter.Clause clause) {
+  static PlanNode filter(
+      PlanNode input, List<Expression> conditions, PlanNode.Filter.Clause clause) {
     return Expressions.chain("and", conditions)
         .<PlanNode>map(all -> new PlanNode.Filter(input, all, clause))
         .orElse(input);
@@ -66,7 +67,9 @@ record Nodes(Context context) {
   /** A query as a table whose columns are named by their places. */
   static PlanNode byPlace(PlanNode query) {
     List<OutputColumn> columns = new ArrayList<>();
-    query.columns().forEach(one -> columns.add(new OutputColumn("c" + (columns.size() + 1), one.type())));
+    query
+        .columns()
+        .forEach(one -> columns.add(new OutputColumn("c" + (columns.size() + 1), one.type())));
     return new PlanNode.Subquery(new PlanNode.Union(List.of(query), columns), List.of());
   }
 
@@ -79,7 +82,11 @@ record Nodes(Context context) {
 
   /** A join with all columns of its sides. */
   static PlanNode.Join join(
-      PlanNode left, PlanNode right, Join.Kind kind, Join.Strictness strictness, List<Expression> on) {
+      PlanNode left,
+      PlanNode right,
+      Join.Kind kind,
+      Join.Strictness strictness,
+      List<Expression> on) {
     return join(left, right, kind, strictness, on, Map.of(), Map.of());
   }
 
@@ -104,7 +111,8 @@ record Nodes(Context context) {
     Map<String, DataType> all = new LinkedHashMap<>(first.types());
     all.putAll(second.types());
     List<OutputColumn> columns = new ArrayList<>();
-    all.forEach((name, type) -> columns.add(new OutputColumn(name, types.getOrDefault(name, type))));
+    all.forEach(
+        (name, type) -> columns.add(new OutputColumn(name, types.getOrDefault(name, type))));
     Map<String, String> present = new HashMap<>(filled);
     present.keySet().retainAll(all.keySet());
     return new PlanNode.Join(first, second, kind, strictness, on, present, columns);
@@ -126,7 +134,8 @@ record Nodes(Context context) {
   /** A query that gives some values of each row. */
   PlanNode selected(PlanNode input, Map<String, Expression> columns) {
     PlanNode.Compute typed = computed(input, columns);
-    return PlanNode.Project.of(input, typed.columns(), typed.expressions(), context.compiler(input.types()));
+    return PlanNode.Project.of(
+        input, typed.columns(), typed.expressions(), context.compiler(input.types()));
   }
 
   /** The rows with one more column, which numbers them from 1. */
@@ -172,7 +181,8 @@ record Nodes(Context context) {
     return node.withInputs(old -> input);
   }
 
-  private static PlanNode extended(PlanNode.Extension node, PlanNode input, List<Expression> values) {
+  private static PlanNode extended(
+      PlanNode.Extension node, PlanNode input, List<Expression> values) {
     List<OutputColumn> kept = PlanNode.Compute.of(input).columns();
     if (node instanceof PlanNode.ArrayJoin arrays) {
       return new PlanNode.ArrayJoin(input, kept, node.made(), values, arrays.left());
@@ -219,7 +229,8 @@ record Nodes(Context context) {
       columns.add(own);
       arguments.add(argument instanceof Literal ? argument : Identifier.of(own.name()));
     }
-    try (Source none = new RowsSource(context, FixedRows.empty(columns, context.allocator()), Optional.empty())) {
+    try (Source none =
+        new RowsSource(context, FixedRows.empty(columns, context.allocator()), Optional.empty())) {
       AggregatePlan plan = new AggregatePlan(context, none.types(), List.of());
       plan.rewrite(new FunctionCall(call.name(), call.parameters(), arguments, false));
       try (Rows row = plan.open(none, Optional.empty())) {
@@ -236,21 +247,28 @@ record Nodes(Context context) {
     if (node instanceof PlanNode.Union union) {
       return union.inputs().size() == 1
           && IntStream.range(0, node.columns().size())
-              .allMatch(i -> node.columns().get(i).type().equals(node.inputs().get(0).columns().get(i).type()));
+              .allMatch(
+                  i ->
+                      node.columns()
+                          .get(i)
+                          .type()
+                          .equals(node.inputs().get(0).columns().get(i).type()));
     }
     return node instanceof PlanNode.Subquery
         || node instanceof PlanNode.Trim
         || node instanceof PlanNode.Sort
-        || node instanceof PlanNode.Project && node.expressions().stream().allMatch(Effects::isRepeatable);
+        || node instanceof PlanNode.Project
+            && node.expressions().stream().allMatch(Effects::isRepeatable);
   }
 
   /**
-   * An expression over the columns of a node, written over what they are computed from. It is
-   * empty if it reads a subcolumn.
+   * An expression over the columns of a node, written over what they are computed from. It is empty
+   * if it reads a subcolumn.
    *
    * @param values of the node's columns
    */
-  static Optional<Expression> inlined(Expression expression, PlanNode node, List<Expression> values) {
+  static Optional<Expression> inlined(
+      Expression expression, PlanNode node, List<Expression> values) {
     Map<String, DataType> types = node.types();
     List<String> names = node.columns().stream().map(OutputColumn::name).toList();
     Expression apart = Expressions.withOwnParameters(expression, "subquery");

@@ -1,17 +1,17 @@
 package io.coppice.query.unnest;
 
-import io.coppice.parts.function.FunctionDeclaration.Trait;
-import io.coppice.parts.expression.Functions;
-import io.coppice.query.plan.Expressions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.Functions;
+import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.ResultTypes;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.PlanNode;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+
 /**
  * A scalar subquery as an expression over one group of all its rows. The outer row computes that
  * expression, so it also gets a value where it has no group, and fails only where it is asked.
@@ -32,8 +33,6 @@ record ScalarValue(PlanNode.Aggregate groups, Expression value, DataType type) {
 
   /** These count 0 for no rows. As the value of a subquery, other functions are NULL then. */
   private static final Pattern COUNTS = Pattern.compile("(?i)(count|uniq).*");
-
-  
 
   /** The column of an aggregate function. */
   static Identifier result(int index) {
@@ -60,7 +59,9 @@ record ScalarValue(PlanNode.Aggregate groups, Expression value, DataType type) {
     Expression inner = Expressions.withChildren(value, ScalarValue::sparingNull);
     return inner instanceof FunctionCall call
             && !Functions.has(call.name(), Trait.HANDLES_NULLS)
-            && call.arguments().stream().anyMatch(one -> one.children().size() == 3 && one.equals(ifFound(one.children().get(1))))
+            && call.arguments().stream()
+                .anyMatch(
+                    one -> one.children().size() == 3 && one.equals(ifFound(one.children().get(1))))
         ? ifFound(inner)
         : inner;
   }
@@ -76,7 +77,8 @@ record ScalarValue(PlanNode.Aggregate groups, Expression value, DataType type) {
         || node instanceof PlanNode.Limit limit && limit.limit() > 0 && limit.offset() == 0;
   }
 
-  private static List<Expression> results(Nodes nodes, PlanNode.Aggregate groups, boolean nullIfNone) {
+  private static List<Expression> results(
+      Nodes nodes, PlanNode.Aggregate groups, boolean nullIfNone) {
     List<Expression> results = new ArrayList<>();
     for (FunctionCall call : groups.calls()) {
       int index = results.size();
@@ -101,7 +103,9 @@ record ScalarValue(PlanNode.Aggregate groups, Expression value, DataType type) {
       return below.map(all -> all.subList(0, node.columns().size()));
     }
     return Optional.of(
-            node.expressions().stream().flatMap(one -> Nodes.inlined(one, input, below.get()).stream()).toList())
+            node.expressions().stream()
+                .flatMap(one -> Nodes.inlined(one, input, below.get()).stream())
+                .toList())
         .filter(all -> all.size() == node.columns().size());
   }
 
@@ -117,7 +121,9 @@ record ScalarValue(PlanNode.Aggregate groups, Expression value, DataType type) {
     PlanNode rows = Nodes.byPlace(query);
     List<Expression> row = Nodes.names(rows.columns());
     List<FunctionCall> calls =
-        List.of(FunctionCall.of("any", row.size() == 1 ? row.get(0) : tuple(query, row)), FunctionCall.of("count"));
+        List.of(
+            FunctionCall.of("any", row.size() == 1 ? row.get(0) : tuple(query, row)),
+            FunctionCall.of("count"));
     AggregatePlan typed = new AggregatePlan(nodes.context(), rows.types(), List.of());
     calls.forEach(typed::rewrite);
     List<OutputColumn> columns = new ArrayList<>();
@@ -131,7 +137,10 @@ record ScalarValue(PlanNode.Aggregate groups, Expression value, DataType type) {
     if (row.size() > 1) {
       value = checked(value, "less", "gives no row, and a tuple cannot be NULL");
     }
-    return of(nodes, groups, checked(value, "greater", "gives more than one row where a value is expected"));
+    return of(
+        nodes,
+        groups,
+        checked(value, "greater", "gives more than one row where a value is expected"));
   }
 
   private static Expression checked(Expression value, String comparison, String fault) {
@@ -149,7 +158,9 @@ record ScalarValue(PlanNode.Aggregate groups, Expression value, DataType type) {
       types.put(result(i).name(), groups.columns().get(i).type());
     }
     Expression result =
-        nodes.type(value, types).bare().canBecomeNullable() ? FunctionCall.of("toNullable", value) : value;
+        nodes.type(value, types).bare().canBecomeNullable()
+            ? FunctionCall.of("toNullable", value)
+            : value;
     return new ScalarValue(groups, result, nodes.type(result, types));
   }
 }

@@ -32,6 +32,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+
 /**
  * Replaces the calls of correlated subqueries in a plan by joins. Each is joined in just below the
  * step that computes it, and runs only for the rows that reach that step. The outermost subquery
@@ -67,7 +68,9 @@ public final class Unnesting {
   /** The error for a column of an outer query that is used where no join can give it. */
   public static EngineException refused(String where) {
     return EngineException.of(
-        ErrorCode.NOT_IMPLEMENTED, "a correlated subquery is not supported %s; write it as a join", where);
+        ErrorCode.NOT_IMPLEMENTED,
+        "a correlated subquery is not supported %s; write it as a join",
+        where);
   }
 
   /** Whether a plan has an outer value or the call of a correlated subquery. */
@@ -100,29 +103,41 @@ public final class Unnesting {
         inputs.add(of(input));
       }
       return new PlanNode.Union(inputs, union.columns());
-    } else if (node instanceof PlanNode.Aggregate groups && groups.input() instanceof PlanNode.GroupingSets sets) {
+    } else if (node instanceof PlanNode.Aggregate groups
+        && groups.input() instanceof PlanNode.GroupingSets sets) {
       // Nothing may stand between the two.
-      Step step = step(sets.input(), Nodes.both(sets.expressions(), groups.expressions()), Set.of());
+      Step step =
+          step(sets.input(), Nodes.both(sets.expressions(), groups.expressions()), Set.of());
       int keyCount = sets.expressions().size();
       return nodes.rebuilt(
           groups,
           nodes.rebuilt(sets, step.rows, step.values.subList(0, keyCount)),
           step.values.subList(keyCount, step.values.size()));
     }
-    PlanNode.Unary unary = node instanceof PlanNode.Compute all ? only(all, used) : (PlanNode.Unary) node;
+    PlanNode.Unary unary =
+        node instanceof PlanNode.Compute all ? only(all, used) : (PlanNode.Unary) node;
     boolean ownColumns =
-        node instanceof PlanNode.Project || node instanceof PlanNode.Aggregate || node instanceof PlanNode.Compute;
+        node instanceof PlanNode.Project
+            || node instanceof PlanNode.Aggregate
+            || node instanceof PlanNode.Compute;
     Set<String> passed =
-        ownColumns ? Set.of() : node instanceof PlanNode.Extension ? used : unary.input().types().keySet();
+        ownColumns
+            ? Set.of()
+            : node instanceof PlanNode.Extension ? used : unary.input().types().keySet();
     Step step = step(unary.input(), unary.expressions(), passed);
     return nodes.rebuilt(unary, step.rows, List.copyOf(step.values));
   }
 
   private static PlanNode.Unary only(PlanNode.Compute all, Set<String> used) {
     List<Integer> places =
-        IntStream.range(0, all.columns().size()).filter(i -> used.contains(all.columns().get(i).name())).boxed().toList();
+        IntStream.range(0, all.columns().size())
+            .filter(i -> used.contains(all.columns().get(i).name()))
+            .boxed()
+            .toList();
     return new PlanNode.Compute(
-        all.input(), places.stream().map(all.columns()::get).toList(), places.stream().map(all.expressions()::get).toList());
+        all.input(),
+        places.stream().map(all.columns()::get).toList(),
+        places.stream().map(all.expressions()::get).toList());
   }
 
   private static Set<String> with(Set<String> used, List<Expression> values, PlanNode input) {
@@ -131,7 +146,8 @@ public final class Unnesting {
     return all;
   }
 
-  private Step step(PlanNode input, List<Expression> values, Set<String> passed) throws IOException {
+  private Step step(PlanNode input, List<Expression> values, Set<String> passed)
+      throws IOException {
     Step step = new Step(of(input, with(passed, values, input)), values, passed);
     while (step.values.stream().anyMatch(Nodes::hasCall)) {
       step.joinNext(step.values);
@@ -145,9 +161,12 @@ public final class Unnesting {
     PlanNode input = beforeLateral(filter.input(), conditions);
     Step step = new Step(of(input, with(used, conditions, input)), conditions, used);
     PlanNode.Filter.Clause clause =
-        filter.clause() == PlanNode.Filter.Clause.PREWHERE ? PlanNode.Filter.Clause.WHERE : filter.clause();
+        filter.clause() == PlanNode.Filter.Clause.PREWHERE
+            ? PlanNode.Filter.Clause.WHERE
+            : filter.clause();
     while (step.values.stream().anyMatch(Nodes::hasCall)) {
-      List<Expression> early = new Guards(step.rows.types()).take(step.values, one -> !Nodes.hasCall(one), false);
+      List<Expression> early =
+          new Guards(step.rows.types()).take(step.values, one -> !Nodes.hasCall(one), false);
       step.rows = Nodes.filter(step.rows, early, clause);
       step.joinNext(Expressions.chain("and", List.copyOf(step.values)).stream().toList());
     }
@@ -170,7 +189,9 @@ public final class Unnesting {
           JoinRewrite.filtered(
               left,
               conditions.stream()
-                  .filter(one -> !Nodes.hasCall(one) && Effects.isRepeatable(one) && safe.cannotFail(one))
+                  .filter(
+                      one ->
+                          !Nodes.hasCall(one) && Effects.isRepeatable(one) && safe.cannotFail(one))
                   .filter(one -> own.containsAll(Needed.columns(List.of(one), types)))
                   .toList());
     }
@@ -185,11 +206,13 @@ public final class Unnesting {
   private PlanNode joined(PlanNode.Join written, Set<String> above) throws IOException {
     Set<String> used = with(above, written.conditions(), written);
     used.addAll(written.filled().values());
-    PlanNode.Join join = Nodes.join(written, of(written.left(), used), written.right(), written.conditions());
+    PlanNode.Join join =
+        Nodes.join(written, of(written.left(), used), written.right(), written.conditions());
     for (Expression call : written.conditions().stream().filter(this::isLateral).toList()) {
       join =
           new DependentJoin(this, freeName(join), call, join.left(), used, Optional.empty())
-              .lateral(join, written.conditions().stream().filter(one -> !one.equals(call)).toList());
+              .lateral(
+                  join, written.conditions().stream().filter(one -> !one.equals(call)).toList());
       used = with(used, join.conditions(), join);
     }
     Set<String> ofLeft = join.left().types().keySet();
@@ -198,7 +221,8 @@ public final class Unnesting {
     Step left = new Step(join.left(), join.conditions(), used);
     left.joinAll(call -> ofLeft.containsAll(Needed.columns(List.of(call), types)));
     Step right = new Step(of(join.right(), used), left.values, used);
-    right.joinAll(call -> ofRight.containsAll(Needed.columns(List.of(call), types)) && !left.occursIn(call));
+    right.joinAll(
+        call -> ofRight.containsAll(Needed.columns(List.of(call), types)) && !left.occursIn(call));
     join = Nodes.join(join, left.rows, right.rows, List.copyOf(right.values));
     if (join.conditions().stream().noneMatch(Nodes::hasCall)) {
       return join;
@@ -209,7 +233,8 @@ public final class Unnesting {
   }
 
   /** The pairs of rows that fulfil conditions with subqueries. */
-  private PlanNode matching(PlanNode left, PlanNode right, List<Expression> on, Set<String> used) throws IOException {
+  private PlanNode matching(PlanNode left, PlanNode right, List<Expression> on, Set<String> used)
+      throws IOException {
     PlanNode all = Nodes.join(left, right, Join.Kind.INNER, Join.Strictness.ALL, List.of());
     return of(JoinRewrite.filtered(all, on), used);
   }
@@ -228,12 +253,22 @@ public final class Unnesting {
     numbers.put(name + " right", Identifier.of(name + " right row"));
     PlanNode pairs =
         nodes.computed(
-            matching(left.get(), right.get(), join.conditions(), Set.of(name + " left row", name + " right row")),
+            matching(
+                left.get(),
+                right.get(),
+                join.conditions(),
+                Set.of(name + " left row", name + " right row")),
             numbers);
     // A right row without a partner gets the number 0, which no left row has.
     PlanNode partners =
-        Nodes.join(right.get(), pairs, Join.Kind.LEFT, Join.Strictness.ALL, List.of(sameRow(name + " right")));
-    return Nodes.join(join, left.get(), PlanNode.Compute.of(partners), List.of(sameRow(name + " left")));
+        Nodes.join(
+            right.get(),
+            pairs,
+            Join.Kind.LEFT,
+            Join.Strictness.ALL,
+            List.of(sameRow(name + " right")));
+    return Nodes.join(
+        join, left.get(), PlanNode.Compute.of(partners), List.of(sameRow(name + " left")));
   }
 
   private static Expression sameRow(String side) {
@@ -250,7 +285,8 @@ public final class Unnesting {
   /** A name with which no column of some plans begins. */
   private String freeName(PlanNode... plans) {
     String name = "subquery " + ++nameCount;
-    Predicate<PlanNode> isTaken = node -> node.columns().stream().anyMatch(one -> one.name().startsWith(name));
+    Predicate<PlanNode> isTaken =
+        node -> node.columns().stream().anyMatch(one -> one.name().startsWith(name));
     return Stream.of(plans).anyMatch(plan -> Plans.has(plan, isTaken)) ? freeName(plans) : name;
   }
 
@@ -306,7 +342,8 @@ public final class Unnesting {
     /**
      * @param lasts whether the result is right in all rows of later steps
      */
-    private void join(Expression call, Optional<Expression> asked, boolean lasts) throws IOException {
+    private void join(Expression call, Optional<Expression> asked, boolean lasts)
+        throws IOException {
       Result known = results.get(call);
       if (known != null && rows.types().keySet().containsAll(known.columns())) {
         replace(call, known.value());
@@ -325,10 +362,12 @@ public final class Unnesting {
       }
       CorrelatedQuery query = queries.apply(Placeholders.subquery(call));
       Map<String, DataType> columns = rows.types();
-      List<DataType> types = Placeholders.values(call).stream().map(one -> nodes.type(one, columns)).toList();
+      List<DataType> types =
+          Placeholders.values(call).stream().map(one -> nodes.type(one, columns)).toList();
       PlanNode plan = query.take(types);
       DependentJoin join =
-          new DependentJoin(Unnesting.this, freeName(rows, plan), call, rows, with(passed, values, rows), asked);
+          new DependentJoin(
+              Unnesting.this, freeName(rows, plan), call, rows, with(passed, values, rows), asked);
       Expression result =
           switch (query.kind()) {
             case VALUE -> join.value(plan);
@@ -343,12 +382,15 @@ public final class Unnesting {
     }
 
     private void replace(Expression old, Expression other) {
-      values.replaceAll(one -> Expressions.replace(one, part -> Optional.of(other).filter(any -> part.equals(old))));
+      values.replaceAll(
+          one ->
+              Expressions.replace(one, part -> Optional.of(other).filter(any -> part.equals(old))));
     }
   }
 
   private static Stream<Expression> innermostCalls(Expression expression) {
-    return Placeholders.isCall(expression) && expression.children().stream().noneMatch(Nodes::hasCall)
+    return Placeholders.isCall(expression)
+            && expression.children().stream().noneMatch(Nodes::hasCall)
         ? Stream.of(expression)
         : expression.children().stream().flatMap(Unnesting::innermostCalls);
   }

@@ -481,7 +481,6 @@ class StandardSyntaxTest {
     for (String refused :
         List.of(
             "SELECT rand() IN l FROM t",
-            
             "SELECT arrayMap(x -> x IN (SELECT id FROM t AS u WHERE u.id > t.id), l) FROM t",
             "SELECT any(id ORDER BY id) FROM t",
             "SELECT 1 FROM t a, numbers(1) b NATURAL JOIN t c",

@@ -22,7 +22,6 @@ class UnservedTest {
   void whatIsNotServedIsNamedAndNotTheWordBehindIt() throws IOException {
     String[][] statements = {
       {"SELECT * FROM numbers(3) a PASTE JOIN numbers(3) b", "PASTE JOIN, at line 1"},
-      
       {"CREATE LIVE VIEW v AS SELECT 1", "this kind of view"},
       {
         "CREATE DICTIONARY d (a UInt64) PRIMARY KEY a SOURCE(MYSQL(TABLE t)) LAYOUT(FLAT) LIFETIME(0)",
