@@ -35,6 +35,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The setting {@code standard_sql}. DuckDB gives the right results. */
 class StandardSqlTest {
@@ -85,10 +87,11 @@ class StandardSqlTest {
     assertThat(String.join("\n", differences)).isEmpty();
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"standard-sql.txt", "standard-intervals.txt"})
   @Tag("extended")
-  void statementsHaveTheirStandardMeaning() throws IOException {
-    try (InputStream in = getClass().getResourceAsStream("standard-sql.txt")) {
+  void statementsHaveTheirStandardMeaning(String file) throws IOException {
+    try (InputStream in = getClass().getResourceAsStream(file)) {
       new String(in.readAllBytes(), StandardCharsets.UTF_8)
           .lines()
           .filter(line -> !line.isEmpty() && !line.startsWith("#"))

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** What {@link Dialect#STANDARD} reads otherwise than ClickHouse. Stateless. */
 final class StandardDialect {
@@ -64,12 +65,16 @@ final class StandardDialect {
     if (!parts.matches() || written.equals("Int8") || written.startsWith("DateTime")) {
       return written;
     }
+    if (parts.group(1).matches("INTERVAL( (DAY|HOUR|MINUTE|SECOND)( TO .*)?)?")) {
+      return "IntervalMicrosecond";
+    }
     Optional<String> size = Optional.ofNullable(parts.group(2));
     String digits = size.orElse("6");
     return switch (parts.group(1)) {
       case "DATE" -> "Date32";
       case "TIMESTAMP" -> "DateTime64(" + digits + ", '" + DataType.DateTime64Type.NO_ZONE + "')";
       case "TIMESTAMPTZ" -> "DateTime64(" + digits + ")";
+      case "INTERVAL YEAR", "INTERVAL MONTH", "INTERVAL YEAR TO MONTH" -> "IntervalMonth";
       case "TIME" -> "Time64(" + digits + ")";
       case "DATETIME", "TIMESTAMP_US" -> typeName("TIMESTAMP(" + digits + ")");
       case "TIMESTAMP_S" -> typeName("TIMESTAMP(0)");
@@ -145,10 +150,28 @@ final class StandardDialect {
           ErrorCode.NOT_IMPLEMENTED,
           "a CAST to a string of bits is not supported; write BOOLEAN or BIGINT");
     }
+    if (written.equalsIgnoreCase("INTERVAL") && value instanceof Literal.StringLiteral text) {
+      return interval(text.value(), List.of());
+    }
     List<Expression> arguments =
         new ArrayList<>(List.of(value, new Literal.StringLiteral(type.text())));
     length(written).ifPresent(arguments::add);
     return new FunctionCall(function, List.of(), arguments, false);
+  }
+
+  /**
+   * A literal of an interval.
+   *
+   * @param units its first and its last, or none
+   */
+  static Expression interval(String text, List<String> units) {
+    return new FunctionCall(
+        StandardNodes.INTERVAL,
+        List.of(),
+        Stream.concat(Stream.of(text), units.stream())
+            .<Expression>map(Literal.StringLiteral::new)
+            .toList(),
+        false);
   }
 
   /** A literal of DATE, TIME or TIMESTAMP. It keeps the digits beyond a microsecond. */

@@ -3,8 +3,11 @@ package io.coppice.language.parse;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.antlr.v4.runtime.CharStream;
 import org.antlr.v4.runtime.CharStreams;
+import org.antlr.v4.runtime.CommonToken;
 import org.antlr.v4.runtime.Token;
 import org.antlr.v4.runtime.WritableToken;
 import org.antlr.v4.runtime.misc.Interval;
@@ -25,8 +28,23 @@ final class StandardLexer extends ClickHouseLexer {
 
   private static final Set<Integer> OPERAND_ENDS = Set.of(ID, QUOTED_ID, NUMBER, NULL, END);
 
+  private static final String UNIT = "(YEAR|MONTH|DAY|HOUR|MINUTE|SECOND)\\b";
+  private static final int MAX_UNITS_CHARS = 100;
+
+  /** The end of DAY TO SECOND. */
+  private static final Pattern LAST_UNIT = Pattern.compile("(?i)\\s+TO\\s+" + UNIT);
+
+  /** What follows the word INTERVAL in a type, and never in an expression. */
+  private static final Pattern INTERVAL_TYPE =
+      Pattern.compile(
+          "(?i)\\s+%1$s(\\s+TO\\s+%1$s)?%2$s|%2$s"
+              .formatted(
+                  UNIT,
+                  "(?=\\s*([,)\\[]|$|\\s(NOT\\s+NULL|NULL\\s*[,)]|(DEFAULT|CHECK|PRIMARY)\\b)))"));
+
   private final CharStream written;
   private Token previous;
+  private boolean behindIntervalText;
 
   /**
    * @param masked the result of {@link #masked} for the written text
@@ -48,8 +66,29 @@ final class StandardLexer extends ClickHouseLexer {
       boolean quoted = "'\"`".indexOf(text.charAt(0)) >= 0;
       ((WritableToken) token).setText(quoted ? text.replace("\\", "\\\\") : text);
     }
+    if (token.getType() == INTERVAL) {
+      extend(token, INTERVAL_TYPE);
+    } else if (behindIntervalText && token.getText().matches("(?i)" + UNIT)) {
+      extend(token, LAST_UNIT);
+    }
+    behindIntervalText =
+        token.getType() == STRING && previous != null && previous.getType() == INTERVAL;
     previous = token;
     return token;
+  }
+
+  /** Makes one word of a token and the text behind it, if that has a form. */
+  private void extend(Token token, Pattern form) {
+    int end = Math.min(_input.size(), _input.index() + MAX_UNITS_CHARS) - 1;
+    Matcher rest =
+        form.matcher(end < _input.index() ? "" : _input.getText(Interval.of(_input.index(), end)));
+    if (rest.lookingAt()) {
+      rest.group().chars().forEach(any -> getInterpreter().consume(_input));
+      CommonToken word = (CommonToken) token;
+      word.setText((token.getText() + rest.group()).replaceAll("\\s+", " "));
+      word.setStopIndex(_input.index() - 1);
+      word.setType(ID);
+    }
   }
 
   /** Behind an operand on the same line, a number sign is an operator and begins no comment. */

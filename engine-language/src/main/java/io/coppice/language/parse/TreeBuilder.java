@@ -625,10 +625,15 @@ final class TreeBuilder {
       return standard ? StandardDialect.time(written, "TIME") : StandardForms.time(written);
     }
     if (node instanceof ClickHouseParser.IntervalPrimaryContext interval) {
-      return FunctionCall.of("toInterval" + unit(interval.unit).text(), value(interval.value()));
+      String[] units = interval.unit.getText().toUpperCase(Locale.ROOT).split(" TO ");
+      Expression amount = value(interval.value());
+      return units.length == 2 && amount instanceof StringLiteral text
+          ? StandardDialect.interval(text.value(), List.of(units))
+          : FunctionCall.of("toInterval" + unit(interval.unit).text(), amount);
     }
     if (node instanceof ClickHouseParser.IntervalTextPrimaryContext interval) {
-      return intervals(interval.STRING().getSymbol());
+      Token text = interval.STRING().getSymbol();
+      return standard ? StandardDialect.interval(string(text), List.of()) : intervals(text);
     }
     if (node instanceof ClickHouseParser.DatePrimaryContext date) {
       StringLiteral written = new StringLiteral(string(date.STRING().getSymbol()));

@@ -29,6 +29,9 @@ public final class StandardNodes {
   /** EXTRACT, with its unit as a string. */
   public static final String EXTRACT = "standard extract";
 
+  /** The text of an interval, and the names of its first and last unit if it has those. */
+  public static final String INTERVAL = "standard interval";
+
   /** The operator AT TIME ZONE. */
   public static final String AT_ZONE = "standard at time zone";
 

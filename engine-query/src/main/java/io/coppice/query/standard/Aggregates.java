@@ -174,6 +174,14 @@ final class Aggregates {
         && (base + "/" + arguments.size()).matches("(min|max|any_value)/1|(min|max)_by/2")) {
       return Optional.of(calls.untypedNull(orNull(call, "min", value)));
     }
+    if (base.matches("sum|avg") && arguments.size() == 1 && Intervals.isOne(value.type())) {
+      Intervals intervals = new Intervals(calls);
+      Optional<Value> count =
+          base.equals("avg")
+              ? translated(call, "count", List.of(intervals.length(value)))
+              : Optional.empty();
+      return Optional.of(intervals.total(value, amount -> sum(call, amount), count));
+    }
     return Optional.ofNullable(
         switch (base + "/" + arguments.size()) {
           case "sum/1" -> sum(call, value);

@@ -23,8 +23,9 @@ final class Arithmetic {
 
   /** One of plus, minus, multiply, divide and modulo. */
   Value binary(String function, Value left, Value right) {
-    Value a = operand(left, right);
-    Value b = operand(right, left);
+    boolean adds = function.matches("plus|minus");
+    Value a = operand(left, right, adds);
+    Value b = operand(right, left, adds);
     if (a.type().isDateOrInstant() || b.type().isDateOrInstant()) {
       if (!function.equals("plus") && !function.equals("minus")) {
         throw Refusals.types(function, a, b);
@@ -34,11 +35,11 @@ final class Arithmetic {
     if (a.type().isTimeOrTime64() || b.type().isTimeOrTime64()) {
       return new TimesOfDay(calls).shifted(function, a, b);
     }
-    if (function.equals("multiply") && (a.type().isInterval() || b.type().isInterval())) {
-      return a.type().isInterval() ? repeated(a, b) : repeated(b, a);
+    if (Intervals.isOne(a.type()) || Intervals.isOne(b.type())) {
+      return new Intervals(calls).binary(function, a, b);
     }
     if (!a.type().isNumber() || !b.type().isNumber()) {
-      return calls.call(function, a, b); // of arrays, tuples and intervals
+      return calls.call(function, a, b); // of arrays and tuples
     }
     DataType type = Types.common(a.type(), b.type(), Types.MAX_DIGITS).orElseThrow();
     if (type.isFloat() || function.equals("divide")) {
@@ -63,25 +64,20 @@ final class Arithmetic {
     return literal.number().filter(number -> number.signum() != 0).isPresent();
   }
 
-  private Value repeated(Value interval, Value times) {
-    if (!times.type().isInteger()) {
-      throw Refusals.types("multiply", interval, times);
-    }
-    return new Times(calls)
-        .interval(
-            "to" + interval.type().text(),
-            binary("multiply", calls.call("toInt64", interval), times));
-  }
-
   /** A literal or NULL takes the type of the other operand, if that holds it. */
-  private Value operand(Value value, Value other) {
+  private Value operand(Value value, Value other, boolean adds) {
     DataType type = other.type();
+    boolean shifts = adds && Intervals.isOne(type);
     if (value.isNull()) {
       return conversions.to(
-          value, type.isNumber() ? type : type.isInterval() ? Types.TIMESTAMP : PlainType.INT32);
+          value, type.isNumber() ? type : shifts ? Types.TIMESTAMP : PlainType.INT32);
     }
-    if (value.text().isPresent() && type.isInterval()) {
-      return conversions.to(value, Types.TIMESTAMP); // the parameter of a LocalDateTime
+    if (value.text().isPresent() && (shifts || (adds && type.isInstant()))) {
+      // The parameter of a time is such a text.
+      return Times.isLiteral(value.text().get())
+          ? conversions.to(
+              value, shifts ? Types.TIMESTAMP : new DataType.DateTime64Type(6, type.zone()))
+          : new Intervals(calls).literal(IntervalText.parse(value.text().get()));
     }
     return value.type().isInteger()
             && type.isSignedInteger()
@@ -148,6 +144,9 @@ final class Arithmetic {
   }
 
   Value negated(Value value) {
+    if (Intervals.isOne(value.type())) {
+      return new Intervals(calls).negated(value);
+    }
     if (value.number().isPresent()) {
       BigDecimal number = value.number().get().negate();
       return conversions.to(

@@ -37,6 +37,9 @@ final class Comparisons {
 
   /** One of {@link #NAMES}. */
   Value compared(String function, Value left, Value right) {
+    if (Intervals.isOne(left.type()) || Intervals.isOne(right.type())) {
+      return calls.test(function, length(function, left, right), length(function, right, left));
+    }
     if (left.type().isTuple() && left.type().contains(DataType::nullable)
         || right.type().isTuple() && right.type().contains(DataType::nullable)) {
       throw Refusals.unsupported(
@@ -62,6 +65,18 @@ final class Comparisons {
                 b,
                 calls.test(function, conversions.to(a, type.get()), conversions.to(b, type.get())))
         : calls.test(function, a, b);
+  }
+
+  private Value length(String function, Value value, Value interval) {
+    Intervals intervals = new Intervals(calls);
+    if (value.isNull()) {
+      return conversions.to(value, PlainType.INT128);
+    } else if (value.text().isPresent()) {
+      return intervals.length(intervals.literal(IntervalText.parse(value.text().get())));
+    } else if (!Intervals.isOne(value.type())) {
+      throw Refusals.types(function, value, interval);
+    }
+    return intervals.length(value);
   }
 
   /** Whether a number meets an interval or a time, whose unit ClickHouse would give it. */

@@ -96,6 +96,9 @@ final class Conversions {
 
   /** A value for GROUP BY, DISTINCT or a set operation, which would tell -0 from 0. */
   Value grouped(Value value) {
+    if (value.type().isTuple() && Intervals.isOne(value.type()) && !value.constant()) {
+      return new Intervals(calls).justified(value);
+    }
     return mayHoldFloats(value.type()) && !value.type().isAggregate()
         ? Calls.cast("CAST", withPositiveZeros(value), value.type())
         : value;
@@ -103,7 +106,8 @@ final class Conversions {
 
   /** Whether ClickHouse sorts a type otherwise. It begins with the second half of a UUID. */
   static boolean needsSortKey(DataType type) {
-    return type.contains(one -> one == PlainType.UUID) && !type.isAggregate();
+    return type.contains(one -> one == PlainType.UUID || (one.isTuple() && Intervals.isOne(one)))
+        && !type.isAggregate();
   }
 
   /** A value that ClickHouse sorts as the standard sorts the given one. */
@@ -113,6 +117,8 @@ final class Conversions {
       return value;
     } else if (type == PlainType.UUID) {
       return calls.call("toUInt128", value);
+    } else if (Intervals.isOne(type)) {
+      return new Intervals(calls).length(value);
     } else if (type.isArray()) {
       return mapped(value, this::sortKey);
     } else if (type.isTuple() && !value.nullable()) {
@@ -246,6 +252,8 @@ final class Conversions {
       return from.isStringOrFixedString() && value.text().isEmpty()
           ? parsed(value, "2000-01-01", text -> times.to(text, type))
           : times.to(value, type);
+    } else if (type.isInterval()) {
+      return new Intervals(calls).to(value, type);
     } else if (type.isTimeOrTime64()) {
       TimesOfDay timesOfDay = new TimesOfDay(calls);
       return from.isStringOrFixedString()
@@ -393,8 +401,10 @@ final class Conversions {
 
   private Value text(Value value) {
     DataType from = value.type();
-    if (from.contains(DataType::isInterval)) {
-      throw Refusals.unsupported("an interval as a text");
+    if (Intervals.isOne(from)) {
+      return new IntervalFields(calls, value).text();
+    } else if (from.contains(DataType::isInterval)) {
+      throw Refusals.unsupported("an array or a row of intervals as a text");
     }
     if (from.isDecimal()) {
       return calls.call("toDecimalString", value, Value.of(from.scale()));

@@ -7,6 +7,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.IntervalType.Unit;
 import io.coppice.language.type.PlainType;
 import java.math.BigDecimal;
 import java.util.List;
@@ -92,6 +93,8 @@ final class ScalarFunctions {
               case StandardNodes.TRY_CAST ->
                   new TryCasts(calls)
                       .of(first, type(arguments).bare(), one -> cast(one, arguments));
+              case StandardNodes.INTERVAL -> interval(arguments);
+              case "age" -> arguments.size() <= 2 ? age(arguments) : null;
               case StandardNodes.TRUTH -> comparisons.truth(first);
               case StandardNodes.SORT_KEY -> conversions.sortKey(first);
               case StandardNodes.CONCAT -> texts.joined(arguments);
@@ -157,27 +160,41 @@ final class ScalarFunctions {
         : value.type().isInteger() ? conversions.exact(value) : value;
   }
 
+  /** The text of an interval, with or without its first and last unit. */
+  private Value interval(List<Value> arguments) {
+    List<String> texts = arguments.stream().map(one -> one.text().orElseThrow()).toList();
+    return new Intervals(calls)
+        .literal(
+            texts.size() == 1
+                ? IntervalText.parse(texts.get(0))
+                : IntervalText.parse(
+                    texts.get(0), Unit.valueOf(texts.get(1)), Unit.valueOf(texts.get(2))));
+  }
+
+  /** With one argument, the age at the start of today. */
+  private Value age(List<Value> times) {
+    Value end = times.size() == 1 ? calls.call("today") : times.get(0);
+    return IntervalFields.age(
+        calls,
+        conversions.to(end, Types.TIMESTAMP),
+        conversions.to(times.get(times.size() - 1), Types.TIMESTAMP));
+  }
+
   private Value unary(String name, Value value) {
     String lower = name.toLowerCase(Locale.ROOT);
-    if (name.startsWith("toInterval") && value.text().isPresent()) {
-      BigDecimal amount =
-          conversions
-              .to(value, new DataType.DecimalType(Types.MAX_DIGITS, 9))
-              .number()
-              .orElseThrow();
-      if (!Conversions.holds(PlainType.INT64, amount)) {
-        throw Refusals.unsupported("an interval with a fraction");
-      }
-      return new Times(calls).interval(name, Value.of(amount.toBigInteger()));
-    } else if (name.startsWith("toInterval") && !value.type().isInteger()) {
-      throw Refusals.types("INTERVAL", value);
-    } else if (name.startsWith("toInterval")) {
-      return new Times(calls).interval(name, value);
+    Optional<Unit> unit =
+        name.startsWith("toInterval")
+            ? IntervalText.unit(name.substring("toInterval".length()))
+            : Optional.empty();
+    if (unit.isPresent()) {
+      return new Intervals(calls).written(unit.get(), value);
     }
     return switch (lower) {
       case "not" -> comparisons.not(value);
       case "isnull", "isnotnull" -> {
-        if (value.type().isTuple()) {
+        if (value.type().isTuple() && Intervals.isOne(value.type())) {
+          yield calls.test(name, new Intervals(calls).length(value));
+        } else if (value.type().isTuple()) {
           throw Refusals.unsupported("IS NULL of a row");
         }
         yield calls.test(name, value);

@@ -23,6 +23,7 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
+import java.time.Period;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
@@ -84,6 +85,8 @@ public final class StandardValues {
     DataType type = column.type().bare();
     if (type.isDateTime64()) {
       return time(value, type, zone);
+    } else if (type.isInterval()) {
+      return amount(value, type);
     } else if (type.isTimeOrTime64()) {
       return timeOfDay(value, type);
     } else if (value instanceof Number number && type == PlainType.FLOAT32) {
@@ -104,6 +107,14 @@ public final class StandardValues {
             .setScale(
                 type.scale(), type.isDecimal() ? RoundingMode.HALF_UP : RoundingMode.HALF_EVEN)
         : value;
+  }
+
+  /** A text, a Duration or a Period as the number of an interval's unit. */
+  private static Object amount(Object value, DataType type) {
+    if (!(value instanceof String || value instanceof Duration || value instanceof Period)) {
+      return value;
+    }
+    return IntervalText.amount(value.toString(), Intervals.unit(type));
   }
 
   private static Object timeOfDay(Object value, DataType type) {

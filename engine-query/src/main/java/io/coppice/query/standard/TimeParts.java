@@ -42,6 +42,9 @@ final class TimeParts {
   /** As in DuckDB and PostgreSQL, the milliseconds include the seconds. */
   Value extracted(Value written, Value given) {
     String unit = unit(written);
+    if (Intervals.isOne(given.type())) {
+      return new IntervalFields(calls, given).field(unit);
+    }
     boolean ofClock = unit.matches("epoch|hour|minute|.*second");
     Value time =
         ofClock && given.type().isTimeOrTime64()

@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.type.DataType;
+import io.coppice.language.type.DataType.IntervalType.Unit;
 import io.coppice.language.type.PlainType;
 import java.time.DateTimeException;
 import java.time.LocalDate;
@@ -12,9 +13,8 @@ import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -36,8 +36,6 @@ final class Times {
 
   private static final DateTimeFormatter PRINTED =
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSSSSS", Locale.ROOT);
-
-  private static final long MAX_INTERVAL_SECONDS = 10_000L * 366 * 86_400;
 
   private final Calls calls;
   private final Zones zones;
@@ -65,6 +63,10 @@ final class Times {
 
   static boolean isDate32(LocalDate day) {
     return Years.of(PlainType.DATE32).covers(new Years(day.getYear(), day.getYear()));
+  }
+
+  static boolean isLiteral(String text) {
+    return LITERAL.matcher(text.strip()).matches();
   }
 
   /** Whether a text has a time of day. */
@@ -233,41 +235,6 @@ final class Times {
     return parts.group(group) == null ? 0 : Integer.parseInt(parts.group(group));
   }
 
-  /**
-   * An interval, which is an error from about 10,000 years. ClickHouse would wrap a longer one.
-   *
-   * @param function is toIntervalDay or its like
-   */
-  Value interval(String function, Value amount) {
-    long seconds =
-        switch (function.substring("toInterval".length())) {
-          case "Year" -> 365 * 86_400;
-          case "Quarter" -> 90 * 86_400;
-          case "Month" -> 30 * 86_400;
-          case "Week" -> 7 * 86_400;
-          case "Day" -> 86_400;
-          case "Hour" -> 3600;
-          case "Minute" -> 60;
-          case "Second" -> 1;
-          default -> 0;
-        };
-    long most =
-        seconds > 0
-            ? MAX_INTERVAL_SECONDS / seconds
-            : function.endsWith("Millisecond") ? MAX_INTERVAL_SECONDS * 1000 : Long.MAX_VALUE / 2;
-    if (amount.number().filter(number -> Math.abs(number.doubleValue()) <= most).isPresent()) {
-      return calls.call(function, amount);
-    }
-    Value tooLong = calls.test("greater", calls.call("abs", amount), Value.of(most));
-    return calls.call(
-        function,
-        calls.failingIf(
-            tooLong,
-            ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
-            "an interval is too long",
-            amount));
-  }
-
   /** A sum or a difference with a date or a time. */
   Value shifted(String function, Value left, Value right) {
     boolean plus = function.equals("plus");
@@ -279,13 +246,17 @@ final class Times {
       return calls.call(
           "dateDiff", Value.of("day"), to(right, Types.timestamp(0)), to(left, Types.timestamp(0)));
     }
-    Value interval = date && right.type().isInteger() ? interval("toIntervalDay", right) : right;
-    List<DataType> units =
-        interval.type().isTuple() ? interval.type().children() : List.of(interval.type());
-    if (!left.type().isDateOrInstant() || !units.stream().allMatch(DataType::isInterval)) {
+    Intervals intervals = new Intervals(calls);
+    if (!plus && left.type().isDateOrInstant() && right.type().isDateOrInstant()) {
+      DataType type = Types.common(left.type(), right.type(), Types.MAX_DIGITS).orElseThrow();
+      return intervals.between(to(right, type), to(left, type));
+    }
+    Value interval = date && right.type().isInteger() ? intervals.of(Unit.DAY, right) : right;
+    if (!left.type().isDateOrInstant() || !Intervals.isOne(interval.type())) {
       throw Refusals.types(function, left, right);
     }
-    boolean wholeDays = units.stream().allMatch(Times::countsDays);
+    Map<Intervals.Span, Value> steps = intervals.parts(interval);
+    boolean wholeDays = !steps.containsKey(Intervals.Span.CLOCK);
     Value start =
         date
             ? to(left, Types.TIMESTAMP)
@@ -293,7 +264,7 @@ final class Times {
                 ? Calls.cast("CAST", left, new DataType.DateTime64Type(0, left.type().zone()))
                 : left;
     Value result = start;
-    for (Value step : interval.type().isTuple() ? steps(interval) : List.of(interval)) {
+    for (Value step : steps.values()) {
       result = step(function, result, step);
     }
     return date && wholeDays
@@ -304,14 +275,11 @@ final class Times {
         : between(result, "0001-01-01 00:00:00", "9999-12-31 23:59:59");
   }
 
-  private static boolean countsDays(DataType interval) {
-    return ((DataType.IntervalType) interval).unit().compareTo(DataType.IntervalType.Unit.DAY) >= 0;
-  }
-
   /** Days and months keep the time of day of an instant. */
   private Value step(String function, Value time, Value interval) {
     Optional<String> zone = time.type().zone();
-    if (!countsDays(interval.type()) || zones.isUtc(zone)) {
+    if (Intervals.Span.of(Intervals.unit(interval.type())) == Intervals.Span.CLOCK
+        || zones.isUtc(zone)) {
       return calls.call(function, time, interval);
     }
     Value local = calls.call(function, zones.local(time, zone), interval);
@@ -324,33 +292,6 @@ final class Times {
         ? moved
         : calls.call(
             "if", calls.test("equals", calls.call("toInt64", interval), Value.of(0)), time, moved);
-  }
-
-  /**
-   * The parts of an interval. All months come first and at once, since each step may cut a day off.
-   */
-  private List<Value> steps(Value tuple) {
-    List<Value> months = new ArrayList<>();
-    List<Value> steps = new ArrayList<>();
-    for (int i = 1; i <= tuple.type().children().size(); i++) {
-      Value part = calls.call("tupleElement", tuple, Value.of(i));
-      int factor =
-          switch (((DataType.IntervalType) part.type()).unit()) {
-            case YEAR -> 12;
-            case QUARTER -> 3;
-            case MONTH -> 1;
-            default -> 0;
-          };
-      if (factor == 0) {
-        steps.add(part);
-      } else {
-        months.add(calls.call("multiply", calls.call("toInt64", part), Value.of(factor)));
-      }
-    }
-    months.stream()
-        .reduce((a, b) -> calls.call("plus", a, b))
-        .ifPresent(sum -> steps.add(0, calls.call("toIntervalMonth", sum)));
-    return steps;
   }
 
   /** The same time, which is an error outside its bounds. toYear would wrap at 65536. */

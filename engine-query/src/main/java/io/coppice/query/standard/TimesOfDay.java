@@ -69,8 +69,11 @@ final class TimesOfDay {
         Types.timestamp(scale));
   }
 
-  /** A time plus or minus an interval. It wraps at midnight. */
+  /** The difference of two times, or a time plus or minus an interval, which wraps at midnight. */
   Value shifted(String function, Value left, Value right) {
+    if (function.equals("minus") && left.type().isTimeOrTime64() && right.type().isTimeOrTime64()) {
+      return new Intervals(calls).between(onFirstDay(right), onFirstDay(left));
+    }
     boolean swaps = function.equals("plus") && !left.type().isTimeOrTime64();
     Value time = swaps ? right : left;
     Value interval = swaps ? left : right;

@@ -8,6 +8,7 @@ import io.coppice.expression.call.AddedFunctions;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
+import io.coppice.language.type.PlainType;
 import io.coppice.query.context.Context;
 import java.util.List;
 import java.util.Map;
@@ -55,7 +56,16 @@ final class Translations {
       binding.ask(statement -> statement.surroundings().zone());
       binding.ask(any -> AddedFunctions.generation());
     }
-    Select translation = new QueryBinder(binding).bind(query, new Scope()).result(binding);
+    Select translation =
+        new QueryBinder(binding)
+            .bind(query, new Scope())
+            .converted(
+                binding, // ClickHouse's formats would show an interval as a number without its unit
+                (i, value) ->
+                    Intervals.isOne(value.type())
+                        ? binding.conversions.to(value, PlainType.STRING)
+                        : value)
+            .result(binding);
     if (mayKeep) {
       long sizeBytes = binding.sizeBytes();
       ENTRIES.put(
