@@ -587,7 +587,7 @@ abstract class Capabilities extends Unwrappable implements DatabaseMetaData {
 
   @Override
   public final boolean dataDefinitionCausesTransactionCommit() {
-    return false;
+    return hasTransactions(); // it takes effect at once, and no write may come before it
   }
 
   @Override

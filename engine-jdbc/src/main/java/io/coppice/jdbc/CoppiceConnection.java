@@ -20,7 +20,6 @@ import java.sql.NClob;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.SQLFeatureNotSupportedException;
 import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLNonTransientException;
 import java.sql.SQLWarning;
@@ -60,7 +59,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   private volatile boolean standardTypeNames;
   private volatile boolean readOnly;
   private volatile boolean transactions;
-  private volatile SQLWarning warning;
+  private final Warnings warnings = new Warnings();
   private boolean warned;
 
   /** Turning auto-commit on has failed. A pool then no longer knows which mode is in force. */
@@ -147,15 +146,11 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   /** As {@link #exclusively}, for a statement. Without auto-commit it may begin a transaction. */
   <T> T running(Errors.Call<T> statement) throws SQLException {
-    try {
-      return exclusively(
-          () -> {
-            requireKnownMode();
-            return statement.run();
-          });
-    } catch (SQLFeatureNotSupportedException e) {
-      throw session.transaction().isPresent() ? Errors.keepingConnection(e) : e;
-    }
+    return exclusively(
+        () -> {
+          requireKnownMode();
+          return statement.run();
+        });
   }
 
   private void requireKnownMode() throws SQLException {
@@ -289,18 +284,18 @@ final class CoppiceConnection extends Unwrappable implements Connection {
           }
           modeInDoubt = false;
           if (!on && !transactions && !warned) {
-            warn();
+            warnOfNoTransactions();
           }
           return null;
         });
   }
 
-  private void warn() {
+  private void warnOfNoTransactions() {
     warned = true;
-    warning = new SQLWarning("auto-commit is off, but " + Errors.NO_TRANSACTIONS, "01000");
+    String text = "auto-commit is off, but " + Errors.NO_TRANSACTIONS;
+    warnings.add(text);
     if (!LOGGED.getAndSet(true)) {
-      System.getLogger(CoppiceConnection.class.getName())
-          .log(System.Logger.Level.WARNING, warning.getMessage());
+      System.getLogger(CoppiceConnection.class.getName()).log(System.Logger.Level.WARNING, text);
     }
   }
 
@@ -321,8 +316,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   @Override
   public void rollback() throws SQLException {
-    if (endTransaction(Transaction::rollback)) {
-      // Not the state 0A000, for which pools discard the connection.
+    if (endTransaction(this::rollBack)) {
       throw new SQLNonTransientException(
           "nothing was rolled back, and the changes since the last commit stay: "
               + Errors.NO_TRANSACTIONS,
@@ -331,13 +325,18 @@ final class CoppiceConnection extends Unwrappable implements Connection {
     }
   }
 
+  private void rollBack(Transaction transaction) {
+    transaction.rollback();
+    transaction.lastingChanges().ifPresent(warnings::add);
+  }
+
   /** Returns whether anything may have changed that was not in a transaction. */
   private boolean endTransaction(Consumer<Transaction> end) throws SQLException {
     return exclusively(
         () -> {
           Optional<Transaction> open = session.transaction();
           if (autoCommit && open.isEmpty()) {
-            throw refused("a commit or rollback while auto-commit is on");
+            throw Errors.unsupported("a commit or rollback while auto-commit is on");
           }
           modeInDoubt = false;
           open.ifPresent(end);
@@ -345,20 +344,14 @@ final class CoppiceConnection extends Unwrappable implements Connection {
         });
   }
 
-  private SQLException refused(String what) {
-    return transactions
-        ? Errors.keepingConnection(Errors.unsupported(what))
-        : Errors.unsupported(what);
-  }
-
   @Override
   public void rollback(Savepoint savepoint) throws SQLException {
-    throw refused("a savepoint");
+    throw Errors.unsupported("a savepoint");
   }
 
   @Override
   public Savepoint setSavepoint() throws SQLException {
-    throw refused("a savepoint");
+    throw Errors.unsupported("a savepoint");
   }
 
   @Override
@@ -368,14 +361,14 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   @Override
   public void releaseSavepoint(Savepoint savepoint) throws SQLException {
-    throw refused("a savepoint");
+    throw Errors.unsupported("a savepoint");
   }
 
   @Override
   public void setTransactionIsolation(int level) throws SQLException {
     requireOpen();
     if (!Capabilities.isolates(level, transactions)) {
-      throw refused(
+      throw Errors.unsupported(
           "an isolation level above "
               + (transactions ? "REPEATABLE READ" : "READ COMMITTED, without transactions=true,"));
     }
@@ -391,7 +384,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   @Override
   public void setHoldability(int holdability) throws SQLException {
     if (holdability != getHoldability()) {
-      throw refused("a result set that closes at a commit");
+      throw Errors.unsupported("a result set that closes at a commit");
     }
   }
 
@@ -451,13 +444,13 @@ final class CoppiceConnection extends Unwrappable implements Connection {
   @Override
   public SQLWarning getWarnings() throws SQLException {
     requireOpen();
-    return warning;
+    return warnings.first();
   }
 
   @Override
   public void clearWarnings() throws SQLException {
     requireOpen();
-    warning = null;
+    warnings.clear();
   }
 
   @Override
@@ -518,8 +511,7 @@ final class CoppiceConnection extends Unwrappable implements Connection {
 
   @Override
   public Clob createClob() throws SQLException {
-    throw Errors.keepingConnection(
-        Errors.unsupported("a Clob, instead of a String,")); // Hibernate tries it at its start
+    throw Errors.unsupported("a Clob, instead of a String,");
   }
 
   @Override

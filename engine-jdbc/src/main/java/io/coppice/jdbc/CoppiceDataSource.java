@@ -5,6 +5,7 @@ import java.io.PrintWriter;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
 
@@ -13,10 +14,14 @@ import javax.sql.DataSource;
  * are cheap and need no pool. The engine is borrowed: close it after its connections. Thread-safe.
  */
 public final class CoppiceDataSource implements DataSource {
+  /** Only its options count. */
+  private static final String STANDARD = ConnectionUrl.PREFIX + "temp:?standard_sql=true";
+
   private final Engine engine;
   private volatile PrintWriter logWriter;
   private volatile int loginTimeoutSeconds;
   private volatile boolean transactions;
+  private volatile boolean standardSql;
 
   public CoppiceDataSource(Engine engine) {
     this.engine = engine;
@@ -37,6 +42,9 @@ public final class CoppiceDataSource implements DataSource {
               return new CoppiceConnection(url.orElse(null), engine, login.open(engine), () -> {});
             });
     connection.useTransactions(transactions);
+    if (standardSql) {
+      connection.configure(ConnectionUrl.parse(STANDARD, new Properties()));
+    }
     connection.admit();
     return connection;
   }
@@ -50,6 +58,14 @@ public final class CoppiceDataSource implements DataSource {
   /** Gives later connections transactions, as the option {@code transactions} of a URL does. */
   public void setTransactions(boolean on) {
     transactions = on;
+  }
+
+  /**
+   * Gives later connections {@code standard_sql} as the option of a URL does: with transactions,
+   * the JVM's zone and the standard's names of types.
+   */
+  public void setStandardSql(boolean on) {
+    standardSql = on;
   }
 
   @Override

@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -222,7 +223,12 @@ final class CoppiceDatabaseMetaData extends Capabilities {
 
   private List<Object> column(ListedTable table, int index) {
     ColumnDefinition column = table.columns().get(index);
-    SqlType type = SqlType.of(column.type(), connection.isStandard());
+    SqlType type =
+        SqlType.ofColumn(
+            column.type(),
+            connection.isStandard(),
+            Optional.ofNullable(table.maxLengths().get(column.name())),
+            table.ambiguous().contains(column.name()));
     boolean computed =
         column.defaultKind() == DefaultKind.MATERIALIZED
             || column.defaultKind() == DefaultKind.ALIAS;

@@ -71,11 +71,13 @@ final class Errors {
     if (code == ErrorCode.TIMEOUT_EXCEEDED) {
       return new SQLTimeoutException(message, state, number, cause);
     }
+    if (state.equals("HYC00")) {
+      return new SQLFeatureNotSupportedException(message, state, number, cause);
+    }
     if (code == ErrorCode.SERIALIZATION_ERROR) {
       return new SQLTransactionRollbackException(message, state, number, cause);
     }
     return switch (state.substring(0, 2)) {
-      case "0A" -> new SQLFeatureNotSupportedException(message, state, number, cause);
       case "22" -> new SQLDataException(message, state, number, cause);
       case "23" -> new SQLIntegrityConstraintViolationException(message, state, number, cause);
       case "42" -> new SQLSyntaxErrorException(message, state, number, cause);
@@ -86,7 +88,7 @@ final class Errors {
 
   private static String state(ErrorCode code) {
     return switch (code) {
-      case NOT_IMPLEMENTED, SUPPORT_IS_DISABLED -> "0A000";
+      case NOT_IMPLEMENTED, SUPPORT_IS_DISABLED -> "HYC00"; // for 0A000, pools discard a connection
       case UNKNOWN_QUERY_PARAMETER, BAD_QUERY_PARAMETER -> "07001";
       case VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE, DECIMAL_OVERFLOW -> "22003";
       case TOO_LARGE_STRING_SIZE -> "22001";
@@ -122,12 +124,6 @@ final class Errors {
   static SQLFeatureNotSupportedException unsupported(String what) {
     return (SQLFeatureNotSupportedException)
         of(ErrorCode.NOT_IMPLEMENTED, what + " is not supported", null);
-  }
-
-  /** The same error with another state, because HikariCP discards a connection for 0A000. */
-  static SQLFeatureNotSupportedException keepingConnection(SQLFeatureNotSupportedException e) {
-    return new SQLFeatureNotSupportedException(
-        e.getMessage(), "HYC00", e.getErrorCode(), e.getCause());
   }
 
   /** For a call that JDBC does not allow at this moment, or with these arguments. */

@@ -6,12 +6,14 @@ import io.coppice.engine.table.UniqueKey;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.statement.Column;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.standard.StandardValues;
 import io.coppice.query.system.SystemTables;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 
@@ -27,6 +29,8 @@ record ListedTable(
     Optional<String> comment,
     List<ColumnDefinition> columns,
     Map<String, String> columnComments,
+    Map<String, Long> maxLengths,
+    Set<String> ambiguous,
     List<Expression> key,
     boolean unique) {
   static final String SYSTEM = "SYSTEM TABLE";
@@ -40,14 +44,14 @@ record ListedTable(
                 .filter(
                     table ->
                         wanted.test(table.name().database().orElseThrow(), table.name().table()))
-                .map(ListedTable::of),
+                .map(table -> of(engine, table)),
             SystemTables.all().stream()
                 .filter(table -> wanted.test(SystemTables.DATABASE, table.name()))
                 .map(ListedTable::of))
         .sorted(Comparator.comparing(ListedTable::database).thenComparing(ListedTable::name));
   }
 
-  private static ListedTable of(Storage table) {
+  private static ListedTable of(Engine engine, Storage table) {
     Map<String, String> comments = new HashMap<>();
     for (Column column : table.create().columns()) {
       column.comment().ifPresent(comment -> comments.put(column.name(), comment));
@@ -59,6 +63,8 @@ record ListedTable(
         table.create().comment(),
         table.columns(),
         comments,
+        StandardValues.maxLengths(table.create()),
+        StandardValues.ambiguousColumns(engine, table),
         table.definition().primaryKey(),
         UniqueKey.holds(table.create()));
   }
@@ -71,6 +77,8 @@ record ListedTable(
         Optional.empty(),
         table.columns().stream().map(c -> ColumnDefinition.of(c.name(), c.type())).toList(),
         Map.of(),
+        Map.of(),
+        Set.of(),
         List.of(),
         false);
   }

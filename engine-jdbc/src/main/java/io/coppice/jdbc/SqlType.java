@@ -11,6 +11,7 @@ import java.sql.Time;
 import java.sql.Timestamp;
 import java.sql.Types;
 import java.time.ZoneOffset;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -35,6 +36,24 @@ record SqlType(DataType type, int code, int precision, int scale) {
     return standard && type.bare().isTimeOrTime64()
         ? new SqlType(type, Types.TIME, TIME_CHARS + scale + Integer.signum(scale), scale)
         : of(type);
+  }
+
+  /**
+   * The type of a table's column. With standard_sql, one of instants is a TIMESTAMP WITH TIME ZONE.
+   *
+   * @param maxLength the n of a VARCHAR(n)
+   * @param ambiguous whether standard SQL takes its instants for times without a zone
+   */
+  static SqlType ofColumn(
+      DataType type, boolean standard, Optional<Long> maxLength, boolean ambiguous) {
+    SqlType plain = of(type, standard);
+    boolean zoned =
+        standard && type.bare().isInstant() && !type.bare().isWithoutZone() && !ambiguous;
+    return new SqlType(
+        type,
+        zoned ? Types.TIMESTAMP_WITH_TIMEZONE : plain.code,
+        maxLength.map(Math::toIntExact).orElse(plain.precision),
+        plain.scale);
   }
 
   private static int code(DataType type) {
@@ -90,7 +109,7 @@ record SqlType(DataType type, int code, int precision, int scale) {
   String standardName() {
     return code == Types.OTHER || code == Types.ARRAY
         ? type.bare().text()
-        : JDBCType.valueOf(code).getName();
+        : JDBCType.valueOf(code).getName().replace("_WITH_TIMEZONE", " WITH TIME ZONE");
   }
 
   boolean nullable() {

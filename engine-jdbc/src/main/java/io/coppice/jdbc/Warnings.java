@@ -4,7 +4,7 @@ import java.sql.SQLWarning;
 import java.util.HashSet;
 import java.util.Set;
 
-/** The notes of a statement's readers, as a chain of warnings. Thread-safe. */
+/** The notes of a statement or a connection, as a chain of warnings. Thread-safe. */
 final class Warnings {
   private static final int MAX_COUNT = 1000;
   private static final String SQL_STATE = "01000";

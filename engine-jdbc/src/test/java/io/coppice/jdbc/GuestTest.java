@@ -265,9 +265,7 @@ class GuestTest {
       pool.setJdbcUrl("jdbc:coppice:" + root);
       pool.setMaximumPoolSize(1);
       try (Connection connection = pool.getConnection()) {
-        assertThatThrownBy(connection.unwrap(CoppiceConnection.class)::createBlob)
-            .hasFieldOrPropertyWithValue("SQLState", "0A000");
-
+        assertThatThrownBy(connection::createBlob).hasFieldOrPropertyWithValue("SQLState", "HYC00");
         assertThatThrownBy(connection::createClob)
             .isInstanceOf(SQLFeatureNotSupportedException.class);
         assertThat(number(connection.createStatement(), "SELECT 1")).isEqualTo(1);

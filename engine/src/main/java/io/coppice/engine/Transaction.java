@@ -53,11 +53,16 @@ import org.apache.arrow.vector.VectorSchemaRoot;
  * rolled back. One thread at a time uses it, and any may close it.
  */
 public final class Transaction implements AutoCloseable {
+  private static final System.Logger LOG = System.getLogger(Transaction.class.getName());
+
   private final Transactions owner;
   private final long id;
   private final Optional<String> user;
 
   /** The grants and policies just before its snapshot, if it has a user. */
+  private final List<String> definitions = new CopyOnWriteArrayList<>();
+
+  private volatile boolean removes;
   private volatile Optional<AccessState> access;
 
   /** The SQL functions of that moment, which policies can call. */
@@ -247,7 +252,21 @@ public final class Transaction implements AutoCloseable {
 
   /** Ends the transaction without its writes. It does nothing if the transaction has ended. */
   public void rollback() {
+    boolean open = isOpen();
     close();
+    if (open && removes) {
+      LOG.log(System.Logger.Level.WARNING, lastingChanges().orElseThrow());
+    }
+  }
+
+  /** A warning of the DDL that has run in it, which no rollback undoes; empty if there was none. */
+  @Internal
+  public Optional<String> lastingChanges() {
+    return definitions.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "the rollback has not undone these statements, because DDL takes effect at once: "
+                + String.join("; ", definitions));
   }
 
   @Override
@@ -461,7 +480,22 @@ public final class Transaction implements AutoCloseable {
     return !writes.isEmpty() || !appenders.isEmpty();
   }
 
-  /** Takes a new snapshot after DDL. It must have no writes. */
+  /**
+   * Takes a new snapshot after DDL, and notes the statement. It must have no writes.
+   *
+   * @param summary the kind of the statement and its objects
+   * @param onlyAdds whether it has left everything that was there as it was
+   */
+  @Internal
+  public void defined(String summary, boolean onlyAdds) {
+    definitions.add(summary);
+    if (!onlyAdds) {
+      removes = true;
+    }
+    renew();
+  }
+
+  /** Takes a new snapshot. It must have no writes. */
   @Internal
   public void renew() {
     write(

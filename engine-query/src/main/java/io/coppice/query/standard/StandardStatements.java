@@ -184,7 +184,9 @@ public final class StandardStatements {
   /** The statement in ClickHouse's dialect. */
   public static Statement bound(Context context, Statement statement, boolean logged) {
     changed(statement).ifPresent(table -> requireAtomic(context, table));
-    return translated(context, statement, !logged);
+    Statement translation = translated(context, statement, !logged);
+    new StatementWarnings(context).of(translation);
+    return translation;
   }
 
   /**

@@ -6,7 +6,9 @@ import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.rewrite.StandardNodes;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
@@ -29,9 +31,12 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoField;
 import java.time.temporal.TemporalAccessor;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** The translation of a prepared INSERT … VALUES, whose rows are gathered before it runs. */
 public final class StandardValues {
@@ -57,6 +62,24 @@ public final class StandardValues {
   public static List<ColumnDefinition> columns(
       Engine engine, Storage table, List<Insert.InsertColumn> listed) {
     return TargetTable.of(engine, table).inserted(listed);
+  }
+
+  /** The columns of 1.0.0 that standard SQL takes for times without a zone. */
+  public static Set<String> ambiguousColumns(Engine engine, Storage table) {
+    return AmbiguousColumns.of(engine, table.name());
+  }
+
+  /** The n of each column of a table that is a VARCHAR(n). */
+  public static Map<String, Long> maxLengths(CreateTable table) {
+    Map<String, Long> lengths = new HashMap<>();
+    for (CreateTable.Constraint check : table.constraints()) {
+      ColumnBinder.maxLength(check)
+          .ifPresent(
+              length ->
+                  ExpressionRewriter.freeNames(check.expression())
+                      .forEach(column -> lengths.put(column.name(), length)));
+    }
+    return lengths;
   }
 
   /** Whether a column still has the type that {@link #columns} gave it. */

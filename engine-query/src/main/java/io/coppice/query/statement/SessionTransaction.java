@@ -11,12 +11,14 @@ import io.coppice.engine.table.PartitionCommands;
 import io.coppice.engine.transaction.TransactionErrors;
 import io.coppice.engine.transaction.WriteSet;
 import io.coppice.engine.view.TableVersion;
+import io.coppice.language.parse.QueryTables;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTemporaryTable;
 import io.coppice.language.statement.DeleteRows;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.OnCluster;
+import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TransactionControl;
@@ -127,7 +129,10 @@ public final class SessionTransaction {
     switch (statement.kind()) {
       case BEGIN -> last = Optional.of(begin(context));
       case COMMIT -> open.get().commit();
-      case ROLLBACK -> open.get().rollback();
+      case ROLLBACK -> {
+        open.get().rollback();
+        open.get().lastingChanges().ifPresent(text -> context.formats().note("transaction", text));
+      }
     }
     return StatementResult.DONE;
   }
@@ -154,7 +159,10 @@ public final class SessionTransaction {
   StatementResult run(Context context, Statement statement, CatalogLock.Step<StatementResult> work)
       throws IOException {
     Optional<Transaction> open = open();
-    if (open.isEmpty() && !autoCommit && role(statement) != Role.APART) {
+    if (open.isEmpty()
+        && !autoCommit
+        && role(statement) != Role.APART
+        && !readsNoTable(statement)) {
       open = Optional.of(begin(context));
       last = open;
     }
@@ -202,7 +210,7 @@ public final class SessionTransaction {
             "this statement; it runs queries, INSERT, DELETE, UPDATE, TRUNCATE, and DROP or REPLACE PARTITION");
       }
       if (role == Role.DEFINITION) {
-        return define(transaction, work);
+        return define(transaction, statement, work);
       }
       transaction.flushAppenders();
       context.snapshot().in(Optional.of(transaction));
@@ -221,13 +229,30 @@ public final class SessionTransaction {
   }
 
   private static StatementResult define(
-      Transaction transaction, CatalogLock.Step<StatementResult> work) throws IOException {
+      Transaction transaction, Statement statement, CatalogLock.Step<StatementResult> work)
+      throws IOException {
     if (transaction.hasWrites()) {
       throw TransactionErrors.unsupported("DDL after a write; commit first");
     }
     StatementResult result = work.run();
-    transaction.renew();
+    if (statement instanceof CreateTemporaryTable) {
+      transaction.renew();
+    } else {
+      // A secret would stand behind a quote or a bracket.
+      String head = statement.text().split("[(\\n']", 2)[0].strip();
+      transaction.defined(head, head.startsWith("CREATE") && !head.contains(" REPLACE "));
+    }
     return result;
+  }
+
+  /** A pool tests its connections with such a query, long before their first use. */
+  private static boolean readsNoTable(Statement statement) {
+    if (!(statement instanceof Query query)) {
+      return false;
+    }
+    QueryTables tables = QueryTables.of(query.body());
+    return tables.functions().isEmpty()
+        && tables.all().stream().allMatch(TableName.of("system", "one")::equals);
   }
 
   private static void requireSupported(
