@@ -1,6 +1,7 @@
 package io.coppice.jdbc;
 
 import io.coppice.fixtures.peer.PostgresPeer;
+import io.coppice.language.type.DataType.DateTime64Type;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.nio.charset.StandardCharsets;
@@ -9,10 +10,18 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.sql.Types;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
 import java.time.OffsetDateTime;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.duckdb.DuckDBResultSet;
 
 /** A new database whose answers have one text for all products. */
 final class ComparedDatabase implements AutoCloseable {
@@ -24,12 +33,15 @@ final class ComparedDatabase implements AutoCloseable {
   final Connection connection;
   private SQLException lastError;
 
+  private final boolean isCoppice;
+
   private ComparedDatabase(String url) throws SQLException {
     this(DriverManager.getConnection(url));
   }
 
   private ComparedDatabase(Connection connection) {
     this.connection = connection;
+    this.isCoppice = connection instanceof CoppiceConnection;
   }
 
   static ComparedDatabase coppice() throws SQLException {
@@ -56,6 +68,16 @@ final class ComparedDatabase implements AutoCloseable {
     }
   }
 
+  void runAll(List<String> statements) throws SQLException {
+    for (String sql : statements) {
+      run(sql);
+    }
+  }
+
+  void setZone(String zone) throws SQLException {
+    run((isCoppice ? "SET session_timezone = '" : "SET TIME ZONE '") + zone + "'");
+  }
+
   /** The error of the last answer that was {@link #ERROR}. */
   SQLException lastError() {
     return lastError;
@@ -77,9 +99,7 @@ final class ComparedDatabase implements AutoCloseable {
         while (result.next()) {
           List<String> values = new ArrayList<>();
           for (int i = 1; i <= result.getMetaData().getColumnCount(); i++) {
-            boolean zoned = result.getMetaData().getColumnTypeName(i).equals("timestamptz");
-            values.add(
-                text(zoned ? result.getObject(i, OffsetDateTime.class) : result.getObject(i)));
+            values.add(text(value(result, i)));
           }
           rows.add(String.join(", ", values));
         }
@@ -94,13 +114,38 @@ final class ComparedDatabase implements AutoCloseable {
     }
   }
 
+  /** A time of day keeps its fraction, and no time passes through the zone of the JVM. */
+  private Object value(ResultSet result, int column) throws SQLException {
+    String name = result.getMetaData().getColumnTypeName(column);
+    return switch (result.getMetaData().getColumnType(column)) {
+      case Types.TIME -> result.getObject(column, LocalTime.class);
+      case Types.DATE -> result.getObject(column, LocalDate.class);
+      // DuckDB's driver takes the wrong offset where the JVM's zone changes its clocks.
+      case Types.TIMESTAMP_WITH_TIMEZONE ->
+          result instanceof DuckDBResultSet && result.getObject(column) != null
+              ? Instant.EPOCH.plus(result.getLong(column), ChronoUnit.MICROS)
+              : result.getObject(column, OffsetDateTime.class);
+      case Types.TIMESTAMP ->
+          (isCoppice ? !name.contains(DateTime64Type.NO_ZONE) : name.equals("timestamptz"))
+              ? result.getObject(column, OffsetDateTime.class)
+              : result.getObject(column, LocalDateTime.class);
+      default -> result.getObject(column);
+    };
+  }
+
   private static String text(Object value) throws SQLException {
     if (value instanceof java.sql.Array array) {
+      return text(array.getArray());
+    } else if (value instanceof List<?> list) {
+      return text(list.toArray());
+    } else if (value instanceof Object[] array) {
       List<String> elements = new ArrayList<>();
-      for (Object element : (Object[]) array.getArray()) {
+      for (Object element : array) {
         elements.add(text(element));
       }
       return elements.toString();
+    } else if (value instanceof Duration ofDay) {
+      return LocalTime.MIDNIGHT.plus(ofDay).toString();
     } else if (value instanceof java.sql.Blob blob) {
       return text(blob.length() == 0 ? new byte[0] : blob.getBytes(1, (int) blob.length()));
     } else if (value instanceof byte[] bytes) {
@@ -120,7 +165,7 @@ final class ComparedDatabase implements AutoCloseable {
           .toPlainString();
     }
     return value instanceof String text
-        ? "'" + text + "'"
+        ? "'" + text.replaceAll("\\p{Cs}", "\uFFFD") + "'"
         : value == null ? "NULL" : value.toString();
   }
 

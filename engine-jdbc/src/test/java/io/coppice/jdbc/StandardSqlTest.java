@@ -88,7 +88,7 @@ class StandardSqlTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"standard-sql.txt", "standard-intervals.txt"})
+  @ValueSource(strings = {"standard-sql.txt", "standard-functions.txt", "standard-intervals.txt"})
   @Tag("extended")
   void statementsHaveTheirStandardMeaning(String file) throws IOException {
     try (InputStream in = getClass().getResourceAsStream(file)) {

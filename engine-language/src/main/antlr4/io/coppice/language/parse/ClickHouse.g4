@@ -17,7 +17,7 @@ options {
 
 // QueryWords tells them from names.
 // Those from SIMILAR on exist only in the standard dialect; StandardLexer makes most of them.
-tokens { RECURSIVE, ESCAPE, MODIFIER, NATURAL, SIMILAR, GLOB, NULL_TEST, POWER, QUOTIENT, TILDE, OPERATOR }
+tokens { RECURSIVE, ESCAPE, MODIFIER, NATURAL, SIMILAR, GLOB, NULL_TEST, POWER, QUOTIENT, TILDE, MATCH, OPERATOR }
 
 @parser::members {
   /** Whether the next word is a later one of a type's name, as in DOUBLE PRECISION. */
@@ -661,11 +661,12 @@ value
   | value op=POWER value                                                       # signValue
   | value op=('*' | '/' | '%' | MOD | DIV | QUOTIENT) value                    # binaryValue
   | value op=('+' | '-') value                                                 # binaryValue
-  | value op=('||' | OPERATOR | TILDE) value                                   # signValue
   | TILDE value                                                                # complementValue
+  | value op=('||' | OPERATOR) value                                           # signValue
   | value
     ( op=('=' | '==' | '!=' | '<>' | '<=>' | '<' | '<=' | '>' | '>=')
     | NOT? op=(LIKE | ILIKE | REGEXP | SIMILAR | GLOB)
+    | op=(TILDE | MATCH)
     // UPDATE a = 1 IN PARTITION (2) WHERE …: no function of that name.
     | {_input.LA(2) != PARTITION || !_input.LT(3).getText().equals("(")}? GLOBAL? NOT? op=IN
     ) value                                                                    # comparisonValue

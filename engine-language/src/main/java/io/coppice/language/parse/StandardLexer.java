@@ -2,7 +2,6 @@ package io.coppice.language.parse;
 
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.antlr.v4.runtime.CharStream;
@@ -26,7 +25,11 @@ final class StandardLexer extends ClickHouseLexer {
           "!~~*", "!~~", "!~*", "!~", "~~~", "~~*", "~~", "~*", "~", "^@", "^", "**", "//", "&&",
           "&", "|", "<<", ">>", "@>", "<@");
 
-  private static final Set<Integer> OPERAND_ENDS = Set.of(ID, QUOTED_ID, NUMBER, NULL, END);
+  /** The tokens that end no operand. Other keywords may be the names of columns. */
+  private static final Pattern BEFORE_COMMENT =
+      Pattern.compile(
+          "(?i)[^\\w)\\]'\"`]+|SELECT|DISTINCT|FROM|JOIN|ON|USING|WHERE|AND|OR|NOT|IN|BY|HAVING|AS|ASC|DESC"
+              + "|CASE|WHEN|THEN|ELSE|UNION|ALL|WITH|SET|VALUES|LIMIT|FINAL|SETTINGS");
 
   private static final String UNIT = "(YEAR|MONTH|DAY|HOUR|MINUTE|SECOND)\\b";
   private static final int MAX_UNITS_CHARS = 100;
@@ -97,7 +100,7 @@ final class StandardLexer extends ClickHouseLexer {
     if (!beginsWith("# ")
         || previous == null
         || previous.getLine() != _tokenStartLine
-        || !(OPERAND_ENDS.contains(previous.getType()) || previous.getText().equals(")"))) {
+        || BEFORE_COMMENT.matcher(previous.getText()).matches()) {
       super.skip();
       return;
     }
@@ -150,7 +153,7 @@ final class StandardLexer extends ClickHouseLexer {
           case "^", "**" -> ClickHouseParser.POWER;
           case "//" -> ClickHouseParser.QUOTIENT;
           case "~" -> ClickHouseParser.TILDE;
-          default -> ClickHouseParser.OPERATOR;
+          default -> sign.contains("~") ? ClickHouseParser.MATCH : ClickHouseParser.OPERATOR;
         };
   }
 

@@ -5,8 +5,9 @@ import java.util.Deque;
 import java.util.function.Predicate;
 
 /**
- * Where the standard's precedence differs from that of the grammar, which is ClickHouse's. IN, LIKE
- * and BETWEEN bind more tightly than a comparison, and the brackets of IN end it. Stateless.
+ * Where the standard's precedence differs from that of the grammar, which is ClickHouse's. IN,
+ * BETWEEN and the pattern operators bind more tightly than a comparison, and the brackets of IN end
+ * it. Stateless.
  */
 final class StandardPrecedence {
   private StandardPrecedence() {}
@@ -20,7 +21,7 @@ final class StandardPrecedence {
 
   private static boolean compares(ClickHouseParser.ValueContext operator) {
     return operator instanceof ClickHouseParser.ComparisonValueContext comparison
-        && !Character.isLetter(comparison.op.getText().charAt(0));
+        && comparison.op.getText().matches("[=!<>]+");
   }
 
   /** The upper bound of BETWEEN. The operators from its first comparison on go onto the chain. */

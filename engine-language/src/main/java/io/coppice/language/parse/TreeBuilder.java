@@ -424,6 +424,8 @@ final class TreeBuilder {
         value(endsInBrackets ? StandardPrecedence.set(node.value(1), chain) : node.value(1));
     boolean not = node.NOT() != null;
     return switch (node.op.getType()) {
+      case ClickHouseParser.TILDE, ClickHouseParser.MATCH ->
+          StandardNodes.operator(node.op.getText(), left, right);
       case ClickHouseParser.SIMILAR, ClickHouseParser.GLOB ->
           StandardNodes.operator(
               (not ? "NOT " : "") + (node.GLOB() != null ? "GLOB" : "SIMILAR TO"), left, right);

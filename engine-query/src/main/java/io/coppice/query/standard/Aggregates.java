@@ -335,6 +335,7 @@ final class Aggregates {
             : reals.stream().map(one -> calls.call("if", incomplete, Value.NULL, one)).toList();
     List<Value> constant = new ArrayList<>();
     List<Value> imprecise = new ArrayList<>();
+    Value zero = Value.of(0.0);
     for (Value column : columns) {
       Value equal = calls.test("equals", orNull(call, "min", column), orNull(call, "max", column));
       Value mean = orNull(call, "avg", column);
@@ -342,6 +343,7 @@ final class Aggregates {
           calls.call("multiply", orNull(call, "varPop", column), Value.of(MAX_CANCELLATION));
       Value precise = calls.test("less", calls.call("multiply", mean, mean), limit);
       constant.add(equal);
+      zero = calls.call("plus", zero, calls.call("minus", mean, mean)); // NaN stays
       imprecise.add(calls.test("not", calls.test("or", equal, precise)));
     }
     Value count = apply(call, "count", List.of(), columns.subList(0, 1));
@@ -350,7 +352,7 @@ final class Aggregates {
         calls.test("less", count, Value.of(function.endsWith("Samp") ? 2 : 1)),
         Value.NULL,
         any(constant),
-        function.equals("corr") ? Value.NULL : Value.of(0.0),
+        function.equals("corr") ? calls.call("nullIf", zero, Value.of(0.0)) : zero,
         calls.failingIf(
             any(imprecise),
             ErrorCode.ARGUMENT_OUT_OF_BOUND,

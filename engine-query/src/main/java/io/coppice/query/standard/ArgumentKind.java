@@ -21,6 +21,7 @@ enum ArgumentKind {
   TEXT,
   /** A string literal. */
   LITERAL,
+  DATE,
   /** A date or a time, as a DateTime64. It has a zone if the argument has one. */
   TIMESTAMP,
   /** A date or a time, as an instant. */
@@ -36,11 +37,14 @@ enum ArgumentKind {
     return switch (this) {
       case ANY -> true;
       case BOOLEAN -> value.isNull() || type == PlainType.BOOL;
-      case INTEGER, BIGINT -> value.isNull() || type.isInteger() && type != PlainType.BOOL;
-      case NUMBER, DOUBLE -> value.isNull() || type.isNumber();
+      case INTEGER -> value.isNull() || type.isInteger() && type != PlainType.BOOL;
+      case BIGINT -> INTEGER.takes(value) || type.isVariantOrDynamic();
+      case NUMBER -> value.isNull() || type.isNumber();
+      case DOUBLE -> NUMBER.takes(value) || type.isVariantOrDynamic();
       case FLOAT -> type.isFloat();
       case TEXT -> value.isNull() || Types.isText(type);
       case LITERAL -> value.text().isPresent();
+      case DATE -> type.isDateOrDate32();
       case TIMESTAMP, INSTANT ->
           value.isNull()
               || type.isDateOrInstant()
@@ -73,9 +77,11 @@ enum ArgumentKind {
                       ? new DataType.DateTime64Type(0, Types.zone(type))
                       : Types.TIMESTAMP;
           case INSTANT -> new DataType.DateTime64Type(Types.TIMESTAMP.scale(), Optional.empty());
-          case ANY, FLOAT, LITERAL, INTERVAL, ARRAY, CUBE, MAP -> type;
+          case ANY, FLOAT, LITERAL, DATE, INTERVAL, ARRAY, CUBE, MAP -> type;
         };
     Value converted = conversions.to(value, wanted);
-    return this == ANY ? converted : conversions.exact(converted);
+    return this == ANY || converted.number().isPresent() && this != BIGINT
+        ? converted
+        : conversions.exact(converted);
   }
 }

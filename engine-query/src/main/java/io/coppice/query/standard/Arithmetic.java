@@ -13,6 +13,8 @@ import java.math.BigDecimal;
 final class Arithmetic {
   private static final int MAX_ROUNDED_DIGITS = 38;
 
+  private static final int MAX_POWER_DIGITS = 1_000_000;
+
   private final Calls calls;
   private final Conversions conversions;
 
@@ -65,7 +67,7 @@ final class Arithmetic {
   }
 
   /** A literal or NULL takes the type of the other operand, if that holds it. */
-  private Value operand(Value value, Value other, boolean adds) {
+  Value operand(Value value, Value other, boolean adds) {
     DataType type = other.type();
     boolean shifts = adds && Intervals.isOne(type);
     if (value.isNull()) {
@@ -251,10 +253,23 @@ final class Arithmetic {
                 "and",
                 calls.test("less", base, zero),
                 calls.test("notEquals", exponent, calls.call("floor", exponent))));
+    if (right.number().filter(number -> Math.abs(number.doubleValue()) < 1000).isEmpty()) {
+      // ClickHouse's result is arbitrary far beyond the range of a double.
+      Value digits = calls.call("multiply", exponent, calls.call("log10", calls.call("abs", base)));
+      Value huge =
+          calls.test(
+              "or",
+              calls.test("and", calls.test("isInfinite", exponent), calls.test("less", base, zero)),
+              calls.test(
+                  "and",
+                  calls.test("isFinite", digits),
+                  calls.test("greater", calls.call("abs", digits), Value.of(MAX_POWER_DIGITS))));
+      undefined = calls.test("or", undefined, huge);
+    }
     return calls.failingIf(
         undefined,
         ErrorCode.ARGUMENT_OUT_OF_BOUND,
-        "power is not defined for its arguments",
+        "power is not defined for its arguments, or is far out of range",
         calls.call("pow", base, exponent));
   }
 

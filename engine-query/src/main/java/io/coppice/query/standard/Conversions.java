@@ -246,6 +246,13 @@ final class Conversions {
       return literal(value.number().get(), type);
     } else if (Types.isExact(type) && value.text().isPresent()) {
       return literal(number(value.text().get(), type), type);
+    } else if (type.isArray() && value.text().filter(ArrayTexts::isOne).isPresent()) {
+      DataType element = type.children().get(0).bare();
+      List<Value> elements =
+          ArrayTexts.elements(value.text().get()).stream()
+              .map(one -> exact(cast(one, element)))
+              .toList();
+      return Calls.cast("accurateCast", calls.call("array", elements), type);
     } else if (type == PlainType.STRING) {
       return text(exact(value));
     } else if (type.isDateOrInstant()) {
@@ -409,13 +416,59 @@ final class Conversions {
     if (from.isDecimal()) {
       return calls.call("toDecimalString", value, Value.of(from.scale()));
     }
+    if (from.isArray()
+        && !from.contains(one -> one.isTuple() || one.isMap() || one.isSemiStructured())) {
+      Value elements =
+          calls.call("arrayStringConcat", mapped(value, this::element), Value.of(", "));
+      return calls.call("concat", Value.of("["), elements, Value.of("]"));
+    }
     Value text = calls.call("toString", value);
     if (from.isFloat()) {
-      return calls.call("replaceRegexpOne", text, Value.of("^(-?[0-9]+)$"), Value.of("\\1.0"));
+      return floatText(text);
     }
-    return from.scale() > 0
-        ? calls.call("replaceRegexpOne", text, Value.of("\\.?0+$"), Value.of(""))
-        : text;
+    text = from.scale() > 0 ? replaced(text, "\\.?0+$", "") : text;
+    if (!from.isDateTime64() || Types.isWithoutZone(from)) {
+      return text;
+    }
+    Value offset = calls.call("formatDateTime", value, Value.of("%z"));
+    return calls.call("concat", text, replaced(replaced(offset, "(..)$", ":\\1"), ":00$", ""));
+  }
+
+  /** ClickHouse's text of a float as DuckDB's, which has an exponent from 1e16 and below 1e-4. */
+  private Value floatText(Value text) {
+    Value digits = replaced(replaced(text, "^(-?)[0.]*(\\d)(\\d*?)0*$", "\\1\\2.\\3"), "\\.$", "");
+    Value places = calls.call("length", calls.call("extract", text, Value.of("\\d(\\d*)")));
+    Value zeros = calls.call("length", calls.call("extract", text, Value.of("\\.(0*\\d)")));
+    return calls.call(
+        "multiIf",
+        calls.test("match", text, Value.of("^-?\\d{17}")),
+        calls.call("concat", digits, Value.of("e+"), calls.call("toString", places)),
+        calls.test("match", text, Value.of("^-?0\\.0000")),
+        calls.call("concat", digits, Value.of("e-0"), calls.call("toString", zeros)),
+        replaced(
+            replaced(replaced(text, "^(-?\\d+)$", "\\1.0"), "e(\\d)", "e+\\1"),
+            "e-(\\d)$",
+            "e-0\\1"));
+  }
+
+  /** An element in the text of an array. As in DuckDB, it has quotes only where it needs them. */
+  private Value element(Value value) {
+    Value text = to(value, PlainType.STRING);
+    if (!value.type().isArray() && !value.type().isNumber()) {
+      Value escaped =
+          calls.call("replaceRegexpAll", text, Value.of("['\\\\]"), Value.of("\\\\\\0"));
+      text =
+          calls.call(
+              "if",
+              calls.test("match", text, Value.of("(?i)^$|^null$|^\\s|\\s$|[][(){},:=\\\\'\"]")),
+              calls.call("concat", Value.of("'"), escaped, Value.of("'")),
+              text);
+    }
+    return calls.call("ifNull", text, Value.of("NULL"));
+  }
+
+  private Value replaced(Value text, String pattern, String replacement) {
+    return calls.call("replaceRegexpOne", text, Value.of(pattern), Value.of(replacement));
   }
 
   /** The type of some values together. A string literal takes the type of the others. */

@@ -24,8 +24,8 @@ import java.util.concurrent.ConcurrentHashMap;
  *   <li>{@code sql_name(…)} is the standard function, and {@code _name(…)} another formula;
  *   <li>{@code cast(x, 'T')} is ClickHouse's CAST, but keeps NULL; {@code sql_cast} is the
  *       standard's. The type {@code 'timestamp'} is TIMESTAMP;
- *   <li>{@code typed(x, a, …)} is x in the common type of the others, and {@code truth(x)} is a
- *       BOOLEAN;
+ *   <li>{@code typed(x, a, b)} is x in the common type of one or two others, and {@code truth(x)}
+ *       is a BOOLEAN;
  *   <li>{@code fail(condition, 'reason', x)} is x, or an error where the condition holds;
  *   <li>{@code orNull(x, a)} is NULL where a is, and {@code strict(x)} where any parameter is;
  *   <li>{@code unique()} is a constant that tells two calls of a random function apart.
@@ -84,10 +84,7 @@ final class Formula {
     return switch (call.name()) {
       case "CAST" -> Calls.cast("CAST", first, type(arguments.get(1)));
       case "sql_cast" -> binding.conversions.cast(first, type(arguments.get(1)));
-      case "typed" ->
-          binding.conversions.exact(
-              binding.conversions.to(
-                  first, binding.conversions.common(arguments.subList(1, arguments.size()))));
+      case "typed" -> typed(first, arguments.subList(1, arguments.size()));
       case "truth" -> first.as(PlainType.BOOL);
       case "fail" ->
           calls.failingIf(
@@ -104,6 +101,18 @@ final class Formula {
   private static DataType type(Value name) {
     String text = name.text().orElseThrow();
     return text.equals("timestamp") ? Types.TIMESTAMP : Parser.type(text);
+  }
+
+  /** As in arithmetic, a literal takes the type of the other operand if that holds it. */
+  private Value typed(Value value, List<Value> operands) {
+    Value last = operands.get(operands.size() - 1);
+    Arithmetic arithmetic = new Arithmetic(calls);
+    DataType type =
+        binding.conversions.common(
+            List.of(
+                arithmetic.operand(operands.get(0), last, false),
+                arithmetic.operand(last, operands.get(0), false)));
+    return binding.conversions.exact(binding.conversions.to(value, type));
   }
 
   private Value call(FunctionCall call, List<Value> arguments) {

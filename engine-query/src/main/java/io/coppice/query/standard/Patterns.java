@@ -65,7 +65,7 @@ final class Patterns {
     String flags = (ignoresCase ? "(?i)" : "") + (hasDot && !options.contains("s") ? "(?-s)" : "");
     return pattern
         .text()
-        .map(text -> Value.of(flags + text))
+        .map(text -> Value.of(flags + (text.isEmpty() ? "(?:)" : text)))
         .orElseGet(() -> calls.call("concat", Value.of(flags), string(pattern)));
   }
 

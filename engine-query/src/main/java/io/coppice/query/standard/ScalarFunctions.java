@@ -13,6 +13,7 @@ import java.math.BigDecimal;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** Chooses the translation of a call that has no aggregate, lambda or query. */
 final class ScalarFunctions {
@@ -46,7 +47,14 @@ final class ScalarFunctions {
     Value first = arguments.isEmpty() ? Value.NULL : arguments.get(0);
     return switch (name) {
       case "regex" ->
-          Optional.of(new Patterns(calls).regex(first, arguments.get(1).text().orElseThrow()));
+          Optional.of(
+              new Patterns(calls)
+                  .regex(
+                      first,
+                      arguments.stream()
+                          .skip(1)
+                          .map(options -> options.text().orElseThrow())
+                          .collect(Collectors.joining())));
       case "wholeMatch" -> Optional.of(new Patterns(calls).wholeMatch(first));
       case "notEmpty" -> Optional.of(Patterns.notEmpty(first));
       case "sortKey" -> Optional.of(conversions.sortKey(first));
@@ -206,8 +214,7 @@ final class ScalarFunctions {
       case "sqrt" -> arithmetic.partial(lower, "less", value);
       case "ln" -> arithmetic.partial("log", "lessOrEquals", value);
       case "log", "log10" -> arithmetic.partial("log10", "lessOrEquals", value);
-      case "exp", "atan", "sinh", "cosh", "tanh" ->
-          calls.call(lower, arithmetic.real(lower, value));
+      case "exp", "atan", "sinh", "cosh" -> calls.call(lower, arithmetic.real(lower, value));
       case "last_day" -> new TimeParts(calls).lastDayOfMonth(value);
       case "current_timestamp", "localtimestamp", "current_time", "localtime" ->
           value.number().flatMap(any -> now(name, value)).orElse(null);
@@ -221,9 +228,9 @@ final class ScalarFunctions {
     }
     String lower = name.toLowerCase(Locale.ROOT);
     return switch (lower) {
-      case "plus", "minus", "multiply", "modulo" -> arithmetic.binary(lower, left, right);
+      case "plus", "minus", "multiply" -> arithmetic.binary(lower, left, right);
       case "/" -> arithmetic.binary("divide", left, right);
-      case "mod" -> arithmetic.binary("modulo", left, right);
+      case "mod", "modulo" -> remainder(left, right);
       case "round", "trunc" -> arithmetic.rounded(lower, left, right);
       case "power", "pow" -> arithmetic.power(left, right);
       case "log" -> arithmetic.binary("divide", unary(lower, right), unary(lower, left));
@@ -243,11 +250,20 @@ final class ScalarFunctions {
     };
   }
 
+  private Value remainder(Value left, Value right) {
+    Value plain = arithmetic.binary("modulo", left, right);
+    return plain.type().isFloat()
+        ? Calls.cast(
+            "CAST", declared("_remainder", List.of(left, right)).orElseThrow(), plain.type())
+        : plain;
+  }
+
   /** AT TIME ZONE turns a time of a zone into an instant, and an instant into such a time. */
   private Value atZone(Value time, Value zone) {
     if (!time.type().isInstant() || zone.text().isEmpty()) {
       throw Refusals.unsupported("AT TIME ZONE without a timestamp and a literal zone");
     }
+    calls.call("toTimeZone", time, zone); // fails for an unknown zone
     Zones zones = new Zones(calls);
     return time.type().isWithoutZone()
         ? zones.in(zones.instant(time, zone.text()), Optional.empty())

@@ -3,8 +3,11 @@ package io.coppice.query.standard;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.type.PlainType;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -53,8 +56,8 @@ final class Texts {
                   "CAST", calls.call("positionUTF8", text, string(rest.get(0))), PlainType.INT64);
           case "substring/2", "substr/2", "substring/3", "substr/3" -> substring(text, rest);
           case "left/2", "right/2" -> calls.call(name + "UTF8", text, integer(rest.get(0)));
-          case "lpad/2", "lpad/3", "rpad/2", "rpad/3" ->
-              withArguments(name.equals("lpad") ? "leftPadUTF8" : "rightPadUTF8", text, rest);
+          case "lpad/2", "lpad/3", "rpad/2", "rpad/3" -> padded(name, text, rest);
+          case "translate/3" -> translated(text, rest.get(0), rest.get(1));
           case "overlay/3", "overlay/4" -> overlay(text, rest);
           case "trimboth/2", "trimleft/2", "trimright/2" -> trimmed(name, text, rest.get(0));
           case "like/2",
@@ -101,6 +104,37 @@ final class Texts {
     return Calls.cast("CAST", unsigned, PlainType.INT64);
   }
 
+  /** ClickHouse pads with spaces for an empty text, and fails for a negative length. */
+  private Value padded(String function, Value text, List<Value> rest) {
+    List<Value> arguments = new ArrayList<>(rest);
+    if (rest.size() == 2 && rest.get(1).text().filter(String::isEmpty).isPresent()) {
+      throw Refusals.unsupported(function + " with an empty text to pad with");
+    } else if (rest.get(0).number().filter(length -> length.signum() >= 0).isEmpty()) {
+      arguments.set(0, atLeast(integer(rest.get(0)), 0));
+    }
+    return withArguments(function.equals("lpad") ? "leftPadUTF8" : "rightPadUTF8", text, arguments);
+  }
+
+  /** Of a character that is given twice, the first counts. For ClickHouse, the last does. */
+  private Value translated(Value text, Value from, Value to) {
+    if (from.text().isEmpty() || to.text().isEmpty()) {
+      throw Refusals.unsupported("translate with characters that are no literals");
+    }
+    int[] old = from.text().get().codePoints().toArray();
+    int[] replacing = to.text().get().codePoints().toArray();
+    StringBuilder keys = new StringBuilder();
+    StringBuilder values = new StringBuilder();
+    Set<Integer> seen = new HashSet<>();
+    for (int i = 0; i < old.length; i++) {
+      if (seen.add(old[i])) {
+        keys.appendCodePoint(old[i]);
+        values.append(i < replacing.length ? Character.toString(replacing[i]) : "");
+      }
+    }
+    return calls.call(
+        "translateUTF8", text, Value.of(keys.toString()), Value.of(values.toString()));
+  }
+
   /** The operator {@code ||}, which is NULL if an operand is. */
   Value joined(List<Value> operands) {
     return operands.stream().anyMatch(one -> one.type().isArray())
@@ -118,7 +152,16 @@ final class Texts {
 
   /** The function concat_ws, which skips NULL. */
   Value separated(Value separator, List<Value> values) {
+    if (values.stream().anyMatch(one -> one.type().isArray())) {
+      throw Refusals.unsupported("concat_ws of an array, instead of array_to_string,");
+    }
     List<Value> strings = values.stream().map(this::string).toList();
+    if (separator.text().isEmpty() && !values.isEmpty()) { // ClickHouse takes only a constant
+      Value between = string(separator);
+      Value all = concat(strings.stream().map(one -> joined(List.of(between, one))).toList());
+      return calls.call(
+          "substring", all, calls.call("plus", calls.call("length", between), Value.of(1)));
+    }
     return strings.stream().anyMatch(Value::nullable)
         ? withArguments("arrayStringConcat", calls.call("array", strings), List.of(separator))
         : withArguments("concatWithSeparator", separator, strings);
@@ -134,8 +177,17 @@ final class Texts {
         "arrayStringConcat", calls.call("arrayMap", lambda, array), List.of(separator));
   }
 
-  /** The positions before the first character count towards the length. */
+  /** The positions before the first character count towards the length. A text is a pattern. */
   private Value substring(Value text, List<Value> bounds) {
+    Value pattern = bounds.get(0);
+    if (bounds.size() == 1
+        && pattern.text().filter(one -> !one.matches(" *[-+]?[0-9.]+ *")).isPresent()) {
+      return calls.call(
+          "if",
+          calls.test("match", text, pattern),
+          calls.call("extract", text, pattern),
+          Value.NULL);
+    }
     Value start = integer(bounds.get(0));
     boolean inside = start.number().filter(number -> number.signum() > 0).isPresent();
     Value first = inside ? start : atLeast(start, 1);

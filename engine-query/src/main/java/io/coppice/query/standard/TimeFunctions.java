@@ -131,10 +131,12 @@ final class TimeFunctions {
       return calls.call("intDiv", difference(Value.of("day"), start, end), Value.of(7));
     }
     Value count = calls.call("minus", ordinal(unit, times.get(1)), ordinal(unit, times.get(0)));
-    return unit.equals("hour") ? calls.call("intDiv", count, Value.of(3600)) : count;
+    return unit.matches("hour|minute") ? calls.call("intDiv", count, seconds(unit)) : count;
   }
 
-  /** The number of the unit that a time is in. For an hour, that is its first second. */
+  /**
+   * The number of the unit that a time is in. For an hour or a minute, that is its first second.
+   */
   private Value ordinal(String unit, Value time) {
     if (MONTHS.containsKey(unit)) {
       return calls.call("intDiv", month(time), Value.of(MONTHS.get(unit)));
@@ -145,13 +147,17 @@ final class TimeFunctions {
       case "week" ->
           floorDivided(calls.call("minus", micros(local), Value.of(ORIGIN_MICROS)), 7 * DAY_MICROS);
       case "day" -> floorDivided(micros(local), DAY_MICROS);
-      case "hour" ->
+      case "hour", "minute" ->
           calls.call(
               "minus",
               ordinal("second", time),
-              calls.call("positiveModulo", ordinal("second", local), Value.of(3600)));
+              calls.call("positiveModulo", ordinal("second", local), seconds(unit)));
       default -> floorDivided(micros(time), MICROS.get(unit));
     };
+  }
+
+  private static Value seconds(String unit) {
+    return Value.of(MICROS.get(unit) / MICROS.get("second"));
   }
 
   /** The months since the year 0. */
@@ -199,18 +205,18 @@ final class TimeFunctions {
             ErrorCode.ARGUMENT_OUT_OF_BOUND,
             "the width of a bucket must be positive",
             amount);
-    Value start =
+    Value micros =
         MONTHS.containsKey(unit)
-            ? ofMonths(
-                calls.call("multiply", positive, Value.of(MONTHS.get(unit))),
-                month(inUtc(times.get(0))),
-                origin.isEmpty() ? Value.of(2000 * 12) : month(inUtc(times.get(1))))
-            : calls.call(
-                "fromUnixTimestamp64Micro",
-                first(
-                    calls.call("multiply", positive, Value.of(MICROS.get(unit))),
-                    micros(times.get(0)),
-                    origin.isEmpty() ? Value.of(ORIGIN_MICROS) : micros(times.get(1))));
+            ? micros(
+                ofMonths(
+                    calls.call("multiply", positive, Value.of(MONTHS.get(unit))),
+                    month(inUtc(times.get(0))),
+                    origin.isEmpty() ? Value.of(2000 * 12) : month(inUtc(times.get(1)))))
+            : first(
+                calls.call("multiply", positive, Value.of(MICROS.get(unit))),
+                micros(times.get(0)),
+                origin.isEmpty() ? Value.of(ORIGIN_MICROS) : micros(times.get(1)));
+    Value start = calls.call("fromUnixTimestamp64Micro", micros);
     DataType type = times.get(0).type();
     boolean date = given.type().isDateOrDate32() && origin.orElse(given).type().isDateOrDate32();
     Value time =

@@ -63,6 +63,9 @@ final class TimePatterns {
   }
 
   private static List<Piece> pieces(String function, String pattern) {
+    if (pattern.isEmpty()) {
+      throw Refusals.unsupported("an empty pattern of " + function);
+    }
     boolean percents = function.startsWith("str");
     Matcher next = (percents ? PERCENT : WORD).matcher(pattern);
     List<Piece> pieces = new ArrayList<>();

@@ -12,6 +12,8 @@
  *   <li>{@code Conversions}, {@code Arithmetic}, {@code Comparisons}, {@code Texts}, {@code Times}
  *       and {@code Aggregates} build the expressions. The result runs like any other statement,
  *       under a few implied settings.
+ *   <li>{@code FunctionTable} says what each function of DuckDB and PostgreSQL means here. Many are
+ *       a {@code Formula} in {@code functions.txt}.
  *   <li>{@code UniqueKey} checks a unique primary key in {@code JointCommits}, for every session.
  * </ol>
  *

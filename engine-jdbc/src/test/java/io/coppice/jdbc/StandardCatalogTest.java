@@ -1,0 +1,19 @@
+package io.coppice.jdbc;
+
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+
+/** The walk through DuckDB's catalog. */
+@Tag("extended")
+class StandardCatalogTest extends CatalogWalk {
+  @Override
+  List<String> differencesElsewhere() {
+    return List.of();
+  }
+
+  @Override
+  Optional<ComparedDatabase> postgres() {
+    return Optional.empty();
+  }
+}
