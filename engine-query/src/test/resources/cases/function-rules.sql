@@ -101,7 +101,7 @@ SELECT count() FROM t WHERE (n, n) IN [(1, 1), NULL];
 SELECT if(n = 0, NULL, (1, 2)) FROM t WHERE n = 0 SETTINGS coppice_function_rules = 'former';
 -- expect:
 -- error 349
--- error 349
+-- 1
 -- error 349
 -- error 349
 -- error 349

@@ -33,15 +33,15 @@ SELECT max(r), count() BETWEEN 750 AND 1250 FROM numbers(2000) AS n JOIN t ON nu
 -- 0	1
 -- 0	1
 
--- case where_after_any_inner: WHERE does not change the chosen row
+-- case where_after_any_inner: the row is chosen among those that pass WHERE, as in 26.7
 CREATE TABLE t (k Int8, v Int8) ENGINE = MergeTree ORDER BY (k, v);
 INSERT INTO t VALUES (1, 1), (1, 2), (2, 1);
 SELECT count() FROM t AS a ANY JOIN t AS b USING (k) WHERE a.v = 2;
 SELECT count() FROM t AS a ANY JOIN t AS b USING (k) WHERE b.v = 2;
 SELECT a.v, b.v FROM t AS a ANY JOIN t AS b USING (k) WHERE k = 1 SETTINGS force_primary_key = 1;
 -- expect:
--- 0
--- 0
+-- 1
+-- 1
 -- 1	1
 
 -- case quantifiers_with_nan: only != holds for NaN

@@ -320,7 +320,7 @@ INSERT INTO m (k) VALUES (5);
 SELECT k, z FROM m;
 TRUNCATE TABLE m;
 SELECT count() FROM m;
-CREATE TABLE bounded (k UInt8) ENGINE = Memory SETTINGS max_rows_to_keep = 5;
+CREATE TABLE bounded (k UInt8) ENGINE = Memory SETTINGS max_bytes_to_keep = 5;
 CREATE TABLE keyed (k UInt8) ENGINE = Null ORDER BY k;
 -- expect:
 -- 1	['x']	2

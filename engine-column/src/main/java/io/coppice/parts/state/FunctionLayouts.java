@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -195,6 +196,7 @@ final class FunctionLayouts {
           case "histogram" -> histogram();
           case "sumKahan" -> fixed(16);
           case "simpleLinearRegression" -> fixed(40);
+          case "deltaSum" -> first.isNumber() ? fixed(3 * first.widthBytes() + 1) : null;
           case "deltaSumTimestamp" ->
               several
                       && first.isNumber()

@@ -165,7 +165,10 @@ public final class SafeCalls {
     DataType to = Parser.type(name.value());
     return (to.withoutLowCardinality().nullable() || !from.withoutLowCardinality().nullable())
         && (from.bare().equals(to.bare())
-            || from.bare().isNativeInteger() && (to.bare().isNativeInteger() || to.bare().isFloat())
+            || from.bare().isNativeInteger()
+                && (to.bare().isNativeInteger()
+                    || to.bare() == PlainType.INT128
+                    || to.bare().isFloat())
             || from.bare().isDateOrInstant()
                 && to.bare() == PlainType.DATE
                 && !cast.equals(ExpressionCompiler.STORING_CAST));

@@ -434,13 +434,23 @@ public final class CorrectedCalls {
     return ((FunctionCall) call).arguments().get(0);
   }
 
-  private static Expression withoutNullCheck(Expression value) {
+  /** The choice between a tuple and NULL inside its check; any other value stays. */
+  public static Expression withoutNullCheck(Expression value) {
     return !storedAs(value).isEmpty()
             && flagsTuples(operand(value))
             && operand(operand(value)) instanceof FunctionCall choice
             && choosesNull(choice)
         ? choice
         : value;
+  }
+
+  /** Whether a call is what {@code toUnixTimestamp} has become, and fails beyond 32 bits. */
+  public boolean checksSeconds(Expression part) {
+    return part instanceof FunctionCall call
+        && !call.arguments().isEmpty()
+        && (call.name().equals("toUInt32")
+            ? typeOf(operand(call)).filter(type -> type.bare().isDateTime64()).isPresent()
+            : concernsTime(call) && storedAs(operand(call)).contains("DateTime"));
   }
 
   /** An expression without the checks that need {@code _CAST}, which ClickHouse 18.16 lacks. */

@@ -28,6 +28,8 @@ import java.util.List;
  *
  * <p>A state has the sum, the first value, its time, the last value and its time, each in the width
  * of its type. A last byte says whether there was a row.
+ *
+ * <p>{@code deltaSum} has no times. Its rows and states are joined as they arrive.
  */
 final class CounterRises extends Aggregator {
   private static final int SUM = 0;
@@ -37,6 +39,7 @@ final class CounterRises extends Aggregator {
   private static final int LAST_TIME = 4;
   private static final int SPAN = 5;
 
+  /** Nothing for {@code deltaSum}. */
   private final DataType time;
 
   /** {@link #SPAN} words for each span. A float is kept as the bits of a double. */
@@ -57,7 +60,8 @@ final class CounterRises extends Aggregator {
   @Override
   void take(List<BatchColumn> arguments, int[] groups, int rows) {
     long[] values = words(arguments.get(0), type(), rows);
-    long[] times = words(arguments.get(1), time, rows);
+    long[] times =
+        time == PlainType.NOTHING ? Heap.longs(rows) : words(arguments.get(1), time, rows);
     long[] span = new long[SPAN];
     for (int row = 0; row < rows; row++) {
       if (groups[row] >= 0) {
@@ -65,7 +69,14 @@ final class CounterRises extends Aggregator {
         span[LAST] = values[row];
         span[FIRST_TIME] = times[row];
         span[LAST_TIME] = times[row];
-        spans.addAll(groups[row], span, 0, SPAN);
+        if (time == PlainType.NOTHING && spans.size(groups[row]) > 0) {
+          long[] all = spans.array(groups[row]);
+          int at = spans.start(groups[row]) + spans.size(groups[row]) - SPAN;
+          all[at + SUM] = withRise(all[at + SUM], all[at + LAST], values[row]);
+          all[at + LAST] = values[row];
+        } else {
+          spans.addAll(groups[row], span, 0, SPAN);
+        }
       }
     }
   }
@@ -189,7 +200,8 @@ final class CounterRises extends Aggregator {
     if (!wraps && Long.compareUnsigned(rise, (-1L >>> (Long.SIZE - bits)) - sum) > 0) {
       throw EngineException.of(
           ErrorCode.DECIMAL_OVERFLOW,
-          "deltaSumTimestamp: the sum overflows %s; convert the values to a wider type. With %s = 1 the merges of a table let it wrap",
+          "%s: the sum overflows %s; convert the values to a wider type. With %s = 1 the merges of a table let it wrap",
+          time == PlainType.NOTHING ? "deltaSum" : "deltaSumTimestamp",
           type().text(),
           MergeKeys.ALLOW_WRAPPED_AVERAGES);
     }
@@ -223,7 +235,7 @@ final class CounterRises extends Aggregator {
     for (int i = 0; i < SPAN; i++) {
       if (typeOf(i).isFloat()) {
         NumberVectors.write(Double.longBitsToDouble(span[i]), typeOf(i).widthBytes(), to);
-      } else {
+      } else if (typeOf(i) != PlainType.NOTHING) {
         NumberVectors.write(span[i], typeOf(i).widthBytes(), to);
       }
     }
@@ -235,6 +247,9 @@ final class CounterRises extends Aggregator {
     long[] span = new long[SPAN];
     for (int i = 0; i < SPAN; i++) {
       DataType type = typeOf(i);
+      if (type == PlainType.NOTHING) {
+        continue;
+      }
       span[i] =
           type.isFloat()
               ? Double.doubleToLongBits(NumberVectors.readFloat(from, type.widthBytes()))

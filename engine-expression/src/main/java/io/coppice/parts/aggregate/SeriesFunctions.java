@@ -113,6 +113,11 @@ final class SeriesFunctions {
         "simpleLinearRegression(number, 2 * number + 1) => (2,1)",
         call -> folded(call, FloatFolds.Fold.LINE));
     add(
+        "deltaSum(Float64)",
+        "The sum of a counter's rises, in the order of the rows.",
+        "deltaSum(number % 3) => 3",
+        SeriesFunctions::risesOfRows);
+    add(
         "deltaSumTimestamp(Float64, DateTime)",
         "The sum of a counter's rises, in the order of time; ClickHouse takes rows as they come."
             + " A state keeps only its sum and ends. States whose times overlap fail, unless `coppice_allow_value_loss = 1` merges them as one rising counter.",
@@ -248,6 +253,16 @@ final class SeriesFunctions {
         call.name(),
         new DataType.ArrayType(type),
         allocator -> new RandomSamples(type, maxCount, seed.longValue()));
+  }
+
+  private static Resolved risesOfRows(Call call) {
+    if (call.types().size() != 1) {
+      throw wrongCount(call.name(), call.types(), "one");
+    }
+    DataType value = call.types().get(0) == PlainType.BOOL ? PlainType.UINT8 : call.types().get(0);
+    requireNumber(call.name(), value, false);
+    return new Resolved(
+        call.name(), value, allocator -> new CounterRises(value, PlainType.NOTHING));
   }
 
   private static Resolved rises(Call call) {

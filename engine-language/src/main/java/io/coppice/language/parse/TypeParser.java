@@ -384,8 +384,8 @@ final class TypeParser {
     if (accept(')')) {
       return new DateTimeType(Optional.empty());
     }
-    if (peek() == '\'') {
-      String zone = string();
+    if (peek() == '\'' || peek() == '"') {
+      String zone = zoneName();
       expect(')');
       return new DateTimeType(Optional.of(zone(zone)));
     }
@@ -393,7 +393,7 @@ final class TypeParser {
   }
 
   private DataType scaled(long scale) {
-    Optional<String> zone = accept(',') ? Optional.of(zone(string())) : Optional.empty();
+    Optional<String> zone = accept(',') ? Optional.of(zone(zoneName())) : Optional.empty();
     expect(')');
     return scale == 0 && zone.isEmpty()
         ? new DateTimeType(zone)
@@ -409,7 +409,7 @@ final class TypeParser {
           ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT, "DateTime64 takes its scale first, then the zone");
     }
     int scale = scale("DateTime64", number());
-    Optional<String> zone = accept(',') ? Optional.of(zone(string())) : Optional.empty();
+    Optional<String> zone = accept(',') ? Optional.of(zone(zoneName())) : Optional.empty();
     expect(')');
     return new DateTime64Type(scale, zone);
   }
@@ -418,7 +418,8 @@ final class TypeParser {
     if (!accept('(')) {
       return Optional.empty();
     }
-    Optional<String> zone = peek() == '\'' ? Optional.of(zone(string())) : Optional.empty();
+    Optional<String> zone =
+        peek() == '\'' || peek() == '"' ? Optional.of(zone(zoneName())) : Optional.empty();
     expect(')');
     return zone;
   }
@@ -687,6 +688,11 @@ final class TypeParser {
     }
     at = saved;
     return null;
+  }
+
+  /** As in ClickHouse, the name of a zone may also stand in double quotes. */
+  private String zoneName() {
+    return peek() == '"' ? quoted('"') : string();
   }
 
   String string() {

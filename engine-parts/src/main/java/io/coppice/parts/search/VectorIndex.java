@@ -59,10 +59,13 @@ public final class VectorIndex {
   }
 
   private static void oneOf(CreateTable.Index index, int place, List<String> names) {
-    if (!(index.type().arguments().get(place).bare() instanceof Literal.StringLiteral text)) {
+    Expression written = index.type().arguments().get(place).bare();
+    if (!(written instanceof Literal.StringLiteral)
+        && !(written instanceof Expression.Identifier)) {
       throw bad(ErrorCode.INCORRECT_QUERY, index, "a string as argument " + (place + 1));
     }
-    if (!names.contains(text.value())) {
+    if (!names.contains(
+        written instanceof Literal.StringLiteral text ? text.value() : written.text())) {
       throw bad(ErrorCode.INCORRECT_DATA, index, "one of " + names + " as argument " + (place + 1));
     }
   }

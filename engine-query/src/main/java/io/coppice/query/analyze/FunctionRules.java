@@ -16,6 +16,7 @@ import io.coppice.language.setting.TypeKeys;
 import io.coppice.language.statement.Query;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.ResultTypes;
+import io.coppice.query.clause.SkippedRows;
 import io.coppice.query.clause.VariantNulls;
 import io.coppice.query.context.Context;
 import io.coppice.query.plan.Relation;
@@ -42,13 +43,16 @@ final class FunctionRules {
     if (rules.equals(CorrectedCalls.FORMER)) {
       return call;
     }
-    FunctionCall corrected =
+    CorrectedCalls calls =
         new CorrectedCalls(
-                source.types(),
-                (part, types) ->
-                    ResultTypes.declared(Trees.withEmptySets(part), subqueries.compiler(types)))
-            .one(call);
-    return allowed(call, corrected, rules);
+            source.types(),
+            (part, types) ->
+                ResultTypes.declared(Trees.withEmptySets(part), subqueries.compiler(types)));
+    FunctionCall corrected = calls.one(call);
+    return allowed(
+        call,
+        AggregatePlan.aggregates(corrected) ? SkippedRows.unchecked(corrected, calls) : corrected,
+        rules);
   }
 
   /** The same for the call of an aggregate function, also in a lambda or over a window. */

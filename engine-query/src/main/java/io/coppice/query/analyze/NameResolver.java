@@ -45,6 +45,7 @@ import io.coppice.query.clause.ResultTypes;
 import io.coppice.query.clause.WindowAnalyzer;
 import io.coppice.query.clause.WindowPlan;
 import io.coppice.query.exec.OutputColumn;
+import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
 import io.coppice.query.plan.Relation;
@@ -95,6 +96,9 @@ public final class NameResolver {
 
   /** Parameters of the lambdas around what is resolved, and the names they get. */
   private final Map<String, String> bound = new HashMap<>();
+
+  /** The same for the lambdas around the use of the alias that is resolved. */
+  private Map<String, String> aroundAlias = Map.of();
 
   /** The aliases that hold only in the lambda that gives them. */
   private final Set<String> localAliases = new HashSet<>();
@@ -786,15 +790,19 @@ public final class NameResolver {
   }
 
   /**
-   * Resolves the expression of an alias. The parameters of lambdas around the alias's use do not
-   * apply to it.
+   * Resolves the expression of an alias. The parameters of lambdas around the alias's use apply
+   * only to the names that mean nothing else.
    */
   private Expression unbound(Expression expression) {
     Map<String, String> outer = Map.copyOf(bound);
+    Map<String, String> before = aroundAlias;
+    aroundAlias = new HashMap<>(before);
+    aroundAlias.putAll(outer);
     bound.clear();
     try {
       return resolve(expression);
     } finally {
+      aroundAlias = before;
       bound.putAll(outer);
     }
   }
@@ -1138,6 +1146,10 @@ public final class NameResolver {
     }
     if (around.isPresent()) {
       return around.get();
+    }
+    if (aroundAlias.containsKey(parts.get(0))) {
+      return Expressions.renamed(
+          identifier, Map.of(parts.get(0), Identifier.of(aroundAlias.get(parts.get(0)))));
     }
     throw EngineException.of(
         ErrorCode.UNKNOWN_IDENTIFIER,

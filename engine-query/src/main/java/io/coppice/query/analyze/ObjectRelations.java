@@ -32,11 +32,13 @@ import io.coppice.query.exec.NumbersRows;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.exec.ProjectRows;
 import io.coppice.query.exec.Rows;
+import io.coppice.query.plan.Expressions;
 import io.coppice.query.plan.Relation;
 import io.coppice.query.source.ColumnSupply;
 import io.coppice.query.source.DeclaredColumns;
 import io.coppice.query.source.DeclaredSource;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +48,8 @@ import org.apache.arrow.vector.VectorSchemaRoot;
 
 /** The relations for a dictionary, a table of engine Join and a parameterized view. Stateless. */
 final class ObjectRelations {
+  private static final int MAX_DECIMAL_DIGITS = 76;
+
   private ObjectRelations() {}
 
   /** The relation of a dictionary, or of a Join table with one row for each key. */
@@ -159,19 +163,42 @@ final class ObjectRelations {
       throw EngineException.of(
           ErrorCode.UNKNOWN_QUERY_PARAMETER, "parameter %s of the view has no value", name);
     }
-    Expression value =
-        FunctionCall.of(
-            "CAST",
-            values.get(name),
-            new Literal.StringLiteral(parameter.type().orElseThrow().text()));
+    DataType type = parameter.type().orElseThrow();
+    Expression given =
+        type.contains(DataType::isDecimal) ? withDigits(values.get(name)) : values.get(name);
+    Expression value = FunctionCall.of("CAST", given, new Literal.StringLiteral(type.text()));
     // The value is computed here, with the reader's rights, database and settings.
     TypedExpression compiled = context.compiler(Map.of()).compile(value);
-    requireExact(context, name, values.get(name), compiled.type());
+    requireExact(context, name, given, compiled.type());
     try (VectorSchemaRoot one = Batches.bare(1);
         FieldVector vector = compiled.evaluate(one, context.allocator())) {
       return ConstantExpressions.typed(
           Values.of(vector, compiled.type()), 0, compiled.declaredType());
     }
+  }
+
+  /** A number is converted to a decimal by its digits. The Float64 of 19.99 is a little less. */
+  private static Expression withDigits(Expression value) {
+    return Expressions.replace(
+        value,
+        part -> {
+          if (part instanceof Literal.FloatLiteral number && Double.isFinite(number.value())) {
+            BigDecimal digits = new BigDecimal(number.text());
+            int scale = Math.max(0, digits.stripTrailingZeros().scale());
+            return Optional.<Expression>of(
+                    FunctionCall.of(
+                        "toDecimal256",
+                        new Literal.StringLiteral(digits.toPlainString()),
+                        Literal.IntegerLiteral.of(scale)))
+                .filter(any -> digits.toPlainString().length() <= MAX_DECIMAL_DIGITS);
+          }
+          // The operands of other functions keep their types.
+          return Optional.of(part)
+              .filter(
+                  one ->
+                      one instanceof FunctionCall call
+                          && !call.name().matches("array|tuple|negate"));
+        });
   }
 
   /** A value that is wrapped or cut would find other rows. */

@@ -128,9 +128,36 @@ final class SelectAnalyzer {
   private Relation from() throws IOException {
     refuse(select.orderBy().stream().anyMatch(o -> o.collation().isPresent()), "COLLATE");
     Settings.check(CustomSettings.of(context.engine()).without(select.settings()));
-    return select.from().isPresent()
-        ? planner.relation(select.from().get(), analysis)
-        : analysis.own(planner.one());
+    return select.from().isPresent() ? relation(select.from().get()) : analysis.own(planner.one());
+  }
+
+  /** A subquery in FROM may name an alias of this SELECT, and computes it from its own columns. */
+  private Relation relation(Select.Source source) throws IOException {
+    try {
+      return planner.relation(source, analysis);
+    } catch (EngineException e) {
+      if (e.code() != ErrorCode.UNKNOWN_IDENTIFIER
+          || !(source instanceof Select.Source.Subquery query)) {
+        throw e;
+      }
+      Set<String> used = NameResolver.firstParts(new Expression.Subquery(query.body(), false));
+      List<Select.With> aliases = new ArrayList<>();
+      for (Expression item : select.items()) {
+        if (item instanceof Expression.Aliased named
+            && used.contains(named.alias())
+            && !planner.values().all().containsKey(named.alias())) {
+          aliases.add(new Select.With.Value(named.inner(), named.alias()));
+        }
+      }
+      if (aliases.isEmpty()) {
+        throw e;
+      }
+      try {
+        return planner.with(aliases).relation(source, analysis);
+      } catch (EngineException other) {
+        throw other.code() == ErrorCode.UNKNOWN_IDENTIFIER ? e : other;
+      }
+    }
   }
 
   /** The part of the SELECT that another server asks for. */
@@ -373,7 +400,7 @@ final class SelectAnalyzer {
       refuse(finalRead && prewhere.isPresent(), "FINAL with PREWHERE in this query across shards");
       rows = PlanNode.Read.of(new ShardTableSource(context, shards, all, analysis), name);
       rows = filter(rows, prewhere, PlanNode.Filter.Clause.PREWHERE);
-    } else if (finalRead || from.isFinalBySetting()) {
+    } else if (finalRead && !isView(from, written) || from.isFinalBySetting()) {
       if (prewhere.filter(Placeholders::in).isPresent()) {
         throw Unnesting.refused("in PREWHERE beside FINAL");
       }
@@ -385,6 +412,14 @@ final class SelectAnalyzer {
       rows = filter(rows, prewhere, PlanNode.Filter.Clause.PREWHERE);
     }
     return filter(rows, additional(from, written), PlanNode.Filter.Clause.WHERE);
+  }
+
+  /** As in ClickHouse, FINAL behind a view changes nothing: its query says what is merged. */
+  private static boolean isView(Relation from, Select.Source written) {
+    return from instanceof GuardedSource guarded
+        ? isView(guarded.inner(), written)
+        : from instanceof ViewSource
+            || from instanceof PlanNode.Subquery && written instanceof Select.Source.Function;
   }
 
   private PlanNode joined(PlanNode first) throws IOException {
@@ -399,7 +434,7 @@ final class SelectAnalyzer {
   private final class JoinedTables implements JoinAnalyzer.Tables {
     @Override
     public Relation relation(Select.Source source) throws IOException {
-      Relation joined = planner.relation(source, analysis);
+      Relation joined = SelectAnalyzer.this.relation(source);
       names.retainWithValues(planner.values(joined).keySet());
       return joined;
     }

@@ -21,8 +21,7 @@ import java.util.regex.Pattern;
  * which a shard of any release understands. Stateless.
  */
 public final class VariantNulls {
-  private static final Pattern CONDITIONAL =
-      Pattern.compile(".+If(OrNull|OrDefault|State|SimpleState)*");
+  static final Pattern CONDITIONAL = Pattern.compile(".+If(OrNull|OrDefault|State|SimpleState)*");
 
   /** A function, the combinators that give it elements, and those behind them. */
   private static final Pattern OF_ELEMENTS =
@@ -37,15 +36,20 @@ public final class VariantNulls {
     if (WindowPlan.needsWindow(call.name())) {
       return call;
     }
-    List<Expression> arguments = new ArrayList<>(call.arguments());
     List<Expression> tests =
-        arguments.stream()
+        call.arguments().stream()
             .filter(one -> typing.apply(one).filter(DataType::isVariantOrDynamic).isPresent())
             .<Expression>map(one -> FunctionCall.of("isNotNull", one))
             .toList();
     if (tests.isEmpty()) {
       return inElements(call, typing);
     }
+    return onlyIf(call, tests);
+  }
+
+  /** The call of an aggregate function for the rows that pass some more tests. */
+  static FunctionCall onlyIf(FunctionCall call, List<Expression> tests) {
+    List<Expression> arguments = new ArrayList<>(call.arguments());
     boolean conditional = CONDITIONAL.matcher(call.name()).matches();
     Set<Expression> conditions = new LinkedHashSet<>();
     if (conditional) {

@@ -14,7 +14,6 @@ import io.coppice.parts.search.TextIndexes;
 import io.coppice.query.exec.OutputColumn;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -303,38 +302,9 @@ public final class JoinRewrite {
   }
 
   /**
-   * The columns of a side that WHERE may test first. ANY INNER chooses among the rows of a key, so
-   * a condition must keep all of them or none.
+   * Takes the conditions of WHERE on a side that never gets default values. As in ClickHouse, ANY
+   * INNER chooses among the rows that pass them.
    */
-  private static Set<String> filterable(PlanNode.Join join, List<Expression> on, Set<String> side) {
-    if (join.kind() != Kind.INNER || join.strictness() != Strictness.ANY) {
-      return side;
-    }
-    Map<String, DataType> types = join.types();
-    Set<String> keys = new HashSet<>();
-    for (Expression condition : on) {
-      if (condition instanceof FunctionCall call
-          && call.name().equals("equals")
-          && call.arguments().size() == 2
-          && call.arguments().get(0) instanceof Identifier a
-          && call.arguments().get(1) instanceof Identifier b
-          && types.containsKey(a.name())
-          && types.containsKey(b.name())
-          && matchExactly(types.get(a.name()).bare(), types.get(b.name()).bare())) {
-        keys.add(a.name());
-        keys.add(b.name());
-      }
-    }
-    keys.retainAll(side);
-    return keys;
-  }
-
-  private static boolean matchExactly(DataType a, DataType b) {
-    return a.equals(b) && !a.contains(DataType::isFloat)
-        || a.isIntegerOrBool() && b.isIntegerOrBool();
-  }
-
-  /** Takes the conditions of WHERE on a side that never gets default values. */
   private PlanNode belowJoin(PlanNode.Join join, List<Expression> where) {
     Set<String> left = names(join.left().columns());
     Set<String> right = names(join.right().columns());
@@ -355,10 +325,10 @@ public final class JoinRewrite {
       ofRight.addAll(takeOn(join, on, right));
     }
     if (inner || kind == Kind.LEFT) {
-      ofLeft.addAll(take(where, all, filterable(join, on, left), dropsRows));
+      ofLeft.addAll(take(where, all, left, dropsRows));
     }
     if (inner && join.strictness() != Strictness.ASOF || kind == Kind.RIGHT) {
-      ofRight.addAll(take(where, all, filterable(join, on, right), dropsRows));
+      ofRight.addAll(take(where, all, right, dropsRows));
     }
     if (inner || kind == Kind.LEFT) {
       ofRight.addAll(implied(ofLeft, on, join.left(), join.right()));

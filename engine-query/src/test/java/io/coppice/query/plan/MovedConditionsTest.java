@@ -80,7 +80,7 @@ class MovedConditionsTest {
   }
 
   @Test
-  void aCorrelatedAggregateOfShardsDefersItsErrors() throws IOException {
+  void aCorrelatedAggregateOfShardsFailsOnlyForTheRowsThatAreAsked() throws IOException {
     session.update(
         "CREATE TABLE t ENGINE = MergeTree ORDER BY k AS SELECT number AS k, toDecimal64(number, 2) AS x FROM numbers(3)");
     session.update("CREATE TABLE d AS t ENGINE = Distributed(twice, currentDatabase(), t)");

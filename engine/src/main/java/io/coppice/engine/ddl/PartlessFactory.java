@@ -10,6 +10,7 @@ import io.coppice.engine.mergetree.MergeTreeFactory;
 import io.coppice.engine.view.BufferStorage;
 import io.coppice.engine.view.DictionaryDefinition;
 import io.coppice.engine.view.DictionaryStorage;
+import io.coppice.engine.view.KeptRowCount;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MemoryStorage;
 import io.coppice.engine.view.MergeStorage;
@@ -87,8 +88,10 @@ record PartlessFactory(Function<CreateTable, StorageFactory> factories) implemen
           engine.name());
     }
     refuseSettings(create, engine.name());
-    CreateTable complete =
-        PartlessDefinitions.withoutMergeTreeClauses(whole).with(Map.<String, Literal>of());
+    Map<String, Literal> stored = new LinkedHashMap<>(create.settings());
+    stored.keySet().removeIf(setting -> !KeptRowCount.isSetting(setting));
+    CreateTable complete = PartlessDefinitions.withoutMergeTreeClauses(whole).with(stored);
+    KeptRowCount.of(complete);
     if (!create.attach()) {
       Map<String, Literal> settings = new LinkedHashMap<>(allowing);
       boolean restored = settings.remove(MergeTreeFactory.RESTORED) != null;
@@ -115,7 +118,8 @@ record PartlessFactory(Function<CreateTable, StorageFactory> factories) implemen
   /** The SETTINGS clause may hold settings of the statement, which are not stored. */
   private static void refuseSettings(CreateTable create, String engine) {
     for (String setting : create.settings().keySet()) {
-      if (!SettingsRegistry.ofQueries().containsKey(setting)) {
+      if (!SettingsRegistry.ofQueries().containsKey(setting)
+          && !(engine.equals(MEMORY) && KeptRowCount.isSetting(setting))) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
             "table %s: the setting %s is not supported for engine %s",

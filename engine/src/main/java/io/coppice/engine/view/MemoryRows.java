@@ -28,9 +28,10 @@ final class MemoryRows {
     final Batch previous;
     final VectorSchemaRoot rows;
     final Object insert;
-    final AtomicInteger users = new AtomicInteger(1);
+    final AtomicInteger users;
 
-    Batch(Batch previous, VectorSchemaRoot rows, Object insert) {
+    Batch(Batch previous, VectorSchemaRoot rows, Object insert, AtomicInteger users) {
+      this.users = users;
       this.previous = previous;
       this.rows = rows;
       this.insert = insert;
@@ -56,7 +57,7 @@ final class MemoryRows {
   MemoryRows with(Object insert, List<VectorSchemaRoot> batches) {
     Batch newest = last;
     for (VectorSchemaRoot batch : batches) {
-      newest = new Batch(newest, batch, insert);
+      newest = new Batch(newest, batch, insert, new AtomicInteger(1));
     }
     Set<Object> more = new HashSet<>(hidden);
     more.add(insert);
@@ -67,6 +68,30 @@ final class MemoryRows {
     Set<Object> fewer = new HashSet<>(hidden);
     fewer.remove(insert);
     return new MemoryRows(last, fewer);
+  }
+
+  /**
+   * These rows without the oldest ones, which an insert pushes out. It gives up the share in those.
+   */
+  MemoryRows keeping(KeptRowCount kept, Object insert) {
+    long rowCount = kept.maxRows() == 0 ? 0 : sum(VectorSchemaRoot::getRowCount);
+    if (rowCount <= kept.maxRows()) {
+      return this;
+    }
+    Deque<Batch> all = new ArrayDeque<>();
+    newestFirst().forEach(all::addFirst);
+    while (rowCount > kept.maxRows()
+        && !all.getFirst().insert.equals(insert)
+        && !hidden.contains(all.getFirst().insert)
+        && rowCount - all.getFirst().rows.getRowCount() >= kept.minRows()) {
+      rowCount -= all.getFirst().rows.getRowCount();
+      all.removeFirst().release();
+    }
+    Batch newest = null;
+    for (Batch batch : all) {
+      newest = new Batch(newest, batch.rows, batch.insert, batch.users);
+    }
+    return new MemoryRows(newest, hidden);
   }
 
   private Stream<Batch> newestFirst() {

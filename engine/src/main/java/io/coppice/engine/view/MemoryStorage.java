@@ -35,6 +35,7 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
   private static final int BATCH_ROWS = 1 << 16;
 
   private final VersionStore.Slot<MemoryRows> contents;
+  private final KeptRowCount kept;
 
   @GuardedBy("this")
   private boolean freed;
@@ -45,6 +46,7 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
 
   public MemoryStorage(TableEntry entry, StorageContext context) {
     super(entry, context);
+    kept = KeptRowCount.of(create());
     contents = context.resources().versions().slot(MemoryRows.class, MemoryRows.EMPTY);
   }
 
@@ -58,7 +60,7 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
     return version.get(contents).equals(contents.latest());
   }
 
-  /** Holds the rows of a version; empty if a later TRUNCATE has freed them. */
+  /** Holds the rows of a version; empty if a later TRUNCATE or a full table has freed them. */
   public Optional<Snapshot> hold(VersionStore.Version version, boolean withHidden) {
     requireOpen();
     return version.get(contents).hold(withHidden);
@@ -105,7 +107,7 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
       while (known.size() > LocalInserts.VIEW_WINDOW) {
         known.remove(known.iterator().next());
       }
-      contents.update(before -> before.with(insert, rows));
+      contents.update(before -> before.with(insert, rows).keeping(kept, insert));
       rows.clear();
     }
   }

@@ -40,6 +40,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntToLongFunction;
 import java.util.random.RandomGenerator;
 
 /**
@@ -122,6 +123,12 @@ public final class ContextFunctions {
         "substring(toString(generateUUIDv7()), 15, 1) => '7'",
         ContextFunctions::timedUuids);
     family.add(
+        "dateTimeToUUIDv7(DateTime)",
+        "A random UUID that begins with a time.",
+        "left(toString(dateTimeToUUIDv7(toDateTime(1))), 15) => '00000000-03e8-7'",
+        ContextFunctions::uuidsOfTimes,
+        RANDOM);
+    family.add(
         "randConstant()",
         "One random UInt32 for all rows.",
         "uniqExact(randConstant() + 0 * number) => 1",
@@ -154,6 +161,22 @@ public final class ContextFunctions {
 
   private static Resolved timedUuids(Call call) {
     return uuids(call, 0xFFFL, millis(call) << 16 | 0x7000L);
+  }
+
+  private static Resolved uuidsOfTimes(Call call) {
+    call.requireCount(1, 1);
+    if (!call.type(0).isDateTime()) {
+      throw EngineException.of(
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT,
+          "function dateTimeToUUIDv7: expected a DateTime, found %s",
+          call.type(0).text());
+    }
+    return new Resolved(
+        PlainType.UUID,
+        (args, rows) -> {
+          Values.Longs seconds = (Values.Longs) args[0].full(rows);
+          return uuids(call, rows, 0xFFFL, row -> seconds.get(row) * 1000 << 16 | 0x7000L);
+        });
   }
 
   private static Resolved hostName(Call call) {
@@ -227,14 +250,16 @@ public final class ContextFunctions {
   private static Resolved uuids(Call call, long randomBits, long givenBits) {
     call.requireCount(0, 1);
     return new Resolved(
-        PlainType.UUID,
-        (args, rows) -> {
-          byte[] bytes = RandomDraws.pairs(call.surroundings().random(), rows);
-          for (int at = 0; at < 16 * rows; at += 16) {
-            Memory.putLong(bytes, at, Memory.getLong(bytes, at) & randomBits | givenBits);
-            Memory.putLong(bytes, at + 8, Memory.getLong(bytes, at + 8) & ~(3L << 62) | 1L << 63);
-          }
-          return Values.Strings.ofWidth(bytes, 16, rows, false);
-        });
+        PlainType.UUID, (args, rows) -> uuids(call, rows, randomBits, row -> givenBits));
+  }
+
+  private static Values uuids(Call call, int rows, long randomBits, IntToLongFunction givenBits) {
+    byte[] bytes = RandomDraws.pairs(call.surroundings().random(), rows);
+    for (int at = 0; at < 16 * rows; at += 16) {
+      Memory.putLong(
+          bytes, at, Memory.getLong(bytes, at) & randomBits | givenBits.applyAsLong(at / 16));
+      Memory.putLong(bytes, at + 8, Memory.getLong(bytes, at + 8) & ~(3L << 62) | 1L << 63);
+    }
+    return Values.Strings.ofWidth(bytes, 16, rows, false);
   }
 }
