@@ -95,7 +95,7 @@ abstract class CatalogWalk {
               "IYYY IW ID"),
           "regexp_.*",
           List.of("i", "g", "s", "[a-c]", "(l)(o)", "\\1-\\0"),
-          "json_.*",
+          "json_.*|->>",
           List.of("$.a", "$[1]", "$.b"),
           "format|printf",
           List.of("<{}>", "<%s>", "%d", "%5.2f"));
@@ -237,7 +237,10 @@ abstract class CatalogWalk {
       return;
     }
     String wrapped = " FROM (" + query + ") AS t (c)";
-    if (duckDb.answer("SELECT typeof(c)" + wrapped).equals("'INTERVAL'")) {
+    if (duckDb.answer("SELECT typeof(c)" + wrapped).equals("'INTERVAL'")
+        || postgres
+            .filter(peer -> peer.answer("SELECT pg_typeof(c)::text" + wrapped).equals("'interval'"))
+            .isPresent()) {
       // Each driver has another class for an interval.
       check(
           name,
@@ -475,9 +478,12 @@ abstract class CatalogWalk {
           parameters(function).stream().map(AwkwardValues::taken).toList();
       if (kinds.stream().noneMatch(List::isEmpty)
           && isKnown(name, "SELECT " + name + "(1) OVER ()")) {
-        for (int i = 0; i < Sweep.size(1, 8); i++) {
+        for (int i = 0; i < (kinds.isEmpty() ? 1 : kinds.get(0).size()); i++) {
           List<String> arguments =
               new ArrayList<>(kinds.stream().map(one -> any(one).column()).toList());
+          if (!kinds.isEmpty()) {
+            arguments.set(0, kinds.get(0).get(i).column());
+          }
           if (name.matches("lag|lead|nth_value|ntile|quantile.*|string_agg|listagg|group_concat")) {
             int place = name.equals("ntile") ? 0 : 1;
             if (place < arguments.size()) {

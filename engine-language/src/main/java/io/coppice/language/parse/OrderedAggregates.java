@@ -56,6 +56,10 @@ final class OrderedAggregates {
     return switch (function.toLowerCase(Locale.ROOT)) {
       case "array_agg" -> values(1);
       case "list" -> standardOnly(values(1));
+      case "first", "arbitrary" -> standardOnly(call("arrayElementOrNull", values(1), number(1)));
+      case "last" -> standardOnly(call("arrayElementOrNull", values(1), number(-1)));
+      case "any_value" ->
+          standardOnly(call("arrayElementOrNull", withoutNulls(values(1)), number(1)));
       case "group_concat" -> standardOnly(joined());
       case "mode" -> {
         require(

@@ -112,7 +112,12 @@ final class StandardLexer extends ClickHouseLexer {
   @Override
   public Token emit() {
     int length = _input.index() - _tokenStartCharIndex;
-    if (_type == ID) {
+    if (_type == ID && length == 1 && _input.LA(1) == '\'' && getText().equalsIgnoreCase("E")) {
+      escapedString();
+    } else if (length == 2 && beginsWith("->>")) {
+      getInterpreter().consume(_input);
+      _type = ClickHouseParser.OPERATOR;
+    } else if (_type == ID) {
       _type = wordType(getText().toUpperCase(Locale.ROOT));
     } else if (length == 1
         && "!~^*/&|<>@#".contains(getText())
@@ -120,6 +125,30 @@ final class StandardLexer extends ClickHouseLexer {
       operator();
     }
     return super.emit();
+  }
+
+  /** Reads a string like {@code E'a\tb'}, if ClickHouse has the same meaning for its escapes. */
+  private void escapedString() {
+    int start = _input.index();
+    int end = start + 1;
+    for (; end < _input.size() && (at(end) != '\'' || at(end + 1) == '\''); end++) {
+      if (at(end) == '\\' && "bfnrt\\'".indexOf(at(end + 1)) < 0) {
+        return;
+      }
+      end += at(end) == '\\' || at(end) == '\'' ? 1 : 0;
+    }
+    if (end < _input.size()) {
+      while (_input.index() <= end) {
+        getInterpreter().consume(_input);
+      }
+      _type = STRING;
+      setText(written.getText(Interval.of(start, end)));
+    }
+  }
+
+  private int at(int index) {
+    written.seek(index);
+    return written.LA(1);
   }
 
   private int wordType(String word) {

@@ -36,7 +36,7 @@ enum ArgumentKind {
     DataType type = value.type();
     return switch (this) {
       case ANY -> true;
-      case BOOLEAN -> value.isNull() || type == PlainType.BOOL;
+      case BOOLEAN -> type == PlainType.BOOL;
       case INTEGER -> value.isNull() || type.isInteger() && type != PlainType.BOOL;
       case BIGINT -> INTEGER.takes(value) || type.isVariantOrDynamic();
       case NUMBER -> value.isNull() || type.isNumber();

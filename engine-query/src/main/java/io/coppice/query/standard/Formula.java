@@ -151,8 +151,12 @@ final class Formula {
   private Value orNull(Value result, List<Value> operands) {
     List<Value> tests =
         operands.stream().filter(Value::nullable).map(one -> calls.test("isNull", one)).toList();
-    return tests.isEmpty()
-        ? result
-        : binding.containers.nullIf(binding.comparisons.chain("or", tests), result);
+    if (tests.isEmpty()) {
+      return result;
+    }
+    Value isNull = binding.comparisons.chain("or", tests);
+    return binding.containers.nullIf(
+        isNull, // unnest takes the array that stands for NULL
+        result.type().isArray() ? calls.call("if", isNull, calls.call("array"), result) : result);
   }
 }

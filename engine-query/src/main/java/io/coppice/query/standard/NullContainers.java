@@ -130,7 +130,7 @@ final class NullContainers {
       return function.apply(arguments.stream().map(this::presence).toList());
     } else if (lower.matches("coalesce|ifnull")) {
       return coalesce(arguments);
-    } else if (name.equals("arrayJoin")) {
+    } else if (name.equals("arrayJoin") || lower.equals("unnest")) {
       return function.apply(arguments.stream().map(this::filled).toList());
     }
     return lower.matches(STRICT) ? strict(arguments, function) : function.apply(arguments);

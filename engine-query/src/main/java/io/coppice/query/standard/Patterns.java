@@ -5,12 +5,11 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Regex;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Regular expressions, SIMILAR TO and GLOB, as regular expressions of ClickHouse. */
+/** Regular expressions, SIMILAR TO, GLOB and the paths of JSON, as ClickHouse writes them. */
 final class Patterns {
   /** A set of characters at the start of a text, with the names of classes in it. */
   private static final Pattern SET = Pattern.compile("(?s)\\[\\^?]?(\\[:\\w+:]|[^]])*+]");
@@ -29,7 +28,7 @@ final class Patterns {
     Value last = arguments.get(arguments.size() - 1);
     return Optional.ofNullable(
         switch (name.replace(' ', '_') + "/" + arguments.size()) {
-          case "glob/2" -> matches(first, last, last.isNull() ? "" : glob(literal(name, last)));
+          case "glob/2" -> matches(first, last, last.isNull() ? "" : glob(literal("GLOB", last)));
           case "similar_to/2", "similar_to/3" -> similar(arguments);
           case "regexp_replace/4" -> replaced(arguments);
           default -> null;
@@ -39,10 +38,7 @@ final class Patterns {
   private static String literal(String operation, Value pattern) {
     return pattern
         .text()
-        .orElseThrow(
-            () ->
-                Refusals.unsupported(
-                    operation.toUpperCase(Locale.ROOT) + " with a pattern that is no literal"));
+        .orElseThrow(() -> Refusals.unsupported(operation + " with a pattern that is no literal"));
   }
 
   private Value string(Value value) {
@@ -84,6 +80,20 @@ final class Patterns {
               + "', which matches an empty text or has an anchor,");
     }
     return pattern;
+  }
+
+  /** A literal key, index or path, as a path to one value. */
+  static Value jsonPath(Value written) {
+    String path =
+        written.type().isInteger() && written.number().isPresent()
+            ? "$[" + written.number().get() + "]"
+            : literal("a search in JSON", written);
+    if (path.matches("[\\p{L}_][\\p{L}\\w .-]*+")) {
+      return Value.of("$.\"" + path + "\"");
+    } else if (!path.matches("\\$(\\.\\w++|\\.\"[^\"\\\\]*+\"|\\[\\d{1,9}])++")) {
+      throw Refusals.unsupported("the path '" + path + "', which is not like $.a[0],");
+    }
+    return Value.of(path);
   }
 
   private Value replaced(List<Value> arguments) {

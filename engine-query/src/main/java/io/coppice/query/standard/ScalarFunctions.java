@@ -57,6 +57,7 @@ final class ScalarFunctions {
                           .collect(Collectors.joining())));
       case "wholeMatch" -> Optional.of(new Patterns(calls).wholeMatch(first));
       case "notEmpty" -> Optional.of(Patterns.notEmpty(first));
+      case "jsonPath" -> Optional.of(Patterns.jsonPath(first));
       case "sortKey" -> Optional.of(conversions.sortKey(first));
       case "grouped" -> Optional.of(conversions.grouped(first));
       case "unsigned" -> Optional.of(Arithmetic.unsigned(first));

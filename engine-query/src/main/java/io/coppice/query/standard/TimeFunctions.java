@@ -186,7 +186,12 @@ final class TimeFunctions {
   }
 
   /** The start of the bucket that a time is in. The buckets of an instant are those of UTC. */
-  private Value bucket(Value width, Value given, Optional<Value> origin) {
+  private Value bucket(Value written, Value given, Optional<Value> origin) {
+    Value width =
+        written
+            .text()
+            .map(text -> new Intervals(calls).literal(IntervalText.parse(text)))
+            .orElse(written);
     String unit =
         width.type() instanceof DataType.IntervalType interval
             ? interval.unit().name().toLowerCase(Locale.ROOT)
