@@ -221,3 +221,110 @@ SELECT count(*) FROM a AS p FULL JOIN b AS q ON false, a RIGHT JOIN b ON false;
 -- 1	2
 -- 2	2
 -- error 48
+
+-- case rows_with_any_and_all: rows are compared element by element, with three-valued logic
+SET standard_sql = 1;
+CREATE TABLE pairs (a INTEGER, b INTEGER);
+INSERT INTO pairs VALUES (1, NULL), (2, 2);
+SELECT (2, 1) > ANY (SELECT a, b FROM pairs), (1, 9) < ALL (SELECT a, b FROM pairs), ROW(0, 9) < ALL (SELECT a, b FROM pairs), (2, 2) = ALL (SELECT * FROM pairs);
+SELECT a, (a, b) <> ANY (SELECT a, b FROM pairs AS q WHERE q.a = pairs.a) FROM pairs ORDER BY a;
+SELECT (1, 2) < ALL (SELECT a FROM pairs);
+-- expect:
+-- true	\N	true	false
+-- 1	\N
+-- 2	false
+-- error 7
+
+-- case queries_of_rows: names for a table's columns, VALUES in a union or behind IN, and ARRAY of a query
+CREATE TABLE sizes (n UInt8) ENGINE = MergeTree ORDER BY n;
+INSERT INTO sizes VALUES (1), (2);
+SELECT max(size), max(i) FROM sizes AS s (size), numbers(3) AS t (i);
+SET standard_sql = 1;
+WITH RECURSIVE r (n) AS (VALUES (1) UNION ALL SELECT n + 1 FROM r WHERE n < 3) SELECT sum(n) FROM r;
+(VALUES (2), (7)) EXCEPT (TABLE sizes);
+SELECT n FROM sizes WHERE n IN (VALUES (2), (3));
+SELECT ARRAY(SELECT n FROM sizes AS i WHERE i.n >= o.n ORDER BY n DESC) FROM sizes AS o ORDER BY n;
+SELECT e FROM (SELECT ARRAY[4, 5]) AS t (a), LATERAL (SELECT unnest(t.a)) AS u (e) ORDER BY e;
+-- expect:
+-- 2	2
+-- 6
+-- 7
+-- 2
+-- [2,1]
+-- [2]
+-- 4
+-- 5
+
+-- case standard_series: generate_series takes negative numbers, times, and the columns of earlier tables
+SET standard_sql = 1;
+SELECT * FROM generate_series(1, -2, -2);
+SELECT i, j FROM generate_series(1, 2) AS a (i), generate_series(i, 2) AS b (j) ORDER BY i, j;
+SELECT count(*) FROM generate_series(-1, NULL);
+SELECT i FROM (VALUES (1), (NULL)) AS t (n), generate_series(1, n) AS g (i);
+SELECT CAST(d AS DATE) FROM generate_series(DATE '2024-01-15', DATE '2024-03-15', INTERVAL '1' MONTH) AS days (d);
+SELECT count(*), min(t) FROM generate_series(TIMESTAMP '2024-01-02 00:00:00', TIMESTAMP '2024-01-01 00:30:00', INTERVAL '-1' HOUR) AS hours (t);
+SELECT count(*) FROM generate_series(DATE '2024-01-02', DATE '2024-01-01', INTERVAL '1 day');
+SELECT count(*) FROM generate_series(DATE '2024-01-31', DATE '2024-06-01', INTERVAL '1' MONTH);
+SELECT count(*) FROM generate_series(DATE '2024-01-01', DATE '2024-06-01', INTERVAL '0' DAY);
+SELECT * FROM generate_series('a', 'b');
+-- expect:
+-- 1
+-- -1
+-- 1	1
+-- 1	2
+-- 2	2
+-- 0
+-- 1
+-- 2024-01-15
+-- 2024-02-15
+-- 2024-03-15
+-- 24	2024-01-01 01:00:00.000000
+-- 0
+-- error 395
+-- error 153
+-- error 43
+
+-- case odd_frames: a frame between two offsets may be empty, and the distance of lag may be a Nullable column
+SET standard_sql = 1;
+CREATE TABLE steps (id INTEGER, back INTEGER);
+INSERT INTO steps VALUES (1, 0), (2, NULL), (3, 2);
+SELECT count(*) OVER (ORDER BY id ROWS BETWEEN 2 FOLLOWING AND 1 FOLLOWING), lag(id, back) OVER (ORDER BY id) FROM steps ORDER BY id;
+SELECT sum(id) OVER (ORDER BY id GROUPS 1 PRECEDING EXCLUDE CURRENT ROW) FROM steps ORDER BY id;
+CREATE TABLE moments (at TIMESTAMP);
+INSERT INTO moments VALUES ('2023-02-28 12:00:00'), ('2023-03-30 23:00:00'), ('2023-03-31 01:00:00');
+SELECT count(*) OVER (ORDER BY at RANGE INTERVAL '1' MONTH PRECEDING) FROM moments ORDER BY at;
+SELECT count(*) OVER (ORDER BY at RANGE INTERVAL '-1' DAY PRECEDING) FROM moments;
+SELECT count(*) OVER (GROUPS 1 PRECEDING) FROM moments;
+-- expect:
+-- 0	1
+-- 0	\N
+-- 0	1
+-- \N
+-- 1
+-- 2
+-- 1
+-- 1
+-- 3
+-- error 36
+-- error 36
+
+-- case outer_value_as_key: an outer value may be a key of groups and of grouping sets
+SET standard_sql = 1;
+SELECT (SELECT count(*) FROM (SELECT o.n FROM numbers(3) GROUP BY ROLLUP (o.n, number)) AS g) FROM (VALUES (1), (NULL)) AS o (n);
+SELECT (SELECT o.n + count(*) FROM numbers(3) GROUP BY o.n) FROM (VALUES (1)) AS o (n);
+-- expect:
+-- 5
+-- 5
+-- 4
+
+-- case ignore_nulls: first_value and last_value skip NULL on request, and lag ignores a frame
+SET standard_sql = 1;
+CREATE TABLE readings (id INTEGER PRIMARY KEY, n INTEGER);
+INSERT INTO readings VALUES (1, NULL), (2, 5), (3, NULL);
+SELECT first_value(n) IGNORE NULLS OVER w, last_value(n) IGNORE NULLS OVER w, last_value(id) IGNORE NULLS OVER (ORDER BY id ROWS BETWEEN 1 FOLLOWING AND 1 FOLLOWING), lead(id) OVER w FROM readings WINDOW w AS (ORDER BY id ROWS 1 PRECEDING) ORDER BY id;
+SELECT lag(n) IGNORE NULLS OVER (ORDER BY id) FROM readings;
+-- expect:
+-- \N	\N	2	2
+-- 5	5	3	3
+-- 5	5	\N	\N
+-- error 48

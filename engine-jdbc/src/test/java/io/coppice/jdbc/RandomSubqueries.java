@@ -274,7 +274,9 @@ final class RandomSubqueries {
                 IntStream.range(0, width)
                     .mapToObj(any -> chance(2) ? aggregate(names) : value(groups))),
             rest,
-            chance(4) ? "GROUPING SETS ((" + key + "), ())" : key,
+            chance(4)
+                ? "GROUPING SETS ((" + key + "), ())"
+                : key + (inside.outer().isEmpty() || chance(2) ? "" : ", " + pick(inside.outer())),
             chance(2)
                 ? ""
                 : " HAVING "

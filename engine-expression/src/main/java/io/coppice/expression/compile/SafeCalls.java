@@ -169,6 +169,10 @@ public final class SafeCalls {
                 && (to.bare().isNativeInteger()
                     || to.bare() == PlainType.INT128
                     || to.bare().isFloat())
+            || from.bare() instanceof DataType.DecimalType narrow
+                && to.bare() instanceof DataType.DecimalType wide
+                && wide.scale() == narrow.scale()
+                && to.bare().widthBytes() > from.bare().widthBytes()
             || from.bare().isDateOrInstant()
                 && to.bare() == PlainType.DATE
                 && !cast.equals(ExpressionCompiler.STORING_CAST));

@@ -120,6 +120,9 @@ query: selectUnion outputClause*;
 
 rowsQuery: valueRows | TABLE tableName;
 
+// In brackets, such rows may begin a union.
+rowsUnion: rowsQuery (unionWord selectOperand)*;
+
 valueRows: VALUES valueRow (',' valueRow)*;
 
 valueRow: '(' arguments ')';
@@ -136,7 +139,7 @@ selectUnion: selectOperand (unionWord selectOperand)*;
 unionWord: (UNION | INTERSECT | EXCEPT) (ALL | DISTINCT)?;
 
 // Clauses behind the last operand's bracket apply to the whole union.
-selectOperand: select | '(' selectUnion ')' sortedBy? limitClause*;
+selectOperand: select | '(' (selectUnion | rowsUnion) ')' sortedBy? limitClause*;
 
 sortedBy: ORDER BY orderElement (',' orderElement)*;
 
@@ -165,7 +168,7 @@ columnAliases: '(' identifier (',' identifier)* ')';
 
 withElement
   : identifier columnAliases? AS (NOT? MATERIALIZED)?
-    '(' (selectUnion | valueRows) ')'                                          # withQuery
+    '(' (selectUnion | rowsUnion) ')'                                          # withQuery
   | expression (AS identifier)?                                                # withExpression
   ;
 
@@ -191,7 +194,7 @@ alias
 
 source
   : ({beginsLateral()}? lateral=ID)?
-    (tableName | tableFunction | STRING | '(' (selectUnion | valueRows | explain) ')')
+    (tableName | tableFunction | STRING | '(' (selectUnion | rowsUnion | explain) ')')
     ((AS identifier | alias | longWord=(ASC | DESC)) columnAliases?)?
   ;
 
@@ -695,8 +698,8 @@ primary
   | INTERVAL STRING                                                            # intervalTextPrimary
   | (DATE | TIMESTAMP) STRING                                                  # datePrimary
   | {nextIs("TIME")}? ID STRING                                                # timePrimary
-  | '(' (select (unionWord selectOperand)*) ')'                                # subqueryPrimary
-  | (ALL | ANY | ID) '(' bareQuery ')'                                         # queryCallPrimary
+  | '(' (select (unionWord selectOperand)* | rowsUnion) ')'                    # subqueryPrimary
+  | (ALL | ANY | ARRAY | ID) '(' bareQuery ')'                                 # queryCallPrimary
   | '.' NUMBER                                                                 # fractionPrimary
   | '(' arguments? (',' | moreOperands)? ')'                                   # tuplePrimary
   | '[' arguments? ']'                                                         # arrayPrimary

@@ -81,7 +81,13 @@ final class QueryBuilder {
 
   /** What stands in brackets within an expression. */
   Query.Body subquery(ClickHouseParser.SubqueryPrimaryContext node) {
-    return union(select(node.select()), node.selectOperand(), node.unionWord());
+    return node.rowsUnion() != null
+        ? rows(node.rowsUnion())
+        : union(select(node.select()), node.selectOperand(), node.unionWord());
+  }
+
+  private Query.Body rows(ClickHouseParser.RowsUnionContext node) {
+    return union(rows(node.rowsQuery()), node.selectOperand(), node.unionWord());
   }
 
   /** A union whose first operand was read as the only one of some arguments. */
@@ -204,6 +210,9 @@ final class QueryBuilder {
   }
 
   private Query.Body operand(ClickHouseParser.SelectOperandContext node) {
+    if (node.rowsUnion() != null) {
+      return rows(node.rowsUnion());
+    }
     return node.select() != null ? select(node.select()) : union(node.selectUnion());
   }
 
@@ -342,7 +351,7 @@ final class QueryBuilder {
       return Stream.of(
           new Select.With.Table(
               TreeBuilder.name(query.identifier()),
-              query.valueRows() != null ? rows(query.valueRows()) : union(query.selectUnion()),
+              query.rowsUnion() != null ? rows(query.rowsUnion()) : union(query.selectUnion()),
               names(query.columnAliases()),
               recursive,
               query.MATERIALIZED() != null && query.NOT() == null));
@@ -388,20 +397,29 @@ final class QueryBuilder {
             ? Optional.of(node.longWord.getText())
             : alias(node.identifier(), node.alias());
     Optional<Query.Body> rows =
-        node.valueRows() != null
-            ? Optional.of(rows(node.valueRows()))
+        node.rowsUnion() != null
+            ? Optional.of(rows(node.rowsUnion()))
             : Optional.ofNullable(node.tableFunction()).flatMap(this::unnested);
     if (rows.isPresent()) {
       // UNNEST may use the tables before it without LATERAL.
       boolean lateral =
           node.lateral != null
-              || node.valueRows() == null && hasNames(function(node.tableFunction()));
+              || node.rowsUnion() == null && hasNames(function(node.tableFunction()));
       return new Select.Source.Subquery(rows.get(), alias, names(node.columnAliases()), lateral);
     }
     if (node.columnAliases() != null && node.selectUnion() == null) {
-      throw UnservedWords.error(
-          "names for the columns of a table", node.columnAliases().getStart());
+      // The arguments of a table function may use the tables before it.
+      boolean lateral =
+          node.tableFunction() != null
+              && expressions.isStandard()
+              && hasNames(function(node.tableFunction()));
+      return new Select.Source.Subquery(
+          all(source(node, Optional.empty())), alias, names(node.columnAliases()), lateral);
     }
+    return source(node, alias);
+  }
+
+  private Select.Source source(ClickHouseParser.SourceContext node, Optional<String> alias) {
     if (node.tableName() != null) {
       return new Select.Source.Table(tableName(node.tableName()), alias);
     }

@@ -121,8 +121,13 @@ final class StandardForms {
     return (operator + quantifier).matches("(?i)==?(ANY|SOME)|(!=|<>)ALL");
   }
 
-  /** A comparison with ALL, ANY or SOME rows of a query; empty if it is another. */
-  static Optional<Expression> quantified(String comparison, Expression left, Expression right) {
+  /**
+   * A comparison with ALL, ANY or SOME rows of a query; empty if it is another.
+   *
+   * @param onlyIn whether only the forms that mean IN or NOT IN are rewritten
+   */
+  static Optional<Expression> quantified(
+      String comparison, Expression left, Expression right, boolean onlyIn) {
     if (!(right instanceof FunctionCall call
         && call.name().matches("(?i)ALL|ANY|SOME")
         && call.arguments().size() == 1
@@ -141,7 +146,7 @@ final class StandardForms {
           case "greater", "greaterOrEquals" -> List.of(all ? "max" : "min");
           default -> List.of();
         };
-    if (extremes.isEmpty()) {
+    if (extremes.isEmpty() || onlyIn) {
       return Optional.empty();
     }
     Subquery summary = summary(rows, extremes, all);
@@ -232,6 +237,14 @@ final class StandardForms {
       boolean respects = suffix.nulls.getText().equalsIgnoreCase("RESPECT");
       if (respects && FIRST_OR_LAST.contains(lower) && filter.isEmpty()) {
         name = (lower.equals("anylast") ? "anyLast" : lower) + "_respect_nulls";
+      } else if (standard
+          && !respects
+          && lower.matches("first_value|last_value")
+          && call.arguments().size() == 1) {
+        // Unlike the standard's functions, these skip NULL.
+        Expression value = FunctionCall.of("toNullable", call.arguments().get(0));
+        call = FunctionCall.of(lower.equals("first_value") ? "any" : "anyLast", value);
+        name = call.name();
       } else if (respects != KEEPING_NULLS.contains(lower)
           || (standard && lower.matches("first_value|last_value"))) { // these then keep NULLs
         throw UnservedWords.error(

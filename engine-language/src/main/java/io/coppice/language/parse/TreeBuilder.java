@@ -416,7 +416,15 @@ final class TreeBuilder {
         operand = applied(operand, chain.pop(), chain);
       }
       Expression right = operand;
-      return StandardForms.quantified(function, left, right)
+      // In standard SQL, rows are compared with three-valued logic, which their extremes do not
+      // tell.
+      return StandardForms.quantified(
+              function,
+              left,
+              right,
+              standard
+                  && left.bare() instanceof FunctionCall row
+                  && row.name().matches("(?i)tuple|row"))
           .orElseGet(() -> FunctionCall.operator(function, left, right));
     }
     boolean endsInBrackets = standard && node.IN() != null;

@@ -73,7 +73,7 @@ public final class AggregatePlan {
       }
       refuseAggregates(key, "GROUP BY");
       TypedExpression compiled = compiler.compile(key);
-      OutputColumn column = new OutputColumn(free(ColumnNames.of(key)), compiled.declaredType());
+      OutputColumn column = new OutputColumn(free(keyName(key)), compiled.declaredType());
       compiledKeys.add(compiled);
       keyColumns.add(column);
       names.put(key, column.name());
@@ -102,6 +102,11 @@ public final class AggregatePlan {
           expression.text(),
           where);
     }
+  }
+
+  /** The name of a key's column, which must not be taken for an outer value itself. */
+  static String keyName(Expression key) {
+    return Placeholders.isName(key) ? "outer value" : ColumnNames.of(key);
   }
 
   private String free(String name) {

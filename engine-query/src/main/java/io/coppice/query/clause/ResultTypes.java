@@ -64,7 +64,7 @@ public final class ResultTypes {
       return plain;
     }
     Expression place = varying ? FunctionCall.of("rand") : Literal.IntegerLiteral.of(1);
-    if (call.name().equals("arrayJoin") && call.arguments().size() == 1) {
+    if (Expressions.joinsArray(call) && call.arguments().size() == 1) {
       return FunctionCall.of("arrayElement", call.arguments().get(0), place);
     }
     if (expression instanceof Expression.Over

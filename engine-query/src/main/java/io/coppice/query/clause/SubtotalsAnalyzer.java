@@ -6,7 +6,6 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
-import io.coppice.language.rewrite.ColumnNames;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
@@ -59,7 +58,7 @@ public final class SubtotalsAnalyzer {
       if (key instanceof Identifier column) {
         taken.add(column.name()); // an aggregate function must still find a subcolumn by its name
       }
-      String name = Expressions.free(ColumnNames.of(key), taken::contains);
+      String name = Expressions.free(AggregatePlan.keyName(key), taken::contains);
       taken.add(name);
       made.add(new OutputColumn(name, nulls ? JoinCondition.nullable(type) : type));
     }

@@ -174,14 +174,16 @@ public final class WindowPlan {
     boolean nth = kind == WindowCall.Kind.NTH_VALUE;
     boolean inFrame = nth || function.name().length() > "lead".length();
     requireCount(function, nth ? 2 : 1, nth ? 2 : 3);
-    require(
-        inFrame || frame.isEmpty(), function, "it takes no frame; lagInFrame and leadInFrame do");
     List<Expression> arguments = function.arguments();
     DataType given = compiler.typeOf(arguments.get(0));
     DataType type = given instanceof DataType.LowCardinalityType low ? low.inner() : given;
     List<Integer> places = new ArrayList<>(List.of(input(arguments.get(0))));
-    places.add(
-        number(function, arguments.size() > 1 ? arguments.get(1) : Literal.IntegerLiteral.of(1)));
+    Expression distance = arguments.size() > 1 ? arguments.get(1) : Literal.IntegerLiteral.of(1);
+    if (type.nullable() && arguments.size() == 2 && compiler.typeOf(distance).nullable()) {
+      // No row is so far away, so the result is NULL.
+      distance = FunctionCall.of("ifNull", distance, Literal.IntegerLiteral.of(Integer.MAX_VALUE));
+    }
+    places.add(number(function, distance));
     if (arguments.size() > 2) {
       Optional<DataType> common =
           JoinCondition.common(type, compiler.typeOf(arguments.get(2)), context::compiler);
@@ -197,9 +199,10 @@ public final class WindowPlan {
   }
 
   private int number(FunctionCall function, Expression argument) {
-    boolean integer = compiler.typeOf(argument).isNativeInteger();
-    require(integer, function, argument.text() + " must be an integer");
-    return input(FunctionCall.of("toInt64", argument));
+    DataType type = compiler.typeOf(argument);
+    require(type.bare().isNativeInteger(), function, argument.text() + " must be an integer");
+    Expression value = FunctionCall.of("toInt64", argument);
+    return input(type.nullable() ? ExpressionCompiler.stored(value, PlainType.INT64) : value);
   }
 
   private static void require(boolean holds, FunctionCall function, String what) {
@@ -241,7 +244,11 @@ public final class WindowPlan {
             : Optional.empty();
     long start = limits.isPresent() ? sign(written.start()) : offset(written.start());
     long end = limits.isPresent() ? sign(written.end()) : offset(written.end());
-    if (start > end || start == WindowCall.Frame.LAST || end == WindowCall.Frame.FIRST) {
+    // Between two offsets on one side, a frame may be empty.
+    boolean mayBeEmpty = written.start().side() == written.end().side();
+    if (start > end && !mayBeEmpty
+        || start == WindowCall.Frame.LAST
+        || end == WindowCall.Frame.FIRST) {
       throw new EngineException(
           ErrorCode.BAD_ARGUMENTS, "a window's frame must start before it ends");
     }

@@ -15,6 +15,7 @@ import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.rewrite.StandardNames;
 import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import io.coppice.parts.expression.Functions;
@@ -443,6 +444,17 @@ final class ExpressionBinder {
     Optional<QueryParameter> parameter = QueryParameter.parse(call.name());
     if (parameter.isPresent()) {
       return Value.of(call, Parser.type(parameter.get().type()));
+    } else if (call.name().equalsIgnoreCase("array")
+        && !call.operator()
+        && written.size() == 1
+        && written.get(0) instanceof Expression.Subquery rows
+        && !rows.exists()) {
+      // ARRAY(query) has the query's values in their order.
+      Select.Source source = new Select.Source.Subquery((Query.Body) rows.body(), Optional.empty());
+      return bind(
+          new Expression.Subquery(
+              Select.of(List.of(FunctionCall.of("array_agg", new Expression.Asterisk())), source),
+              false));
     } else if (InBinder.isIn(call)) {
       return withOuterValues(() -> new InBinder(binding, this, call).bind(false));
     } else if (Comparisons.NAMES.contains(call.name()) && written.size() == 2) {
@@ -639,6 +651,17 @@ final class ExpressionBinder {
     if (right instanceof FunctionCall quantifier
         && quantifier.name().matches("(?i)ANY|SOME|ALL")
         && quantifier.arguments().size() == 1) {
+      if (row(left).isPresent()
+          && quantifier.arguments().get(0) instanceof Expression.Subquery rows) {
+        return withOuterValues(
+            () ->
+                new InBinder(binding, this, call)
+                    .quantified(
+                        call.name(),
+                        quantifier.name().equalsIgnoreCase("ALL"),
+                        bindAll(row(left).get()),
+                        query(rows)));
+      }
       Value array = bind(quantifier.arguments().get(0));
       if (array.type().isArray()) {
         Value value = bind(left);

@@ -71,6 +71,18 @@ final class FromBinder {
       if (ValuesBinder.isRows(call)) {
         return derived(new ValuesBinder(binding, around).bind(call), written);
       }
+      if (Series.isOne(call)) {
+        int before = binding.usedScopes.size();
+        List<Value> bound = expressions.bindAll(call.arguments());
+        List<Scope> uses =
+            List.copyOf(binding.usedScopes.subList(before, binding.usedScopes.size()));
+        if (!Series.areUnsigned(bound) || scope.outwards().anyMatch(uses::contains)) {
+          Optional<String> alias = written.alias().or(() -> Optional.of(call.name()));
+          return source(
+              new Select.Source.Subquery(
+                  Series.query(call, bound), alias, List.of(), uses.contains(scope)));
+        }
+      }
       if (call.name().equalsIgnoreCase("input")) {
         throw Refusals.unsupported("input()");
       }

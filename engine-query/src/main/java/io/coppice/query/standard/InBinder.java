@@ -8,6 +8,7 @@ import io.coppice.language.type.PlainType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** One IN or NOT IN. It is NULL if no member is equal and the value or a member is NULL. */
@@ -107,7 +108,7 @@ final class InBinder {
     }
     if (row.size() > 1) {
       if (!filters) {
-        return withUnknownRows(row, query);
+        return quantified("equals", false, row, query);
       }
       // In a tuple, ClickHouse takes NULL for equal to NULL.
       return comparisons.chain(
@@ -121,16 +122,17 @@ final class InBinder {
   }
 
   /**
-   * A row is unknown to equal a member if no pair of their elements differs, and one has a NULL.
+   * The comparison of a row with ANY or ALL rows of a query. It is NULL if none decides it and one
+   * is unknown.
    */
-  private Value withUnknownRows(List<Value> row, BoundQuery query) {
-
+  Value quantified(String comparison, boolean all, List<Value> row, BoundQuery query) {
+    Refusals.requireCount("the query behind ANY or ALL", query.fields().size(), row.size());
     List<Value> inside = row.stream().map(expressions::forSubquery).toList();
-    Value equal = query.hasRow(binding, members -> comparisons.rows("equals", inside, members));
-    Value unknown =
-        query.hasRow(
-            binding, members -> calls.test("isNull", comparisons.rows("equals", inside, members)));
-    return calls.test("or", equal, calls.call("if", unknown, Value.NULL, Value.of(0)));
+    Function<List<Value>, Value> test = members -> comparisons.rows(comparison, inside, members);
+    Value decided = query.hasRow(binding, all ? test.andThen(comparisons::not) : test);
+    Value unknown = query.hasRow(binding, members -> calls.test("isNull", test.apply(members)));
+    Value found = calls.test("or", decided, calls.call("if", unknown, Value.NULL, Value.of(0)));
+    return all ? comparisons.not(found) : found;
   }
 
   private Value withUnknown(Value subject, BoundQuery query, Value found) {

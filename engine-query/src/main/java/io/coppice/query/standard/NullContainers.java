@@ -122,6 +122,10 @@ final class NullContainers {
 
   /** A call of any scalar function, with the translation that it has for other values. */
   Value call(String name, List<Value> arguments, Function<List<Value>, Value> function) {
+    if (name.equalsIgnoreCase("unnest") && arguments.size() == 1 && arguments.get(0).isNull()) {
+      DataType none = new DataType.ArrayType(new DataType.NullableType(PlainType.INT32));
+      return function.apply(List.of(Value.constant(Value.cast("[]", none), none)));
+    }
     if (arguments.stream().noneMatch(this::has)) {
       return function.apply(arguments);
     }

@@ -1,0 +1,85 @@
+package io.coppice.query.standard;
+
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.Dialect;
+import io.coppice.language.parse.Script;
+import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.statement.Query;
+import io.coppice.language.statement.Select;
+import java.util.ArrayList;
+import java.util.List;
+
+/** {@code generate_series} of all that the table function does not take, as a query. Stateless. */
+final class Series {
+  private static final String OF_INTEGERS =
+      "SELECT unnest(range(CAST(a AS BIGINT), CAST(b + sign(step) AS BIGINT), CAST(step AS BIGINT))) AS generate_series FROM arguments";
+
+  /**
+   * A month has up to 31 / 28 of the first one's length, so some values too many are computed. Each
+   * must be the one before plus the step, which is not so behind a month that lacks the first day.
+   */
+  private static final String OF_TIMES =
+      """
+      SELECT v AS generate_series
+      FROM (
+        SELECT a + step * n AS v, a + step * greatest(n - 1, 0) AS earlier, n, a, b, step
+        FROM (
+          SELECT a, b, step, unnest(range(CAST(greatest(
+            floor((epoch(b) - epoch(a)) / (epoch(a + step) - epoch(a)) * 1.125) + 2, 0) AS BIGINT))) AS n
+          FROM arguments) AS numbered) AS times
+      WHERE CASE WHEN n > 0 AND earlier + step <> v AND (earlier < b) = (a + step > a) AND earlier <> b
+        THEN throwIf(n > 0, 'generate_series: a step has moved the day or the hour of the first value; add a multiple of the interval to it instead') = 0
+        WHEN a + step > a THEN v <= b ELSE v >= b END""";
+
+  private Series() {}
+
+  static boolean isOne(FunctionCall call) {
+    return call.name().equalsIgnoreCase("generate_series")
+        && (call.arguments().size() == 2 || call.arguments().size() == 3);
+  }
+
+  /** Whether the table function takes these arguments. It does not hold its rows in memory. */
+  static boolean areUnsigned(List<Value> arguments) {
+    return arguments.stream()
+        .allMatch(
+            one ->
+                one.type().isInteger()
+                    && one.number().map(number -> number.signum() >= 0).orElse(true));
+  }
+
+  /**
+   * The query of a call, which is still to be bound.
+   *
+   * @param bound its arguments
+   */
+  static Select query(FunctionCall call, List<Value> bound) {
+    boolean ofTimes = bound.size() == 3 && Intervals.isOne(bound.get(2).type());
+    if (!ofTimes && !bound.stream().allMatch(one -> one.type().isInteger() || one.isNull())) {
+      throw Refusals.types(call.name(), bound.toArray(Value[]::new));
+    }
+    List<Expression> items = new ArrayList<>();
+    for (String name : List.of("a", "b", "step")) {
+      int place = items.size();
+      Expression value =
+          place < bound.size() ? call.arguments().get(place) : Literal.IntegerLiteral.of(1);
+      if (ofTimes && place < 2 && !bound.get(place).type().isInstant()) {
+        Select cast = parsed("SELECT CAST(x AS TIMESTAMP)");
+        Expression written = value;
+        value = ExpressionRewriter.replaceNames(cast.items().get(0), any -> written);
+      }
+      items.add(new Expression.Aliased(value, "_" + name));
+    }
+    Select one = parsed("SELECT 1");
+    Select.With arguments =
+        new Select.With.Table(
+            "arguments", one.withItems(List.of(), items), List.of("a", "b", "step"), false);
+    Select series = parsed(ofTimes ? OF_TIMES : OF_INTEGERS);
+    return series.withItems(List.of(arguments), series.items());
+  }
+
+  private static Select parsed(String query) {
+    return (Select) ((Query) Script.one(query, Dialect.STANDARD).statement()).body();
+  }
+}
