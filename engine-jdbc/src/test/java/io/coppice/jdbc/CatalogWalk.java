@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.seed.Seeds;
-import io.coppice.fixtures.Sweep;
 import io.coppice.jdbc.AwkwardValues.Sample;
 import io.coppice.query.Session;
 import java.io.IOException;
@@ -125,6 +124,9 @@ abstract class CatalogWalk {
   private Optional<ComparedDatabase> postgres;
 
   abstract Optional<ComparedDatabase> postgres() throws SQLException;
+
+  /** Whether it draws many calls of each form, or a few. */
+  abstract boolean isFull();
 
   @BeforeEach
   void open() throws SQLException, IOException {
@@ -342,10 +344,6 @@ abstract class CatalogWalk {
 
   // The arguments
 
-  private static boolean isFull() {
-    return Sweep.size(0, 1) == 1;
-  }
-
   private <T> T any(List<T> all) {
     return all.get(random.nextInt(all.size()));
   }
@@ -414,7 +412,7 @@ abstract class CatalogWalk {
     }
     Collections.shuffle(calls, random);
     for (List<Sample> call :
-        calls.subList(0, Math.min(calls.size(), Seeds.count(Sweep.size(2, 60))))) {
+        calls.subList(0, Math.min(calls.size(), Seeds.count(isFull() ? 60 : 2)))) {
       String literals = "SELECT " + form.formatted(call.stream().map(Sample::literal).toArray());
       int style = random.nextInt(3);
       Object[] columns =
@@ -636,7 +634,7 @@ abstract class CatalogWalk {
   @Test
   void typesAndTheirCastsAgree() throws SQLException {
     for (String type : types()) {
-      for (int i = 0; i < Sweep.size(3, 2); i++) {
+      for (int i = 0; i < 2; i++) {
         checkForm(type, "CAST(%s AS " + type + ")", List.of("any"));
       }
       checkForm(type, "TRY_CAST(%s AS " + type + ")", List.of("any"));

@@ -1,5 +1,6 @@
 package io.coppice.jdbc;
 
+import io.coppice.fixtures.Sweep;
 import io.coppice.fixtures.peer.ChdbPeer;
 import io.coppice.fixtures.peer.PostgresPeer;
 import java.io.IOException;
@@ -100,6 +101,11 @@ class StandardCatalogPeerTest extends CatalogWalk {
       statement.execute("SET standard_sql = 1");
       return text;
     }
+  }
+
+  @Override
+  boolean isFull() {
+    return Sweep.size(0, 1) == 1;
   }
 
   @Override

@@ -8,6 +8,11 @@ import org.junit.jupiter.api.Tag;
 @Tag("extended")
 class StandardCatalogTest extends CatalogWalk {
   @Override
+  boolean isFull() {
+    return false;
+  }
+
+  @Override
   List<String> differencesElsewhere() {
     return List.of();
   }

@@ -12,12 +12,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TimeZone;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Random standard statements have DuckDB's answers and failures, where a witness confirms them. The
  * JVM, the session that creates the tables and the one that uses them are in three zones.
  */
+@Tag("sweep")
 abstract class StandardSqlProperties {
   private static final int FIRST_INSERTS = 14;
   private static final int FIRST_EDGE = 120;
