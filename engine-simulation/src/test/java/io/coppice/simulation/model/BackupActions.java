@@ -23,6 +23,8 @@ final class BackupActions {
   /** The place of the rows that an unfinished RESTORE has yet to add. */
   private static final String OWED = "restore of ";
 
+  private static final String INTERRUPTED = "interrupted restore of ";
+
   private static final List<String> BOTH = List.of("t", "u");
 
   private BackupActions() {}
@@ -80,7 +82,7 @@ final class BackupActions {
     return line.get("table").isEmpty() ? BOTH : List.of(line.get("table"));
   }
 
-  private static String backupName(Line line) {
+  static String backupName(Line line) {
     return line.get("backupName") + line.get("wholeBackupName");
   }
 
@@ -127,13 +129,16 @@ final class BackupActions {
   private static void restoring(Client client, Consumer<Client> restore) {
     Line line = client.line;
     client.skipUnless(client.run.model.states().get(0).backups.containsKey(backupKey(line, "t")));
+    // The status may be that of another statement, unless only this one was interrupted here.
     boolean again =
         client.run.history.stream()
             .filter(past -> past.outcome() == Model.Outcome.UNKNOWN)
-            .anyMatch(
-                past ->
-                    past.line().text().equals(line.text())
-                        && past.line().machine().equals(line.machine()));
+            .map(ModelRun.Past::line)
+            .filter(past -> past.has(RESTORES) && past.machine().equals(line.machine()))
+            .map(Line::text)
+            .distinct()
+            .toList()
+            .equals(List.of(line.text()));
     client.observed =
         tables(line).stream()
             .filter(table -> again)
@@ -188,6 +193,12 @@ final class BackupActions {
         fill(change, table, place);
       }
     }
+    if (!change.acknowledged()) {
+      names.stream()
+          .filter(change.state().tables::containsKey)
+          .forEach(
+              name -> change.state().table(name).begunRestores.add(INTERRUPTED + backupName(line)));
+    }
   }
 
   /**
@@ -203,18 +214,24 @@ final class BackupActions {
             || (table.begunRestores.contains(place)
                 && change.step().observed().contains(Map.of(name, 1L))
                 && ((change.step().current() && !change.get("besideRows").isEmpty())
-                    || change.either()));
+                    || change.either()))
+            || (table.begunRestores.contains(place)
+                && mayKeepReceipts(change.step().line(), table)
+                && change.either());
     if (!resumes
         && table.begunRestores.contains(place)
         && !change.step().observed().isEmpty()
         && change.either()) {
       return; // the interrupted run has finished this table, and not the other
     }
+    String scope = place + ", partition " + change.call().partition();
     boolean emptied =
         table.mayLack(Row::active) && (table.hasDropped || !table.schema.fold().cancels());
     if (resumes && !(emptied && change.either())) {
       if (table.rows().noneMatch(row -> row.place().equals(place))
-          && !change.call().partition().isEmpty()) {
+          && !change.call().partition().isEmpty()
+          && table.begunRestores.stream()
+              .anyMatch(one -> one.startsWith(place + ",") && !one.equals(scope))) {
         throw new Abandoned("a RESTORE of a partition resumes another one");
       }
       return;
@@ -234,8 +251,16 @@ final class BackupActions {
     }
     table.addFrom(backup, named, row -> row.at(place));
     table.restores.add(place);
-    table.begunRestores.add(place);
+    table.begunRestores.addAll(List.of(place, scope));
     table.hasDropped = false;
+  }
+
+  /**
+   * The list of restored parts may outlast an interrupted statement, and then makes a later run add
+   * nothing. It stays as long as a statement of two tables may be run again.
+   */
+  private static boolean mayKeepReceipts(Line line, ModelTable table) {
+    return table.begunRestores.contains(INTERRUPTED + backupName(line));
   }
 
   /** An emptied partition takes its inserts again. Rows that have cancelled each other may stay. */

@@ -107,6 +107,7 @@ final class CatalogActions {
                 replicated || text.contains("non_replicated_deduplication_window"),
                 text.contains("coppice_unique_primary_key")));
     change.table().varies = text.contains("PARTITION BY " + Schema.CLOCK);
+    change.table().shared = text.contains("shared_storage");
     change.table().sortsBySum = text.contains("ORDER BY (k, s)");
   }
 

@@ -75,6 +75,13 @@ record Change(
 
   /** Removes the rows in reach, and their ids. */
   void drop(ModelTable table) {
+    if (table.shared && !acknowledged() && call().partition().isEmpty() && either()) {
+      // A shared table drops one partition after another, so an error may leave the second.
+      table.remove(reach().and(row -> row.partition() == 0));
+      table.hasDropped = true;
+      table.changeIds(id -> true, InsertId.Use::uncertain);
+      return;
+    }
     table.remove(reach());
     forgetIds(table);
   }

@@ -53,9 +53,14 @@ final class Draws {
   private String column = "";
   private String previous = "";
   private boolean renaming;
+  private boolean inBlocks;
+  private boolean expired;
   private List<String> insertColumns = List.of();
   private String backup = "";
   private int sequence;
+
+  /** The partition that the line must be about; empty for any. */
+  private String onlyPartition = "";
 
   Draws(SplittableRandom random, ModelRun run, int keyCount) {
     this.random = random;
@@ -68,12 +73,18 @@ final class Draws {
     machine = machineName;
     session = sessionBit;
     table = tableName;
+    onlyPartition = "";
     schema = state().tables.getOrDefault(table, state().tables.get("t")).schema;
+  }
+
+  /** Keeps the rows and the partitions of the line that has begun to one partition. */
+  void within(String partition) {
+    onlyPartition = partition;
   }
 
   /** Lets many rows have equal keys. */
   void useFewKeys() {
-    keyCount = 4;
+    keyCount = 6;
   }
 
   String table() {
@@ -94,6 +105,7 @@ final class Draws {
 
   String fill(String template) {
     renaming = template.contains("RENAME COLUMN");
+    inBlocks = template.contains("{blockRows}");
     return Action.PLACEHOLDER
         .matcher(template)
         .replaceAll(name -> Matcher.quoteReplacement(draw(name.group(1))));
@@ -217,7 +229,7 @@ final class Draws {
       case "volumeName" -> any("cold", "cold", "hot");
 
       case "columns" -> insertColumns();
-      case "rows" -> rows(1 + random.nextInt(4));
+      case "rows" -> rows(inBlocks ? 3 + random.nextInt(2) : 1 + random.nextInt(4));
       case "tokenName" -> token();
       case "andToken" -> chance(0.65) ? ", insert_deduplication_token = '" + token() + "'" : "";
       case "sequenceNumber" -> sequence();
@@ -313,7 +325,7 @@ final class Draws {
   }
 
   private String partition() {
-    return chance(0.65) ? "0" : "1";
+    return !onlyPartition.isEmpty() ? onlyPartition : chance(0.65) ? "0" : "1";
   }
 
   // Rows
@@ -347,13 +359,25 @@ final class Draws {
     }
   }
 
-  /** Some rows cancel each other within their insert. */
+  /** Some rows of an insert cancel each other, or form a group that a TTL rolls up. */
   private String rows(int count) {
     List<String> rows = new ArrayList<>();
-    int only = chance(0.45) ? Integer.parseInt(partition()) : -1;
+    int only =
+        !onlyPartition.isEmpty() || chance(inBlocks ? 0.7 : 0.45)
+            ? Integer.parseInt(partition())
+            : -1;
     while (rows.size() < count) {
       int key = only < 0 ? key() : key() / Row.PARTITIONS * Row.PARTITIONS + only;
       int summand = summand();
+      if (schema.fold() == Fold.NONE
+          && schema.ttl().filter(Schema.Ttl::rollsUp).isPresent()
+          && rows.isEmpty()
+          && chance(0.4)) {
+        expired = true;
+        rows.add(row(key, summand()));
+        rows.add(row(key, summand()));
+        expired = false;
+      }
       rows.add(row(key, summand));
       if (schema.fold() != Fold.NONE && chance(0.2)) {
         rows.add(row(key, schema.fold() == Fold.REPLACING ? 1 : -summand));
@@ -385,7 +409,9 @@ final class Draws {
     if (isTime(field.name())) {
       long now = run.machines.nowSeconds() - START_SECONDS;
       return Long.toString(
-          chance(0.03) ? -START_SECONDS : now + any(-500, -30, 30, 100, 9000, 9000));
+          chance(0.03)
+              ? -START_SECONDS
+              : now + (expired ? -500 : any(-500, -30, 30, 100, 9000, 9000)));
     }
     if (field.nullable() && chance(0.2)) {
       return "NULL";

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -25,7 +26,7 @@ final class Generator {
   /** A sequel can have one of its own. */
   private static final int MAX_SEQUELS = 2;
 
-  private static final int MAX_KEY_STATES = 80;
+  private static final int MAX_KEY_STATES = 30;
 
   /** A seed draws most from one of these. Those that keep the most state come most often. */
   private static final List<Feature> FOCUSES =
@@ -43,6 +44,9 @@ final class Generator {
                   Feature.TRANSACTIONS,
                   Feature.TRANSACTIONS,
                   Feature.DETACH,
+                  Feature.DETACH,
+                  Feature.COPIES,
+                  Feature.COPIES,
                   Feature.COPIES,
                   Feature.TTL,
                   Feature.RETRIES))
@@ -67,9 +71,12 @@ final class Generator {
 
   Generator(long seed) {
     random = new SplittableRandom(seed).split();
+    Feature focus = FOCUSES.get(random.nextInt(FOCUSES.size()));
     double kind = random.nextDouble();
+    // Parts that move have the most ways to go wrong where each replica has its own copies.
+    double plain = focus == Feature.DETACH || focus == Feature.COPIES ? 0.2 : 0.42;
     Storage storage =
-        kind < 0.4 ? Storage.PLAIN : kind < 0.92 ? Storage.REPLICATED : Storage.SHARED;
+        kind < plain ? Storage.PLAIN : kind < 0.92 ? Storage.REPLICATED : Storage.SHARED;
     world =
         new Script.World(storage, storage == Storage.PLAIN ? 1 : 2 + random.nextInt(5) / 4, seed);
     fold =
@@ -77,12 +84,13 @@ final class Generator {
             ? Fold.NONE
             : List.of(Fold.REPLACING, Fold.SUMMING, Fold.SUMMING, Fold.COLLAPSING)
                 .get(random.nextInt(4));
-    Feature focus = FOCUSES.get(random.nextInt(FOCUSES.size()));
     features.add(focus);
     for (int count = 3 + random.nextInt(3); features.size() < count; ) {
       features.add(Feature.values()[random.nextInt(Feature.values().length)]);
     }
-    maybeAdd(Feature.RETRIES, features.contains(Feature.TRANSACTIONS) ? 0.5 : 0.1);
+    maybeAdd(
+        Feature.RETRIES,
+        features.contains(Feature.TRANSACTIONS) || features.contains(Feature.BACKUPS) ? 0.5 : 0.1);
     maybeAdd(Feature.MUTATIONS, features.contains(Feature.TTL) ? 0.6 : 0.3);
     maybeAdd(Feature.CRASHES, 0.2);
     maybeAdd(Feature.LAG, world.replicated() ? 0.6 : 0);
@@ -120,21 +128,19 @@ final class Generator {
     run = modelRun;
     draws =
         new Draws(
-            random, run, fold == Fold.NONE ? List.of(4, 12, 30, 30).get(random.nextInt(4)) : 12);
+            random, run, fold == Fold.NONE ? List.of(4, 12, 30, 30).get(random.nextInt(4)) : 20);
     sequels = new Sequels(run, draws, features);
     new Setup(draws, world, features, fold)
         .lines()
         .forEach(text -> run.run(Line.parse("a> " + text)));
-    Action insert = Actions.named("INSERT");
     for (int i = random.nextInt(3); i >= 0; i--) {
-      draws.at("a", 0, i == 2 ? "u" : "t");
-      send("a> " + draws.fill(insert.template));
+      open(i == 2 ? "u" : "t");
     }
     for (int i = 0; i < LINES || (i < 2 * LINES && !planned.isEmpty()); i++) {
       if (run.model.states().size() > MAX_STATES) {
         send("a> " + WorkActions.REST);
       }
-      run.model.states().get(0).tables.forEach(this::limitStates);
+      limitStates();
       if (planned.isEmpty()) {
         sequelCount = 0;
       }
@@ -142,13 +148,46 @@ final class Generator {
     }
   }
 
+  /** The first rows of a table get its first block numbers, so they come by any of the routes. */
+  private void open(String table) {
+    List<Action> routes =
+        groups.stream()
+            .flatMap(List::stream)
+            .filter(action -> action.feature != Feature.BASIC)
+            .filter(action -> action.template.matches("INSERT .*\\{rows}"))
+            .toList();
+    Action insert =
+        !routes.isEmpty() && draws.chance(0.7) ? draws.any(routes) : Actions.named("INSERT");
+    draws.at("a", 0, table);
+    sequelCount = MAX_SEQUELS - 1;
+    send("a> " + draws.fill(insert.template));
+    while (!planned.isEmpty()) {
+      limitStates();
+      send(planned.remove());
+    }
+    limitStates();
+  }
+
   /** Rows that may be folded in too many ways are merged. */
-  private void limitStates(String name, ModelTable table) {
-    if (planned.isEmpty()
-        && run.transactions.isEmpty()
-        && !run.lines.get(run.lines.size() - 1).has("OPTIMIZE FINAL")
-        && table.keys.values().stream().anyMatch(rows -> rows.states().size() > MAX_KEY_STATES)) {
-      planned.addAll(List.of("a> " + WorkActions.REST, "a> OPTIMIZE TABLE " + name + " FINAL"));
+  private void limitStates() {
+    Line last = run.lines.get(run.lines.size() - 1);
+    if (!run.transactions.isEmpty()
+        || !run.isAlone()
+        || !last.action().changesRows
+        || last.has("OPTIMIZE.*")) {
+      return;
+    }
+    List<String> crowded =
+        run.model.states().get(0).tables.entrySet().stream()
+            .filter(
+                table ->
+                    table.getValue().keys.values().stream()
+                        .anyMatch(rows -> rows.states().size() > MAX_KEY_STATES))
+            .map(Map.Entry::getKey)
+            .toList();
+    for (String table : crowded) {
+      run.run(Line.parse("a> " + WorkActions.REST));
+      run.run(Line.parse("a> OPTIMIZE TABLE " + table + " FINAL"));
     }
   }
 
@@ -275,7 +314,10 @@ final class Generator {
     while (first.is(Trait.COMBINES)
         && !draws.inTransaction()
         && commands.size() < 3
-        && draws.chance(first.is(Trait.COMMITS_ALONE) ? 0.25 : 0.12)) {
+        && draws.chance(
+            first.name.equals("DETACH PARTITION")
+                ? 0.35
+                : first.is(Trait.COMMITS_ALONE) ? 0.2 : 0.12)) {
       draws.after(Line.parse("a> " + table + "(" + String.join("), (", commands) + ")"));
       Action next =
           draws.any(

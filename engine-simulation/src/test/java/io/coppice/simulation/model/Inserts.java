@@ -72,8 +72,11 @@ final class Inserts {
 
   static void replacing(Change change, boolean all) {
     List<Map<String, Long>> rows = sent(change.call());
+    // The clock gives the rows a partition that the table does not have yet.
     Set<Integer> partitions =
-        rows.stream().map(row -> Row.partitionOf(row.get("k"))).collect(Collectors.toSet());
+        change.table().varies
+            ? Set.of()
+            : rows.stream().map(row -> Row.partitionOf(row.get("k"))).collect(Collectors.toSet());
     change.table().remove(row -> row.active() && (all || partitions.contains(row.partition())));
     change.table().ids.keySet().removeIf(id -> all || partitions.contains(id.partition()));
     store(change, rows);

@@ -243,8 +243,9 @@ final class KeyRows {
   /** Whether the TTLs have nothing left to do in a state. */
   static boolean isExpired(List<Row> state, Schema schema, long nowSeconds) {
     List<Row> rows = active(state);
-    return rows.stream().filter(row -> schema.isDue(row, nowSeconds)).count()
-            <= (rollsUp(schema) ? 1 : 0)
+    long due = rows.stream().filter(row -> schema.isDue(row, nowSeconds)).count();
+    // Only neighbours are rolled up, so each row that stays may divide a group.
+    return due <= (rollsUp(schema) ? 1 + rows.size() - due : 0)
         && rows.stream().allMatch(row -> dueFields(row, schema, nowSeconds).isEmpty());
   }
 

@@ -1,5 +1,7 @@
 package io.coppice.simulation.model;
 
+import io.coppice.simulation.model.Schema.Kind;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
@@ -14,11 +16,12 @@ import java.util.stream.Stream;
  * {@code known-faults/}, which must still fail.
  */
 enum KnownFault {
-  /** A replica that lacks rows at a DETACH later attaches only those that it had. */
+  /** A replica that lacks rows at a DETACH, or misses it and clones, attaches only what it has. */
   ATTACH_OF_AN_INCOMPLETE_COPY(
       at ->
           at.line.has("ATTACH PARTITION|ATTACH PART")
               && ((at.line.has("DETACH PART.*") && !at.isCurrent())
+                  || (at.earlier("DETACH PART.*").findAny().isPresent() && at.mayHaveCloned())
                   || at.earlier("DETACH PART.*")
                       .anyMatch(past -> past.lacking().contains(at.line.machine())))),
 
@@ -30,17 +33,30 @@ enum KnownFault {
       at ->
           at.line.has(
                   "ADD COLUMN with a default|MODIFY (a default|to MATERIALIZED|an ALIAS)|REMOVE a default")
-              && at.hasPending(
-                  "ALTER UPDATE|ALTER DELETE|UPDATE|DELETE FROM|CLEAR COLUMN|MATERIALIZE COLUMN|MODIFY an ALIAS")),
+              && (at.hasPending(
+                      "ALTER UPDATE|ALTER DELETE|UPDATE|DELETE FROM|CLEAR COLUMN|MATERIALIZE COLUMN|MODIFY an ALIAS")
+                  || (at.line.calls().size() > 1 && at.line.has("MODIFY an ALIAS")))),
+
+  /** A mutation changes a default that is not stored, but no MATERIALIZED column that reads it. */
+  INPUT_OF_AN_UNSTORED_DEFAULT(
+      at ->
+          at.line.has("ALTER UPDATE|UPDATE|CLEAR COLUMN|MATERIALIZE COLUMN|MODIFY an ALIAS")
+              && at.tables().anyMatch(Situation::materializesUnstoredDefault)),
+
+  /** A merge clears expired values before a pending mutation has read them. */
+  MUTATION_AFTER_A_LATER_EXPIRY(at -> at.line.calls().stream().anyMatch(at::readsExpiringColumn)),
+
+  /** A merge that has begun before an ALIAS changes stores the defaults of the earlier ALIAS. */
+  MERGE_UNDER_AN_EARLIER_ALIAS(at -> at.line.has("MODIFY an ALIAS") && at.run.machines.hasTasks()),
 
   /** The rows within imported parts are not checked for a unique key. */
   IMPORT_WITHOUT_THE_UNIQUE_KEY(
       at -> at.line.has("PartImport.*") && at.tables().anyMatch(table -> table.uniqueKey)),
 
-  /** The id of deleted rows drops the equal partition of a different insert. */
+  /** The id of deleted rows drops the equal partition or block of a different insert. */
   ID_OF_DELETED_ROWS(
       at ->
-          at.replicated()
+          (at.replicated() || at.line.has("INSERT in blocks"))
               && at.earlier(".*").anyMatch(past -> at.sharesRowsWith(past.line()))
               && (at.earlier("ALTER DELETE|DELETE FROM").findAny().isPresent() || at.expires())),
 
@@ -247,6 +263,13 @@ enum KnownFault {
       return found;
     }
 
+    /** Whether the line's machine has been away from a log that is trimmed early. */
+    boolean mayHaveCloned() {
+      return run.lines.stream().anyMatch(one -> one.text().contains("max_replicated_logs_to_keep"))
+          && earlier("offline|cut off|STOP PULLING.*")
+              .anyMatch(past -> past.line().machine().equals(line.machine()));
+    }
+
     boolean hasLostReplica() {
       var keeper = run.machines.world.keeper();
       return keeper.paths().stream()
@@ -259,6 +282,29 @@ enum KnownFault {
       String rows = insert.get("rows");
       return !rows.isEmpty()
           && earlier(".*").filter(past -> past.line().get("rows").equals(rows)).count() > 1;
+    }
+
+    boolean readsExpiringColumn(Line.Call call) {
+      List<String> words =
+          List.of((RowActions.where(call) + " " + call.get("value")).split("\\W+"));
+      return tables()
+          .flatMap(table -> table.schema.fields().values().stream())
+          .anyMatch(field -> field.ttl().isPresent() && words.contains(field.name()));
+    }
+
+    static boolean materializesUnstoredDefault(ModelTable table) {
+      Collection<Schema.Field> fields = table.schema.fields().values();
+      return fields.stream()
+          .filter(field -> field.kind() == Kind.DEFAULT && field.formula().isPresent())
+          .map(Schema.Field::name)
+          .filter(
+              name ->
+                  fields.stream()
+                      .anyMatch(
+                          field ->
+                              field.kind() == Kind.MATERIALIZED
+                                  && table.schema.reads(field.name(), name)))
+          .anyMatch(name -> table.rows().anyMatch(row -> !row.cells().containsKey(name)));
     }
 
     boolean expires() {

@@ -6,6 +6,7 @@ import io.coppice.simulation.SimReplica;
 import io.coppice.simulation.SimWorld;
 import io.coppice.simulation.model.Action.Trait;
 import io.coppice.simulation.model.Model.Outcome;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -385,6 +386,10 @@ final class ModelRun implements AutoCloseable {
   // Paused statements
 
   private void pause(Client client, Step step, SimWorld.Task<Boolean> task) {
+    ModelTable table = model.states().get(0).tables.get(step.line().get("table"));
+    if (table != null && table.varies && step.line().has("TRUNCATE|DROP PARTITION")) {
+      throw new Abandoned("a drop misses the partitions that the clock adds meanwhile");
+    }
     PausedStatement statement = PausedStatement.of(client, step, task);
     paused = Optional.of(statement);
     model.pause(statement.pieces(), statement.done(), machines.nowSeconds());
@@ -429,6 +434,11 @@ final class ModelRun implements AutoCloseable {
     follow();
     flush();
     machines.finishWork();
+    if (machines.kind.replicated() && lines.stream().anyMatch(line -> line.has("COMMIT"))) {
+      // A table that refuses reads looks once a second whether its partners have caught up.
+      machines.world.run(Duration.ofSeconds(1));
+      machines.finishWork();
+    }
   }
 
   /** Ends a script: all work finishes, and all tables are read once more after a power cut. */
@@ -446,6 +456,8 @@ final class ModelRun implements AutoCloseable {
         run(Line.parse("a> CHECK TABLE " + table));
       }
       if (machines.kind.replicated() && machines.kind.seed() % 4 == 0 && leavesNothingOver()) {
+        // Rows that expire meanwhile would leave further outdated parts.
+        machines.world.everywhere("SYSTEM STOP TTL MERGES");
         machines.world.check(); // only some seeds, because it takes as long as half a script
       }
     } finally {

@@ -50,6 +50,9 @@ final class ModelTable {
   /** Whether a roll-up changes the sorting key. A group then stays if its row would move. */
   boolean sortsBySum;
 
+  /** Whether its parts are in a bucket. */
+  boolean shared;
+
   /** How often a row with each serial number has been added. */
   final Map<Long, Integer> additions = new HashMap<>();
 
@@ -68,6 +71,7 @@ final class ModelTable {
     ModelTable copy = new ModelTable(schema, path, deduplicates, uniqueKey);
     copy.varies = varies;
     copy.sortsBySum = sortsBySum;
+    copy.shared = shared;
     return copy;
   }
 

@@ -90,7 +90,7 @@ final class PartActions {
         command("ATTACH FROM", COPIES, 3, "ATTACH PARTITION {anyPartition} FROM {otherTable}")
             .that(COMBINES, COMMITS_ALONE)
             .does(PartActions::copy),
-        command("REPLACE PARTITION", COPIES, 4, "REPLACE PARTITION {partition} FROM {otherTable}")
+        command("REPLACE PARTITION", COPIES, 6, "REPLACE PARTITION {partition} FROM {otherTable}")
             .that(COMBINES, COMMITS_ALONE)
             .that(TRANSACTIONAL)
             .does(

@@ -108,6 +108,7 @@ final class Reads {
   private void check(Line line, SimReplica machine, boolean current, boolean narrows) {
     Session session = new Session(machine.engine());
     Map<String, List<Map<String, Long>>> all = new TreeMap<>();
+    boolean refused = false;
     for (String name : TABLES) {
       String where = name + " on " + machine;
       Optional<Table> table = machine.engine().findTable(TableName.of("default", name));
@@ -153,7 +154,8 @@ final class Reads {
         }
       } catch (EngineException e) {
         lastReads.remove(where);
-        if (machine.up() && !Refusals.mayFailRead(e, current)) {
+        refused = true;
+        if (machine.up() && !Refusals.mayFailRead(e, current && run.isAtRest())) {
           throw new Finding(Finding.Kind.FAILED_READ, where + ": " + Refusals.text(e), e);
         }
       }
@@ -161,7 +163,7 @@ final class Reads {
         return;
       }
     }
-    if (current) {
+    if (current && !refused) {
       machines.newReplicas.remove(machine);
     }
     if (!machines.newReplicas.contains(machine)) {

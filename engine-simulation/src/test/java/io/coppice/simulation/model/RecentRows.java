@@ -38,8 +38,12 @@ final class RecentRows {
 
   private record RowId(String table, long serial) {}
 
-  /** Rows that arrive together, while others leave. */
-  private record Switch(Line line, Set<RowId> arriving, Set<RowId> leaving) {}
+  /**
+   * Rows that arrive together, while others leave.
+   *
+   * @param lasting false if a merge or a TTL may take some of the new rows
+   */
+  private record Switch(Line line, Set<RowId> arriving, Set<RowId> leaving, boolean lasting) {}
 
   void reset(List<State> states) {
     tables.clear();
@@ -185,6 +189,9 @@ final class RecentRows {
   }
 
   private void noteSwitch(Line line, List<State> states) {
+    boolean lasting =
+        states.get(0).tables.values().stream()
+            .allMatch(table -> table.schema.fold() == Fold.NONE && !table.schema.expires());
     Set<Switch> outcomes = new HashSet<>();
     for (State state : states) {
       Set<RowId> arriving = new HashSet<>();
@@ -193,14 +200,11 @@ final class RecentRows {
       arriving.removeIf(this::had);
       if (!arriving.isEmpty()) {
         outcomes.add(
-            new Switch(line, arriving, line.has("COMMIT") ? Set.of() : replaced(line, state)));
+            new Switch(
+                line, arriving, line.has("COMMIT") ? Set.of() : replaced(line, state), lasting));
       }
     }
-    boolean lasting =
-        line.calls().size() == 1
-            && states.get(0).tables.values().stream()
-                .allMatch(table -> table.schema.fold() == Fold.NONE && !table.schema.expires());
-    if (outcomes.size() == 1 && lasting) {
+    if (outcomes.size() == 1 && line.calls().size() == 1) {
       switches.addAll(outcomes);
     }
   }
@@ -239,7 +243,8 @@ final class RecentRows {
           one.arriving().stream().filter(row -> read.containsKey(row.table())).toList();
       require(
           arriving.stream().noneMatch(shown::contains)
-              || (shown.containsAll(arriving) && one.leaving().stream().noneMatch(shown::contains)),
+              || ((!one.lasting() || shown.containsAll(arriving))
+                  && one.leaving().stream().noneMatch(shown::contains)),
           machine + " shows a part of " + one.line());
     }
   }

@@ -73,6 +73,7 @@ final class Refusals {
           lasting(
               "holds a lightweight UPDATE that cannot be applied here",
               "A frozen patch knows its parts by their former names, so the update would be lost."),
+          lasting("the primary key must stay a prefix", "The parts are sorted by the present key."),
           lasting("an index is of columns", "An index needs a column."),
           lasting("^NO_SUCH_PROJECTION_IN_TABLE ", "The projection is gone."),
           lasting("uses column \\w+, which is not stored", "A TTL reads only stored columns."),
@@ -117,9 +118,12 @@ final class Refusals {
         : Outcome.REFUSED;
   }
 
-  /** A replica that lags may refuse reads, because it could show a part of a transaction. */
-  static boolean mayFailRead(EngineException error, boolean current) {
-    return !current && error.code() == ErrorCode.ALL_REPLICAS_ARE_STALE;
+  /**
+   * A replica refuses reads while it could show a part of a transaction. After a start or a clone,
+   * that can outlast its queue.
+   */
+  static boolean mayFailRead(EngineException error, boolean rested) {
+    return !rested && error.code() == ErrorCode.ALL_REPLICAS_ARE_STALE;
   }
 
   static Optional<Lasting> listed(EngineException error) {

@@ -24,6 +24,7 @@ final class Routes {
     FILTERS,
     GROUPS,
     COUNT,
+    IN_ORDER,
     FINAL,
     SPLITS,
     OTHER_READER
@@ -58,6 +59,7 @@ final class Routes {
                 case FILTERS -> read.filters();
                 case GROUPS -> read.groups();
                 case COUNT -> read.count();
+                case IN_ORDER -> read.inOrder();
                 case FINAL -> read.finalRows();
                 case SPLITS -> read.splits();
                 case OTHER_READER -> read.otherReader(last);
@@ -136,6 +138,23 @@ final class Routes {
     void count() throws IOException {
       require(
           "SELECT count() AS total FROM " + name(), List.of(Map.of("total", (long) rows.size())));
+    }
+
+    /** A query that is ordered by the sorting key trusts the order within each part. */
+    void inOrder() throws IOException {
+      String key =
+          table.create().orderBy().orElseThrow().expression().text().replaceAll("[()]", "");
+      String query = "SELECT %s FROM %s ORDER BY %1$s".formatted(key, name());
+      List<Map<String, Long>> found = Client.rows(session, query);
+      List<Map<String, Long>> expected = projected(row -> true, key.split(", "));
+      expected.sort(
+          Comparator.comparing((Map<String, Long> row) -> row.get("k"))
+              .thenComparing(row -> row.getOrDefault("s", 0L)));
+      if (!found.equals(expected)) {
+        throw new Finding(
+            Finding.Kind.ROUTES_DIFFER,
+            "%s on %s gives %s, but a full read %s".formatted(query, machine, found, expected));
+      }
     }
 
     /** FINAL gives what a merge of the rows may leave. */

@@ -105,7 +105,22 @@ final class RowActions {
   }
 
   private static Action optimize(String name, int weight, String template) {
-    return new Action(name, MERGES, weight, template).that(DEFERS, HAS_JAVA_FORM);
+    return new Action(name, MERGES, weight, template)
+        .that(DEFERS, HAS_JAVA_FORM)
+        .by(RowActions::sendOptimize);
+  }
+
+  /** A replica that has not merged its parts can detach them, and attach them as they are. */
+  private static void sendOptimize(Client client) {
+    Machines machines = client.machines;
+    if (machines.kind.storage() == Script.Storage.REPLICATED
+        && (!machines.stopped.isEmpty()
+            || !machines.all.stream()
+                .filter(other -> other != client.machine)
+                .allMatch(client.run::isCurrent))) {
+      client.observed = List.of(Map.of("lagging", 1L));
+    }
+    client.send();
   }
 
   private static void commit(Change change) {
@@ -232,14 +247,14 @@ final class RowActions {
         row -> row);
   }
 
-  /** The stored values of a DEFAULT column stay. */
+  /** The stored values of a DEFAULT column stay, so the columns that read them may stay too. */
   private static void materialize(Change change) {
     Schema schema = change.table().schema;
     String column = change.get("computedColumn");
     boolean keeps = schema.field(column).kind() == Kind.DEFAULT;
     changeRows(
         change,
-        row -> Set.of(true),
+        row -> keeps && row.cells().containsKey(column) ? Set.of(true, false) : Set.of(true),
         row ->
             schema.renewed(
                 row.with(
@@ -251,12 +266,13 @@ final class RowActions {
   // Merges
 
   /**
-   * Whether the statement has returned after its work. An open transaction needs the states from
-   * before that work, because its commit counts as earlier.
+   * Whether the statement has returned after its work, and no replica lags. An open transaction
+   * needs the states from before that work, because its commit counts as earlier.
    */
   private static boolean hasFinished(Change change) {
     return change.acknowledged()
         && !change.sets("_sync = 0")
+        && change.step().observed().isEmpty()
         && change.state().transactions.isEmpty()
         && change.state().paused.isEmpty();
   }

@@ -127,6 +127,13 @@ final class SchemaActions {
   private static void drop(Change change) {
     ModelTable table = change.table();
     String column = table.schema.field(change.get("column")).name();
+    // A later command of the statement may drop what reads the column.
+    List<Line.Call> calls = change.step().line().calls();
+    Impossible.unless(
+        !change.call().equals(calls.get(calls.size() - 1))
+            || table.schema.fields().keySet().stream()
+                .noneMatch(other -> table.schema.reads(other, column)),
+        "a default reads the column");
     table.alter(table.schema.without(column), row -> row.without(column));
   }
 

@@ -18,6 +18,8 @@ final class Sequels {
   private static final String REMOVALS =
       "TRUNCATE|DROP PART.*|DETACH PART.*|ALTER DELETE|DELETE FROM|REPLACE PARTITION|MOVE TO TABLE";
 
+  private static final int MAX_REPLAYED = 3;
+
   private final ModelRun run;
   private final Draws draws;
   private final Set<Feature> features;
@@ -42,8 +44,11 @@ final class Sequels {
     add(machine, draws.fill(template));
   }
 
-  private void addInsert(String machine, String table) {
-    addDrawn(machine, table, Actions.named("INSERT").template);
+  /** An empty partition stands for any. */
+  private void addInsert(String machine, String table, String partition) {
+    draws.at(machine, 0, table);
+    draws.within(partition);
+    add(machine, draws.fill(Actions.named("INSERT").template));
   }
 
   private String anyMachine(Line line) {
@@ -62,14 +67,32 @@ final class Sequels {
   /** A line, after those that give it something to do or get in its way. */
   List<String> around(Line line) {
     lines = new ArrayList<>();
+    addWithPrelude(line);
+    return lines;
+  }
+
+  private void addWithPrelude(Line line) {
     String machine = line.machine();
     boolean leaves =
         line.has("REPLACE PARTITION|ATTACH FROM|INSERT|DETACH PARTITION")
             && line.session() == 0
             && draws.replicated()
             && features.contains(Feature.LAG)
-            && draws.chance(line.has("INSERT") ? 0.02 : 0.2);
-    if (line.has("DETACH PARTITION|BACKUP.*") && draws.replicated() && draws.chance(0.5)) {
+            && draws.chance(line.has("INSERT") ? 0.02 : line.has("DETACH PARTITION") ? 0.4 : 0.2);
+    boolean queues =
+        line.has("REPLACE PARTITION|ATTACH FROM")
+            && line.session() == 0
+            && draws.replicated()
+            && !leaves
+            && draws.chance(0.4);
+    if (line.has("DETACH PARTITION|REPLACE PARTITION")
+        && line.session() == 0
+        && (queues || draws.chance(0.5))) {
+      addInsert(machine, line.get("table"), line.calls().get(0).partition());
+    }
+    if (line.has("DETACH PARTITION|BACKUP.*")
+        && draws.replicated()
+        && draws.chance(line.has("BACKUP.*") ? 0.5 : 0.8)) {
       add(machine, line.has("BACKUP.*") ? WorkActions.REST : "@wait 300 ms");
     }
     if (leaves) {
@@ -85,8 +108,11 @@ final class Sequels {
       }
     }
     if (line.action().name.matches("REPLACE PARTITION|ATTACH FROM")
-        && (leaves || draws.lacksSource(line) || draws.chance(0.3))) {
-      addInsert(machine, line.get("otherTable"));
+        && (leaves || queues || draws.lacksSource(line) || draws.chance(0.3))) {
+      addInsert(machine, line.get("otherTable"), line.calls().get(0).partition());
+    }
+    if (queues) {
+      queueRemoval(line);
     }
     if (line.has("BEGIN") && features.contains(Feature.RETRIES) && draws.chance(0.5)) {
       draws.at(machine, 0, "t");
@@ -96,7 +122,7 @@ final class Sequels {
       add(machine, insert);
       lines.add(line.toString());
       add(machine + line.session(), insert);
-      return lines;
+      return;
     }
     if (line.has("FETCH PARTITION")) {
       add(machine, WorkActions.REST);
@@ -116,7 +142,19 @@ final class Sequels {
         add(machine, "TRUNCATE TABLE " + line.get("otherTable") + " SETTINGS alter_sync = 0");
       }
     }
-    return lines;
+  }
+
+  /** The replica that fills a partition has yet to carry out a removal of that partition. */
+  private void queueRemoval(Line line) {
+    String partition = line.calls().get(0).partition();
+    add(line.machine(), "SYSTEM STOP REPLICATION QUEUES");
+    add(
+        line.machine(),
+        "ALTER TABLE %s %s PARTITION %s SETTINGS alter_sync = 0"
+            .formatted(
+                line.get("table"),
+                draws.any("DETACH", "DETACH", "DROP"),
+                partition.isEmpty() ? "ALL" : partition));
   }
 
   /** Lets the replicas have different parts, or keeps a mutation pending on all. */
@@ -161,7 +199,7 @@ final class Sequels {
     add(
         line.machine(),
         draws.fill(
-            line.has("REPLACE PARTITION") && draws.chance(0.5)
+            line.has("REPLACE PARTITION|RESTORE.*") && draws.chance(0.3)
                 ? faults.get(faults.size() - 1)
                 : draws.any(faults)));
   }
@@ -234,7 +272,7 @@ final class Sequels {
   private void afterSuccess(Line line) {
     String machine = line.machine();
     String table = line.get("table");
-    if (line.has("DETACH PARTITION") && !line.has("ATTACH PARTITION") && draws.chance(0.4)) {
+    if (line.has("DETACH PARTITION") && !line.has("ATTACH PARTITION") && draws.chance(0.6)) {
       if (draws.chance(0.6)) {
         changeColumn(machine, table);
       }
@@ -245,10 +283,16 @@ final class Sequels {
       attachElsewhere(machine, table);
       return;
     }
+    if (line.has("BACKUP.*") && draws.chance(0.6)) {
+      goOnAndRestore(line);
+      return;
+    }
     if (line.has("ATTACH PART.*") && !line.text().endsWith("ALL")) {
       attachElsewhere(machine, table);
     }
-    if (line.has(REMOVALS + "|" + BackupActions.RESTORES)
+    if (line.has(BackupActions.RESTORES) && draws.chance(0.6)) {
+      replay(line);
+    } else if (line.has(REMOVALS + "|" + BackupActions.RESTORES)
         && !inserts.isEmpty()
         && draws.chance(features.contains(Feature.RETRIES) ? 0.5 : 0.15)) {
       add(anyMachine(line), retry(insertOf(line), machine, 0));
@@ -277,6 +321,37 @@ final class Sequels {
         && draws.chance(0.6)) {
       lines.add(line.toString().replaceFirst("TABLE t", "TABLE u"));
     }
+  }
+
+  /** A backup gets out of date, and is then needed. */
+  private void goOnAndRestore(Line backup) {
+    String table = draws.any(BackupActions.tables(backup));
+    if (draws.chance(0.7)) {
+      addInsert(anyMachine(backup), table, "");
+    }
+    String machine = anyMachine(backup);
+    draws.at(machine, 0, table);
+    addWithPrelude(
+        Line.parse(
+            "%s> RESTORE TABLE %s FROM Disk('b', '%s')%s"
+                .formatted(
+                    machine,
+                    backup.get("table").isEmpty() ? "t, TABLE u" : table + " AS " + table,
+                    backup.get("newBackupName"),
+                    draws.fill("{besideRows}"))));
+  }
+
+  /** After a RESTORE, clients send again what they have inserted since the backup. */
+  private void replay(Line restore) {
+    run.lines.stream()
+        .dropWhile(line -> !line.get("newBackupName").equals(BackupActions.backupName(restore)))
+        .filter(inserts::contains)
+        .filter(insert -> BackupActions.tables(restore).contains(insert.get("table")))
+        .map(Line::text)
+        .filter(text -> text.startsWith("INSERT"))
+        .distinct()
+        .limit(MAX_REPLAYED)
+        .forEach(text -> add(anyMachine(restore), text));
   }
 
   private void changeColumn(String machine, String table) {

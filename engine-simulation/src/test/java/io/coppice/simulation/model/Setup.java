@@ -14,7 +14,7 @@ record Setup(Draws draws, Script.World world, Set<Feature> features, Fold fold) 
     String layout = BY_KEY + ttl();
     boolean retries = features.contains(Feature.RETRIES);
     boolean varies = false;
-    if (fold == Fold.NONE && features.contains(Feature.TTL) && draws.chance(0.3)) {
+    if (fold == Fold.NONE && features.contains(Feature.TTL) && draws.chance(0.4)) {
       lines.add(Actions.named("SET the TTL's rules").template);
       draws.useFewKeys();
       layout =
