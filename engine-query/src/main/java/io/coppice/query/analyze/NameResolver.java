@@ -35,6 +35,7 @@ import io.coppice.parts.function.FunctionCatalog;
 import io.coppice.parts.function.FunctionDeclaration.Trait;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.clause.ArrayExpansions;
+import io.coppice.query.clause.ConstantColumns;
 import io.coppice.query.clause.EmptyAggregates;
 import io.coppice.query.clause.JoinedRelation;
 import io.coppice.query.clause.NamedTuples;

@@ -127,6 +127,7 @@ public final class ContextFunctions {
         "A random UUID that begins with a time.",
         "left(toString(dateTimeToUUIDv7(toDateTime(1))), 15) => '00000000-03e8-7'",
         ContextFunctions::uuidsOfTimes,
+        HANDLES_NULLS,
         RANDOM);
     family.add(
         "randConstant()",

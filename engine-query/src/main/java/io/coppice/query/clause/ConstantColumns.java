@@ -1,4 +1,4 @@
-package io.coppice.query.analyze;
+package io.coppice.query.clause;
 
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
@@ -21,13 +21,14 @@ import java.util.Set;
  *
  * @param values the expression of each such column; it names no column
  */
-record ConstantColumns(Map<String, Expression> values) {
+public record ConstantColumns(Map<String, Expression> values) {
   /** Each layer can double an expression, so a larger one counts as no constant. */
   private static final int MAX_PARTS = 10_000;
 
   private static final ConstantColumns NONE = new ConstantColumns(Map.of());
 
-  static ConstantColumns of(Relation relation) {
+  /** Those of a relation; none unless it is a subquery. */
+  public static ConstantColumns of(Relation relation) {
     return relation instanceof PlanNode.Subquery subquery ? ofNode(subquery) : NONE;
   }
 
@@ -107,12 +108,12 @@ record ConstantColumns(Map<String, Expression> values) {
   }
 
   /** Whether a resolved expression names one of these columns. */
-  boolean occurIn(Expression expression) {
+  public boolean occurIn(Expression expression) {
     return !values.isEmpty() && Expressions.any(expression, part -> valueOf(part).isPresent());
   }
 
   /** A resolved expression with the constants in place of their columns. */
-  Expression writtenOut(Expression expression) {
+  public Expression writtenOut(Expression expression) {
     return Expressions.replace(expression, this::valueOf);
   }
 
