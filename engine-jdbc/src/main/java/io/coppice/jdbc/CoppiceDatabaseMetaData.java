@@ -229,6 +229,7 @@ final class CoppiceDatabaseMetaData extends Capabilities {
             connection.isStandard(),
             Optional.ofNullable(table.maxLengths().get(column.name())),
             table.ambiguous().contains(column.name()));
+    boolean nullable = type.nullable() && !table.notNull().contains(column.name());
     boolean computed =
         column.defaultKind() == DefaultKind.MATERIALIZED
             || column.defaultKind() == DefaultKind.ALIAS;
@@ -243,14 +244,14 @@ final class CoppiceDatabaseMetaData extends Capabilities {
         null,
         type.scale(),
         10,
-        type.nullable() ? columnNullable : columnNoNulls,
+        nullable ? columnNullable : columnNoNulls,
         table.columnComments().get(column.name()),
         column.expression().map(Expression::text).orElse(null),
         null,
         null,
         type.text() ? type.precision() : null,
         index + 1,
-        type.nullable() ? "YES" : "NO",
+        nullable ? "YES" : "NO",
         null,
         null,
         null,

@@ -3,6 +3,7 @@ package io.coppice.jdbc;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.table.UniqueKey;
+import io.coppice.query.standard.StandardValues;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.sql.SQLDataException;
@@ -64,9 +65,13 @@ final class Errors {
   static SQLException of(ErrorCode code, String problem, Throwable cause) {
     String message = problem + " (" + code + ")";
     String state =
-        code == ErrorCode.VIOLATED_CONSTRAINT && message.contains(UniqueKey.DUPLICATE)
-            ? "23505"
-            : state(code);
+        code != ErrorCode.VIOLATED_CONSTRAINT
+            ? state(code)
+            : message.contains(UniqueKey.DUPLICATE)
+                ? "23505"
+                : message.contains("constraint " + StandardValues.NOT_NULL_CHECK)
+                    ? "23502"
+                    : state(code);
     int number = code.number();
     if (code == ErrorCode.TIMEOUT_EXCEEDED) {
       return new SQLTimeoutException(message, state, number, cause);

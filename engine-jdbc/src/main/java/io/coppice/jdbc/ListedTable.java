@@ -30,6 +30,7 @@ record ListedTable(
     List<ColumnDefinition> columns,
     Map<String, String> columnComments,
     Map<String, Long> maxLengths,
+    Set<String> notNull,
     Set<String> ambiguous,
     List<Expression> key,
     boolean unique) {
@@ -64,6 +65,7 @@ record ListedTable(
         table.columns(),
         comments,
         StandardValues.maxLengths(table.create()),
+        StandardValues.notNullColumns(table.create()),
         StandardValues.ambiguousColumns(engine, table),
         table.definition().primaryKey(),
         UniqueKey.holds(table.create()));
@@ -78,6 +80,7 @@ record ListedTable(
         table.columns().stream().map(c -> ColumnDefinition.of(c.name(), c.type())).toList(),
         Map.of(),
         Map.of(),
+        Set.of(),
         Set.of(),
         List.of(),
         false);

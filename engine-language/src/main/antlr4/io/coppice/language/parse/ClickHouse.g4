@@ -415,7 +415,7 @@ alter
     (alterItem (',' alterItem)* (SETTINGS setting (',' setting)*)? | RENAME TO identifier)
   | CREATE UNIQUE? INDEX (IF NOT EXISTS)? identifier ON tableName onCluster? direction
     (TYPE function)? (GRANULARITY NUMBER)? (SETTINGS setting (',' setting)*)?
-  | DROP INDEX (IF EXISTS)? identifier ON tableName onCluster? (SETTINGS setting (',' setting)*)?
+  | DROP INDEX (IF EXISTS)? identifier (ON tableName onCluster?)? (SETTINGS setting (',' setting)*)?
   ;
 
 alterItem: alterCommand | '(' alterCommand ')';

@@ -1,5 +1,9 @@
 package io.coppice.language.parse;
 
+import io.coppice.base.error.EngineException;
+import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Backup;
 import io.coppice.language.statement.BackupLocation;
 import io.coppice.language.statement.BackupTable;
@@ -54,10 +58,25 @@ record BackupBuilder(
     return backup;
   }
 
-  private static BackupLocation location(ClickHouseParser.BackupLocationContext node) {
+  private BackupLocation location(ClickHouseParser.BackupLocationContext node) {
     return new BackupLocation(
         node.getStart().getText(),
-        node.STRING().stream().map(text -> TreeBuilder.string(text.getSymbol())).toList());
+        node.STRING().stream().map(text -> argument(text.getSymbol())).toList());
+  }
+
+  private String argument(Token token) {
+    if (!(token instanceof Placeholder)) {
+      return TreeBuilder.string(token);
+    }
+    Expression given = expressions.stringValue(token);
+    if (given instanceof Expression.FunctionCall typed && typed.name().equals("CAST")) {
+      given = typed.arguments().get(0);
+    }
+    if (!(given instanceof Literal.StringLiteral text)) {
+      throw new EngineException(
+          ErrorCode.BAD_QUERY_PARAMETER, "a parameter for the place of a backup must be a string");
+    }
+    return text.value();
   }
 
   private Backup.Element element(ClickHouseParser.BackupElementContext node) {

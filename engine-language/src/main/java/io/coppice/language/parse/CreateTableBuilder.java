@@ -124,7 +124,7 @@ final class CreateTableBuilder {
         orderBy,
         sampleBy,
         ttl,
-        settings,
+        ViewBuilder.source(tree).orElse(settings),
         Optional.ofNullable(tree.comment).map(TreeBuilder::string).or(() -> comment),
         Optional.of(ViewBuilder.view(tree, expressions)));
   }

@@ -176,7 +176,15 @@ final class StandardDialect {
 
   /** A literal of DATE, TIME or TIMESTAMP. It keeps the digits beyond a microsecond. */
   static Expression time(String text, String word) {
-    String type = text.matches(".*\\.\\d{6}0*[1-9].*") ? word + "(9)" : word;
+    String name =
+        word.toUpperCase(Locale.ROOT)
+            .replaceFirst("^TIMESTAMP(.*) WITH TIME ZONE", "TIMESTAMPTZ$1")
+            .replace(" WITHOUT TIME ZONE", "")
+            .replace(" ", "");
+    String type =
+        text.matches(".*\\.\\d{6}0*[1-9].*") && name.matches("TIME(STAMP(TZ)?)?")
+            ? name + "(9)"
+            : name;
     return cast(
         StandardNodes.CAST,
         new Literal.StringLiteral(text),

@@ -45,6 +45,13 @@ final class StandardLexer extends ClickHouseLexer {
                   UNIT,
                   "(?=\\s*([,)\\[]|$|\\s(NOT\\s+NULL|NULL\\s*[,)]|(DEFAULT|CHECK|PRIMARY)\\b)))"));
 
+  private static final Pattern TIMESTAMP_TYPE =
+      Pattern.compile("(?i)TIMESTAMP(TZ|_[MUN]?S)|DATETIME");
+
+  /** The rest of the type of a literal such as TIMESTAMP WITH TIME ZONE '2026-01-01'. */
+  private static final Pattern BEFORE_TIMESTAMP_TEXT =
+      Pattern.compile("(?i)(\\s*\\(\\d\\))?(\\s+WITH(OUT)?\\s+TIME\\s+ZONE)?(?=\\s*')");
+
   private final CharStream written;
   private Token previous;
   private boolean behindIntervalText;
@@ -61,16 +68,27 @@ final class StandardLexer extends ClickHouseLexer {
     return CharStreams.fromString(text.replace('\\', STAND_IN));
   }
 
+  /** The text from one token to another, as it was written. */
+  String written(Token first, Token last) {
+    return written.getText(Interval.of(first.getStartIndex(), last.getStopIndex()));
+  }
+
   @Override
   public Token nextToken() {
     Token token = super.nextToken();
     if (token.getText().indexOf(STAND_IN) >= 0) {
-      String text = written.getText(Interval.of(token.getStartIndex(), token.getStopIndex()));
+      String text = written(token, token);
       boolean quoted = "'\"`".indexOf(text.charAt(0)) >= 0;
       ((WritableToken) token).setText(quoted ? text.replace("\\", "\\\\") : text);
     }
-    if (token.getType() == INTERVAL) {
+    if (token.getType() == INTERVAL && previous != null && previous.getText().equals("::")) {
+      ((WritableToken) token).setType(ID);
+    } else if (token.getType() == INTERVAL) {
       extend(token, INTERVAL_TYPE);
+    } else if ((token.getType() == TIMESTAMP
+            || token.getType() == ID && TIMESTAMP_TYPE.matcher(token.getText()).matches())
+        && extend(token, BEFORE_TIMESTAMP_TEXT)) {
+      ((WritableToken) token).setType(TIMESTAMP);
     } else if (behindIntervalText && token.getText().matches("(?i)" + UNIT)) {
       extend(token, LAST_UNIT);
     }
@@ -81,17 +99,19 @@ final class StandardLexer extends ClickHouseLexer {
   }
 
   /** Makes one word of a token and the text behind it, if that has a form. */
-  private void extend(Token token, Pattern form) {
+  private boolean extend(Token token, Pattern form) {
     int end = Math.min(_input.size(), _input.index() + MAX_UNITS_CHARS) - 1;
     Matcher rest =
         form.matcher(end < _input.index() ? "" : _input.getText(Interval.of(_input.index(), end)));
-    if (rest.lookingAt()) {
+    boolean found = rest.lookingAt();
+    if (found) {
       rest.group().chars().forEach(any -> getInterpreter().consume(_input));
       CommonToken word = (CommonToken) token;
       word.setText((token.getText() + rest.group()).replaceAll("\\s+", " "));
       word.setStopIndex(_input.index() - 1);
       word.setType(ID);
     }
+    return found;
   }
 
   /** Behind an operand on the same line, a number sign is an operator and begins no comment. */

@@ -4,6 +4,7 @@ import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.AttachTable;
 import io.coppice.language.statement.CheckTable;
@@ -428,9 +429,18 @@ final class StatementBuilder {
     return on(
         node.onCluster(),
         new Alter(
-            QueryBuilder.tableName(node.tableName()),
+            alteredTable(node),
             node.ALTER() == null ? List.of(indexCommand(node)) : commands(node.alterItem()),
             expressions.settings(node.setting())));
+  }
+
+  private TableName alteredTable(ClickHouseParser.AlterContext node) {
+    if (node.tableName() != null) {
+      return QueryBuilder.tableName(node.tableName());
+    } else if (!expressions.isStandard()) {
+      throw UnservedWords.error("DROP INDEX without ON and without standard_sql", node.getStart());
+    }
+    return TableName.of(StandardNodes.ANY_TABLE);
   }
 
   /** CREATE INDEX and DROP INDEX are other spellings of an ALTER. */
@@ -694,9 +704,16 @@ final class StatementBuilder {
           : new CreateTableBuilder(expressions)
               .defaultOf(name, expressions.expression(value.expression()), ifExists);
     }
-    if (change instanceof ClickHouseParser.SetNotNullContext) {
-      throw UnservedWords.error(
-          "SET or DROP NOT NULL, instead of the column's new type", change.getStart());
+    if (change instanceof ClickHouseParser.SetNotNullContext notNull) {
+      if (!expressions.isStandard()) {
+        throw UnservedWords.error(
+            "SET or DROP NOT NULL without standard_sql, instead of the column's new type",
+            change.getStart());
+      }
+      return new Alter.ModifyColumnSetting(
+          name,
+          ifExists,
+          Map.of(StandardNodes.NOT_NULL, new Literal.BoolLiteral(notNull.SET() != null)));
     }
     if (change instanceof ClickHouseParser.RemovePropertyContext remove) {
       return new Alter.RemoveProperty(

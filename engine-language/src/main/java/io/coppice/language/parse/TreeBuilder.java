@@ -709,7 +709,7 @@ final class TreeBuilder {
   }
 
   /** A string, or the parameter that stands in its place. */
-  private Expression stringValue(Token token) {
+  Expression stringValue(Token token) {
     return token instanceof Placeholder placeholder
         ? bound.apply(placeholder)
         : QueryParameter.parse(token.getText())

@@ -3,6 +3,8 @@ package io.coppice.language.parse;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Expression;
+import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Refresh;
@@ -12,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import org.antlr.v4.runtime.Token;
 
@@ -80,6 +83,19 @@ final class ViewBuilder {
         node.refresh() == null
             ? Optional.empty()
             : Optional.of(refresh(node.refresh(), empty, expressions)));
+  }
+
+  /**
+   * The settings that carry the text of a plain view in standard SQL. Such a view has no others.
+   */
+  static Optional<Map<String, Literal>> source(ClickHouseParser.CreateViewContext node) {
+    return node.MATERIALIZED() == null
+            && node.getStart().getTokenSource() instanceof StandardLexer lexer
+        ? Optional.of(
+            Map.of(
+                StandardNodes.SOURCE,
+                new Literal.StringLiteral(lexer.written(node.getStart(), node.getStop()))))
+        : Optional.empty();
   }
 
   private static Refresh refresh(

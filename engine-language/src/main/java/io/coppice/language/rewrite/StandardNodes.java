@@ -38,6 +38,15 @@ public final class StandardNodes {
   /** A column's setting: the n of VARCHAR(n). */
   public static final String LENGTH = "standard length";
 
+  /** A column's setting: true for SET NOT NULL, and false for DROP NOT NULL. */
+  public static final String NOT_NULL = "standard not null";
+
+  /** A view's setting: the text of its statement. */
+  public static final String SOURCE = "standard source";
+
+  /** The name of the table of a DROP INDEX that names none. */
+  public static final String ANY_TABLE = "standard any table";
+
   /** A column's setting: it says neither NULL nor NOT NULL. */
   public static final String MAY_BE_NULL = "standard nullable";
 

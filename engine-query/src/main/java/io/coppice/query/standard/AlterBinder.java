@@ -2,7 +2,6 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
-import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.table.AddedChecks;
 import io.coppice.engine.table.FormerNames;
 import io.coppice.engine.table.TranslationBasis;
@@ -12,8 +11,8 @@ import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
-import io.coppice.language.parse.QueryTables;
 import io.coppice.language.rewrite.ExpressionRewriter;
+import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Alter;
@@ -51,6 +50,9 @@ final class AlterBinder {
   private final TargetTable retyped;
 
   private final ColumnBinder columns;
+
+  /** The values that the existing rows get for new columns whose defaults vary. */
+  private final List<CreateTable.Assignment> filled = new ArrayList<>();
 
   /** Whether an UPDATE is among the commands that are bound so far. */
   private boolean updated;
@@ -98,13 +100,16 @@ final class AlterBinder {
 
   Statement bind() {
     alter.commands().forEach(this::requireIndependent);
-    Alter bound =
-        (Alter)
-            columns.rest(
-                new Alter(
-                    alter.table(),
-                    alter.commands().stream().flatMap(one -> commands(one).stream()).toList(),
-                    alter.settings()));
+    List<Alter.Command> all =
+        new ArrayList<>(alter.commands().stream().flatMap(one -> commands(one).stream()).toList());
+    Map<String, Literal> settings = new LinkedHashMap<>(alter.settings());
+    if (all.isEmpty()) {
+      return StandardStatements.NOTHING;
+    } else if (!filled.isEmpty()) {
+      all.add(new Alter.Update(filled, Optional.empty(), UnstoredColumns.ANY_ROW));
+      settings.put(ChangeKeys.MUTATIONS_SYNC.name(), Literal.IntegerLiteral.of(1));
+    }
+    Alter bound = (Alter) columns.rest(new Alter(alter.table(), all, settings));
     FormerNames former = new FormerNames(table.create(), bound.commands());
     requireSameMeaning(former);
     List<Alter.Command> commands = former.applied();
@@ -171,8 +176,43 @@ final class AlterBinder {
       return modify(modify);
     } else if (command instanceof Alter.DropElement drop) {
       return drop(drop);
+    } else if (command instanceof Alter.ModifyColumnSetting change
+        && change.settings().get(StandardNodes.NOT_NULL) instanceof Literal.BoolLiteral set) {
+      return change.ifExists() && !table.types().containsKey(table.spelled(change.column()))
+          ? List.of()
+          : notNull(table.column(change.column()), set.value());
     }
     return List.of(command(command));
+  }
+
+  /** SET NOT NULL, or DROP NOT NULL. */
+  private List<Alter.Command> notNull(ColumnDefinition column, boolean set) {
+    List<CreateTable.Constraint> checks =
+        checksOf(column.name()).filter(ColumnBinder::isNotNull).toList();
+    if (set) {
+      return !column.type().holdsNull() || !checks.isEmpty()
+          ? List.of()
+          : List.of(
+              new Alter.AddConstraint(
+                  ofAllRows(withFreeName(ColumnBinder.notNull(column.name()), List.of())), false));
+    } else if (column.type().holdsNull()) {
+      return checks.stream().map(AlterBinder::dropped).toList();
+    } else if (!column.type().canBecomeNullable()) {
+      throw Refusals.unsupported("NULL as a value of " + column.type().text());
+    }
+    requireUnconverted(column.name());
+    ViewSources.requireFollowing(binding.context(), table.name(), column.name(), local);
+    Column declared =
+        table.create().columns().stream()
+            .filter(one -> one.name().equals(column.name()))
+            .findFirst()
+            .orElseThrow();
+    return List.of(
+        new Alter.ModifyColumn(
+            declared.with(Types.nullable(declared.type().orElseThrow(), true)),
+            false,
+            Optional.empty(),
+            Optional.empty()));
   }
 
   private Alter.Command command(Alter.Command command) {
@@ -239,9 +279,14 @@ final class AlterBinder {
     }
     if ((column.kind() == DefaultKind.DEFAULT || column.kind() == DefaultKind.MATERIALIZED)
         && value.filter(one -> !UnstoredColumns.isFixed(column.kind(), one)).isPresent()) {
-      if (hasRow(new Literal.BoolLiteral(true))) {
+      if (column.kind() == DefaultKind.DEFAULT
+          && ExpressionRewriter.freeNames(value.orElseThrow()).isEmpty()
+          && local
+          && StandardStatements.isPlain(table.create())) {
+        filled.add(new CreateTable.Assignment(column.name(), value.orElseThrow()));
+      } else if (hasRow(new Literal.BoolLiteral(true))) {
         throw Refusals.unsupported(
-            "a new column whose default uses other columns, or would differ at each read of the existing rows,");
+            "a new column whose default uses other columns, or varies in a table that is not a plain one of one server,");
       }
       requireAllRowsHere("a new column whose default is not constant");
     }
@@ -325,7 +370,7 @@ final class AlterBinder {
     }
     if (!(type.bare().equals(old.bare()) || settles) || type.nullable() != old.nullable()) {
       requireUnconverted(written.name());
-      requireNoView(written.name());
+      ViewSources.requireFollowing(binding.context(), table.name(), written.name(), local);
     }
     Column bound = columns.column(written, Optional.of(type));
     if (written.defaults().isPresent()
@@ -386,22 +431,6 @@ final class AlterBinder {
     }
   }
 
-  private void requireNoView(String column) {
-    CatalogVersion catalog = binding.context().engine().snapshots().catalog();
-    if (catalog
-        .names()
-        .flatMap(name -> catalog.require(name).create().view().stream())
-        .filter(
-            view ->
-                view.to().equals(Optional.of(table.name()))
-                    || QueryTables.of(view.body()).all().contains(table.name()))
-        .map(CreateTable.Source.View::body)
-        .anyMatch(query -> ReadTypes.mentions(query.text(0), column))) {
-      throw Refusals.unsupported(
-          "a new type for column " + column + ", which a view reads or writes,");
-    }
-  }
-
   /** The constraints of a column go with it. */
   private List<Alter.Command> drop(Alter.DropElement drop) {
     List<Alter.Command> commands = new ArrayList<>();
@@ -437,21 +466,27 @@ final class AlterBinder {
     return new Alter.DropElement(Alter.Element.CONSTRAINT, constraint.name(), false);
   }
 
-  /** A column that was renamed may have a constraint with the usual name. */
   private Optional<CreateTable.Constraint> length(Column column) {
-    List<CreateTable.Constraint> others = new ArrayList<>(table.create().constraints());
-    checksOf(column.name()).filter(ColumnBinder::isLength).forEach(others::remove);
-    return ColumnBinder.length(column)
-        .map(
-            check ->
-                new CreateTable.Constraint(
-                    Stream.iterate(check.name(), name -> name + "_")
-                        .filter(
-                            name -> others.stream().noneMatch(other -> other.name().equals(name)))
-                        .findFirst()
-                        .orElseThrow(),
-                    false,
-                    check.expression()));
+    List<CreateTable.Constraint> dropped =
+        checksOf(column.name()).filter(ColumnBinder::isLength).toList();
+    return ColumnBinder.length(column).map(check -> withFreeName(check, dropped));
+  }
+
+  /** A column that was renamed may have a constraint with the usual name. */
+  private CreateTable.Constraint withFreeName(
+      CreateTable.Constraint check, List<CreateTable.Constraint> dropped) {
+    List<String> taken =
+        table.create().constraints().stream()
+            .filter(one -> !dropped.contains(one))
+            .map(CreateTable.Constraint::name)
+            .toList();
+    return new CreateTable.Constraint(
+        Stream.iterate(check.name(), name -> name + "_")
+            .filter(name -> !taken.contains(name))
+            .findFirst()
+            .orElseThrow(),
+        false,
+        check.expression());
   }
 
   private boolean lengthens(String column, CreateTable.Constraint check) {
@@ -467,7 +502,7 @@ final class AlterBinder {
         && !binding.context().isOfSession(alter.table())
         && !(local && StandardStatements.isPlain(table.create()))) {
       throw Refusals.unsupported(
-          "a new CHECK or a shorter VARCHAR, except in a plain MergeTree table of one server,");
+          "a new CHECK, SET NOT NULL or a shorter VARCHAR, except in a plain MergeTree table of one server,");
     }
     return validated(constraint);
   }

@@ -126,6 +126,21 @@ final class ColumnBinder {
                             most))));
   }
 
+  /** The constraint of SET NOT NULL, which leaves the type and the stored rows as they are. */
+  static CreateTable.Constraint notNull(String column) {
+    return new CreateTable.Constraint(
+        StandardValues.NOT_NULL_CHECK + column,
+        false,
+        FunctionCall.of("isNotNull", Identifier.of(column)));
+  }
+
+  static boolean isNotNull(CreateTable.Constraint constraint) {
+    return constraint.name().startsWith(StandardValues.NOT_NULL_CHECK)
+        && constraint.expression() instanceof FunctionCall call
+        && call.name().equals("isNotNull")
+        && call.arguments().get(0) instanceof Identifier;
+  }
+
   static boolean isLength(CreateTable.Constraint constraint) {
     return maxLength(constraint).isPresent();
   }

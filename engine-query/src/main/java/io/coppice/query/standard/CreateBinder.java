@@ -7,6 +7,7 @@ import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.view.NewDefinitions;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
+import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.CreateTable;
@@ -142,7 +143,7 @@ final class CreateBinder {
                 create.orderBy(),
                 create.sampleBy(),
                 create.ttl(),
-                create.settings(),
+                create.settings().containsKey(StandardNodes.SOURCE) ? Map.of() : create.settings(),
                 create.comment(),
                 source,
                 create.mustExist()));
@@ -206,7 +207,7 @@ final class CreateBinder {
       if (view.to().isPresent()) {
         query = changes.feeding(query, view.to().get().in(binding.context().database()));
       }
-      return view.with(result(query, types), view.to());
+      return view.with(ViewSources.kept(result(query, types), create), view.to());
     }
     if (!(source instanceof CreateTable.Source.Rows rows)) {
       return source;

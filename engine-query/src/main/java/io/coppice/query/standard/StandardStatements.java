@@ -2,9 +2,11 @@ package io.coppice.query.standard;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.snapshot.CatalogVersion;
 import io.coppice.engine.table.TranslationBasis;
 import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.rewrite.StatementRewriter;
 import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.FormatKeys;
@@ -25,6 +27,7 @@ import io.coppice.language.statement.OnCluster;
 import io.coppice.language.statement.OptimizeTable;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
+import io.coppice.language.statement.SetSettings;
 import io.coppice.language.statement.Show;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
@@ -65,6 +68,9 @@ public final class StandardStatements {
           InsertKeys.INSERT_NULL_AS_DEFAULT,
           OFF);
 
+  /** The translation of a statement that finds nothing to do. */
+  static final Statement NOTHING = new SetSettings(Map.of());
+
   private StandardStatements() {}
 
   /** The statement with its tables as the catalog spells them, except for those of its queries. */
@@ -84,6 +90,9 @@ public final class StandardStatements {
           s.settings(),
           s.source(),
           s.partitionBy());
+    } else if (statement instanceof Alter alter
+        && alter.table().table().equals(StandardNodes.ANY_TABLE)) {
+      return withTableOfIndex(context, alter);
     } else if (statement instanceof UseDatabase use) {
       return new UseDatabase(Names.database(context.snapshot().catalog(), use.database()));
     } else if (statement instanceof Drop drop && drop.database()) {
@@ -107,6 +116,33 @@ public final class StandardStatements {
         return binding.table(name);
       }
     }.statement(statement);
+  }
+
+  /** A DROP INDEX with the one table of the current database that has the index. */
+  private static Statement withTableOfIndex(Context context, Alter alter) {
+    Alter.DropElement drop = (Alter.DropElement) alter.commands().get(0);
+    CatalogVersion catalog = context.snapshot().catalog();
+    List<TableName> tables =
+        catalog
+            .names()
+            .filter(name -> name.database().orElseThrow().equals(context.database()))
+            .filter(
+                name ->
+                    catalog.require(name).create().indexes().stream()
+                        .anyMatch(index -> index.name().equalsIgnoreCase(drop.name())))
+            .toList();
+    if (tables.size() == 1) {
+      return new Alter(tables.get(0), alter.commands(), alter.settings());
+    } else if (tables.isEmpty() && drop.ifExists()) {
+      return NOTHING;
+    }
+    throw EngineException.of(
+        ErrorCode.BAD_ARGUMENTS,
+        tables.isEmpty()
+            ? "no table of database %s has an index %s"
+            : "several tables of database %s have an index %s; add ON and the table's name",
+        context.database(),
+        drop.name());
   }
 
   /**

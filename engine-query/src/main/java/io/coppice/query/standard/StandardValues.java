@@ -37,13 +37,26 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** The translation of a prepared INSERT … VALUES, whose rows are gathered before it runs. */
 public final class StandardValues {
   private static final DateTimeFormatter WITH_OFFSET =
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSSSSSSSSxxxxx", Locale.ROOT);
 
+  /** How the name of the constraint of SET NOT NULL begins. */
+  public static final String NOT_NULL_CHECK = "not_null_of_";
+
   private StandardValues() {}
+
+  /** The Nullable columns of a table that SET NOT NULL keeps free of NULL. */
+  public static Set<String> notNullColumns(CreateTable table) {
+    return table.constraints().stream()
+        .filter(ColumnBinder::isNotNull)
+        .flatMap(check -> ExpressionRewriter.freeNames(check.expression()).stream())
+        .map(Expression.Identifier::name)
+        .collect(Collectors.toSet());
+  }
 
   /** A table's name as the catalog spells it. */
   public static TableName table(

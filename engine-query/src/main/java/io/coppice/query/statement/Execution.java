@@ -13,6 +13,7 @@ import io.coppice.language.statement.DescribeTable;
 import io.coppice.language.statement.Insert;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Statement;
+import io.coppice.language.statement.TableName;
 import io.coppice.language.statement.TruncateTable;
 import io.coppice.language.statement.TruncateTables;
 import io.coppice.protocol.Revision;
@@ -34,6 +35,7 @@ import io.coppice.query.shard.StagedSelect;
 import io.coppice.query.standard.ReadTypes;
 import io.coppice.query.standard.StandardStatements;
 import io.coppice.query.standard.TranslatedTables;
+import io.coppice.query.standard.ViewSources;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -138,11 +140,20 @@ public record Execution(
       CatalogVersion seen = snapshot.get().catalog();
       Statement bound = StandardStatements.bound(context, named, false);
       Execution based = in(StandardStatements.withBasis(context, bound));
+      List<TableName> views = ViewSources.affected(context, bound);
+      if (context.login().isPresent()) {
+        for (TableName view : views) {
+          CreateTable replacement = ViewSources.translated(context, view);
+          StatementDeclarations.of(replacement).check(new StatementRules(context), replacement);
+        }
+      }
       snapshot.release();
       TranslatedTables tables = new TranslatedTables(context, seen, bound);
       snapshot.checking(tables::requireSame);
       try {
-        return based.resolveAndRun(bound, true);
+        StatementResult result = based.resolveAndRun(bound, true);
+        replace(views);
+        return result;
       } catch (EngineException e) {
         if (!repeats || !tables.areOutdated() || attempt == MAX_ATTEMPTS) {
           throw e;
@@ -151,6 +162,15 @@ public record Execution(
         snapshot.release();
         context.read().cancellation().check();
       }
+    }
+  }
+
+  /** Translates views again after an ALTER, for the new types of its table. */
+  private void replace(List<TableName> views) throws IOException {
+    for (TableName view : views) {
+      context.snapshot().checking(any -> {});
+      context.snapshot().release();
+      resolveAndRun(ViewSources.translated(context, view), true);
     }
   }
 

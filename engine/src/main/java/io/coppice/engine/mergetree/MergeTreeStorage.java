@@ -70,6 +70,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** A MergeTree table that commits every change to its own directory. Thread-safe. */
 @Internal
@@ -438,7 +439,9 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
     mutating.refuseAffected(commands);
     preflight.checkAlter(alteration, settings); // inserts went on during the first check
     if (TranslationBasis.isIn(settings)) {
-      new UnstoredColumns(table, alteration.create(), commands).check();
+      new UnstoredColumns(
+              table, alteration.create(), Stream.concat(commands.stream(), rows.stream()).toList())
+          .check();
     }
     if (QueryKeys.STANDARD_SQL.in(settings)) {
       localInserts.addedChecks().checkAlter(commands, mutating.hasUnfinished());

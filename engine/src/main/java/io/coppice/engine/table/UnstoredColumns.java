@@ -22,6 +22,7 @@ import io.coppice.parts.table.TableDependencies;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,12 +37,14 @@ import java.util.stream.Stream;
  * or one that a constraint forbids. Confined to one thread.
  */
 public final class UnstoredColumns {
-  private static final Expression ANY_ROW = Literal.IntegerLiteral.of(1);
+  /** The condition that each row meets. */
+  public static final Expression ANY_ROW = Literal.IntegerLiteral.of(1);
 
   private final TableState table;
   private final List<Obstacle> obstacles = new ArrayList<>();
   private final List<String> revalued = new ArrayList<>();
   private final List<ColumnDefinition> required = new ArrayList<>();
+  private final Set<String> filled = new HashSet<>();
   private boolean computes;
 
   /** The rows that forbid the ALTER: they do not store a column, and meet a condition. */
@@ -54,6 +57,8 @@ public final class UnstoredColumns {
     for (Alter.Command command : commands) {
       if (command instanceof Alter.RenameColumn rename) {
         renamed.put(rename.from(), rename.to());
+      } else if (command instanceof Alter.Update update && update.where().equals(ANY_ROW)) {
+        update.assignments().forEach(set -> filled.add(set.column()));
       }
     }
     new FormerNames(table.create(), commands)
@@ -101,7 +106,9 @@ public final class UnstoredColumns {
     }
     if (!hasFixedValue(column)) {
       required.add(column);
-      obstacles.add(new Obstacle(name, ANY_ROW, () -> lacksValue(table.name(), column)));
+      if (!filled.contains(name)) {
+        obstacles.add(new Obstacle(name, ANY_ROW, () -> lacksValue(table.name(), column)));
+      }
       return;
     }
     computes |=
