@@ -31,7 +31,7 @@ import java.util.Set;
  */
 public final class ViewSources {
   /** What the stored text begins with. The number is the version of the format. */
-  private static final String HEAD = "standard_sql 1: ";
+  private static final String HEAD = "coppice_source 1: ";
 
   private ViewSources() {}
 
