@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.SettingType;
 import io.coppice.parts.expression.JsonOptions;
+import io.coppice.rowformat.read.DecimalSeparators;
 import io.coppice.rowformat.read.FormerTypes;
 import java.util.EnumMap;
 import java.util.Map;
@@ -19,7 +20,12 @@ public final class FormatSettings {
   /** ClickHouse 26.7's defaults. */
   public static final FormatSettings DEFAULT =
       new FormatSettings(
-          new EnumMap<>(FormatSetting.class), Optional.empty(), false, Set.of(), Optional.empty());
+          new EnumMap<>(FormatSetting.class),
+          Optional.empty(),
+          false,
+          Set.of(),
+          Optional.empty(),
+          Optional.empty());
 
   private final Map<FormatSetting, String> values;
 
@@ -28,13 +34,16 @@ public final class FormatSettings {
   private final boolean inferred;
   private final Set<String> unread;
   private final Optional<FormerTypes> former;
+  private final Optional<DecimalSeparators> separators;
 
   private FormatSettings(
       Map<FormatSetting, String> values,
       Optional<Consumer<String>> notes,
       boolean inferred,
       Set<String> unread,
-      Optional<FormerTypes> former) {
+      Optional<FormerTypes> former,
+      Optional<DecimalSeparators> separators) {
+    this.separators = separators;
     this.former = former;
     this.unread = unread;
     this.inferred = inferred;
@@ -47,7 +56,7 @@ public final class FormatSettings {
    * defaulted. It is called on the thread that reads.
    */
   public FormatSettings withNotes(Consumer<String> listener) {
-    return new FormatSettings(values, Optional.of(listener), inferred, unread, former);
+    return new FormatSettings(values, Optional.of(listener), inferred, unread, former, separators);
   }
 
   /**
@@ -55,13 +64,25 @@ public final class FormatSettings {
    * that contradicts the sample, where it would convert one for a column that the user stated.
    */
   public FormatSettings withInferredColumns() {
-    return new FormatSettings(values, notes, true, unread, former);
+    return new FormatSettings(values, notes, true, unread, former, separators);
   }
 
   /** These settings for a query that does not use some inferred columns. */
   @Internal
   public FormatSettings withUnread(Set<String> columns) {
-    return new FormatSettings(values, notes, inferred, Set.copyOf(columns), former);
+    return new FormatSettings(values, notes, inferred, Set.copyOf(columns), former, separators);
+  }
+
+  /** These settings for the files of one pattern, which must spell their numbers alike. */
+  @Internal
+  public FormatSettings forOnePattern() {
+    return new FormatSettings(
+        values, notes, inferred, unread, former, Optional.of(new DecimalSeparators()));
+  }
+
+  @Internal
+  public Optional<DecimalSeparators> separators() {
+    return separators;
   }
 
   /** The columns for which a reader may give any value. */
@@ -78,7 +99,7 @@ public final class FormatSettings {
   /** These settings for a query whose rows are stored in columns that exist already. */
   @Internal
   public FormatSettings withFormerTypes(FormerTypes met) {
-    return new FormatSettings(values, notes, inferred, unread, Optional.of(met));
+    return new FormatSettings(values, notes, inferred, unread, Optional.of(met), separators);
   }
 
   @Internal
@@ -102,7 +123,7 @@ public final class FormatSettings {
 
   /** These settings with the listener of others. */
   public FormatSettings withNotesOf(FormatSettings other) {
-    return new FormatSettings(values, other.notes, inferred, unread, other.former);
+    return new FormatSettings(values, other.notes, inferred, unread, other.former, separators);
   }
 
   /** Whether there is a listener. */
@@ -131,7 +152,7 @@ public final class FormatSettings {
     Map<FormatSetting, String> changed = new EnumMap<>(FormatSetting.class);
     changed.putAll(values);
     changed.put(setting, canonical(setting, value));
-    return new FormatSettings(changed, notes, inferred, unread, former);
+    return new FormatSettings(changed, notes, inferred, unread, former, separators);
   }
 
   private static String canonical(FormatSetting setting, String given) {

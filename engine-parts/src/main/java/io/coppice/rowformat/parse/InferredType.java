@@ -105,7 +105,11 @@ public final class InferredType {
         throw cursor.error("expected a value");
       }
       if (!text.equals("null")) {
-        add(ValueShape.of(text, true, true, settings));
+        String standard = ValueShape.respelled(text, settings);
+        add(
+            standard.equals(text) || settings.infersNewTypes()
+                ? ValueShape.of(standard, true, true, settings)
+                : ValueShape.TEXT);
       }
     }
   }

@@ -42,6 +42,19 @@ public abstract class ValueParser {
   /** Reads a value of JSON, up to what is not part of it. */
   public abstract void json(TextCursor in, FieldVector vector, int row);
 
+  /**
+   * The end of an integer without the {@code .0} that pandas adds. Three zeros may be a group of
+   * thousands, so they stay.
+   */
+  public static int beforeZeroFraction(byte[] bytes, int from, int to) {
+    int point = to - 1;
+    while (point > from && bytes[point] == '0') {
+      point--;
+    }
+    int zeros = to - 1 - point;
+    return point > from && bytes[point] == '.' && zeros > 0 && zeros != 3 ? point : to;
+  }
+
   /** The parser for a type. */
   public static ValueParser of(DataType type, Parsing parsing) {
     List<ValueParser> children =
@@ -99,6 +112,7 @@ public abstract class ValueParser {
     private final LeafParser leaf;
     private final Defaults defaults;
     private final boolean escapes;
+    private final boolean integer;
     private final boolean string;
     private final boolean whole;
     private final FormatSettings settings;
@@ -108,6 +122,7 @@ public abstract class ValueParser {
       this.type = type;
       this.leaf = leaf;
       this.defaults = Defaults.of(type);
+      this.integer = type.isInteger();
       this.string = type.isStringOrFixedString() || type.isAggregate();
       this.escapes = string || type.isEnum();
       this.whole = type == PlainType.BOOL || type.isEnum();
@@ -195,7 +210,8 @@ public abstract class ValueParser {
       if (size == 4 && matches(in.bytes, from, "null")) {
         jsonNull(vector, row);
       } else if (type == PlainType.BOOL || in.bytes[from] < 'a' || in.bytes[from] > 'z') {
-        leaf.bare(in.bytes, from, in.position, vector, row);
+        int end = integer ? beforeZeroFraction(in.bytes, from, in.position) : in.position;
+        leaf.bare(in.bytes, from, end, vector, row);
       } else if (size == 4 && matches(in.bytes, from, "true")) {
         bool(ONE, vector, row);
       } else if (size == 5 && matches(in.bytes, from, "false")) {

@@ -44,10 +44,19 @@ enum LocalNumbers {
     if (!stated.isEmpty()) {
       return stated.equals(",") ? COMMA : POINT;
     }
-    return sample.stream().anyMatch(text -> shows(text, WITH_COMMA, ','))
-            && sample.stream().noneMatch(text -> shows(text, WITH_POINT, '.'))
+    return sample.stream().anyMatch(text -> shows(text, WITH_COMMA, ',')) && !hasPoints(sample)
         ? DETECTED_COMMA
         : PLAIN;
+  }
+
+  /** Whether some numbers have a point that can only be a decimal one. */
+  static boolean hasPoints(List<String> numbers) {
+    return numbers.stream().anyMatch(text -> shows(text, WITH_POINT, '.'));
+  }
+
+  /** Whether a number's one separator may stand before a fraction or group thousands. */
+  static boolean isAmbiguous(String text) {
+    return matches(AMBIGUOUS, text);
   }
 
   private static boolean shows(String text, Pattern spelling, char decimal) {

@@ -404,9 +404,18 @@ final class SeparatedLayout {
             .allMatch(row -> row.stream().map(Text::text).filter(ValueShape::typed).count() < 2)) {
       return false; // one column is too little evidence to drop more lines than are kept
     }
+    if (belowRows
+        && filled(lines.get(at - 1)) > 0
+        && line.stream().anyMatch(field -> isNoValue(field.text()))) {
+      return false; // a row with a gap
+    }
     return (format.names() || detects)
             && namesAbove(line, lines.subList(at + 1, lines.size()), settings)
         || format.names() && !belowRows && line.size() > 2;
+  }
+
+  static boolean isNoValue(String text) {
+    return NO_VALUE.matcher(text).matches();
   }
 
   private static long filled(List<Text> line) {

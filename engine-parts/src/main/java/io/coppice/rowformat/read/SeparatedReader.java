@@ -103,6 +103,11 @@ public final class SeparatedReader implements BatchReader {
   private boolean allQuoted;
   private LocalNumbers numbers = LocalNumbers.PLAIN;
 
+  private boolean commasAreSeparators;
+
+  /** Whether the file may be one with decimal commas that has shown none. */
+  private boolean pointsInDoubt;
+
   /** Lines of separators alone. Spreadsheets write them for empty rows, databases for NULLs. */
   private long emptyRows;
 
@@ -177,14 +182,21 @@ public final class SeparatedReader implements BatchReader {
     List<String> sample = new ArrayList<>();
     for (int i = 0; i < slots.length; i++) {
       if (slots[i].isNumber()) {
-        sample.addAll(opened.values(i, 0));
+        List<String> values = opened.values(i, 0);
+        boolean integer = slots[i].bare().isInteger();
+        plainEnds &=
+            values.stream().noneMatch(one -> one.contains(",") || integer && one.contains("."));
+        sample.addAll(values);
       }
     }
     FormatSettings settings = options.settings();
     numbers = LocalNumbers.of(settings, sample);
     if (numbers == LocalNumbers.DETECTED_COMMA) {
       settings.note(name, "numbers have decimal commas");
+      settings.separators().ifPresent(shared -> shared.foundCommas(name));
     }
+    commasAreSeparators = opened.separator() == ',';
+    pointsInDoubt = !tabs && !commasAreSeparators && !LocalNumbers.hasPoints(sample);
     skipsLinesOfTabs = tabs && !emptyAsDefault && !Arrays.stream(slots).allMatch(this::takesEmpty);
     allQuoted =
         opened.allQuoted()
@@ -773,7 +785,9 @@ public final class SeparatedReader implements BatchReader {
             Math.min(fields.to - fields.from, 60),
             StandardCharsets.UTF_8);
     EngineException told = format.types() ? e : InferenceGuard.explained(e, options.settings());
-    if (slot.isNumber() && LOCAL_NUMBER.matcher(value).matches()) {
+    if (slot.isNumber()
+        && LOCAL_NUMBER.matcher(value).matches()
+        && !e.getMessage().endsWith(LocalNumbers.WAY_OUT)) {
       told = new EngineException(e.code(), e.getMessage() + LocalNumbers.WAY_OUT, e);
     }
     if (tabs && value.isEmpty()) {
@@ -818,20 +832,15 @@ public final class SeparatedReader implements BatchReader {
       }
       return;
     }
-    if (numbers != LocalNumbers.PLAIN && slot.isNumber()) {
-      String written = new String(bytes, from, size, StandardCharsets.UTF_8);
+    if (mayBeLocal(bytes, from, from + size, slot)) {
       bytes =
-          numbers
-              .plain(written)
-              .orElseThrow(
-                  () ->
-                      EngineException.of(
-                          ErrorCode.INCORRECT_DATA,
-                          "%s stands among numbers with decimal commas",
-                          written))
+          plain(new String(bytes, from, size, StandardCharsets.UTF_8))
               .getBytes(StandardCharsets.UTF_8);
       from = 0;
       size = bytes.length;
+    }
+    if (size > 2 && bytes[from + size - 1] == '0' && slot.bare().isInteger()) {
+      size = ValueParser.beforeZeroFraction(bytes, from, from + size) - from;
     }
     cursor.on(bytes, from, from + size);
     if (fields.escapes()) {
@@ -846,6 +855,41 @@ public final class SeparatedReader implements BatchReader {
     if (guards[field] != null) {
       guards[field].check(bytes, from, from + size);
     }
+  }
+
+  /** Whether a field is a number that ClickHouse's spelling may not suit. */
+  private boolean mayBeLocal(byte[] bytes, int from, int to, Slot slot) {
+    if (numbers != LocalNumbers.PLAIN) {
+      return slot.isNumber();
+    } else if (commasAreSeparators && !fields.quoted || to - from < 5 || !slot.isNumber()) {
+      return false;
+    }
+    for (int i = from; i < to; i++) {
+      if (bytes[i] == ',') {
+        return true;
+      }
+    }
+    return pointsInDoubt && bytes[to - 4] == '.';
+  }
+
+  /** A number in ClickHouse's spelling. */
+  private String plain(String written) {
+    if (numbers != LocalNumbers.PLAIN) {
+      return numbers
+          .plain(written)
+          .orElseThrow(
+              () ->
+                  EngineException.of(
+                      ErrorCode.INCORRECT_DATA,
+                      "%s stands among numbers with decimal commas",
+                      written));
+    } else if (!LocalNumbers.isAmbiguous(written)) {
+      return LocalNumbers.POINT.plain(written).orElseThrow();
+    } else if (written.contains(".")) {
+      pointsInDoubt = false; // one is enough
+      options.settings().separators().ifPresent(shared -> shared.foundAmbiguous(name, written));
+    }
+    return written;
   }
 
   @Override

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -32,6 +33,10 @@ import java.util.stream.Stream;
 public final class TextStructure {
   /** The fields of so much text are in memory at a time. */
   private static final int CHUNK_BYTES = 1 << 20;
+
+  /** A number with a sign of a currency, a percent sign or an accountant's brackets. */
+  private static final Pattern AMOUNT =
+      Pattern.compile("[-(]?\\p{Sc}? ?-?[0-9][0-9.,' ]{0,40}[\\p{Sc}%]?\\)?");
 
   private final DataFormat format;
   private final String name;
@@ -194,6 +199,9 @@ public final class TextStructure {
       if (found.put(column, type) != null) {
         throw StructureReader.unknown(format, name, "the name " + column + " appears twice");
       }
+      if (type.isText() && !hints(settings).containsKey(column)) {
+        noteIfValues(column, opened.values(i, header ? 1 : 0));
+      }
     }
     samples.accept(
         new TextSamples.Sample(
@@ -209,6 +217,22 @@ public final class TextStructure {
                 ? 0
                 : rows.subList(1, Math.min(rows.size(), 10)).hashCode()));
     return columns();
+  }
+
+  /**
+   * Notes a String column that a user would take for numbers or dates. Codes such as 007 are none.
+   */
+  private void noteIfValues(String column, List<String> texts) {
+    List<String> values = texts.stream().filter(text -> !SeparatedLayout.isNoValue(text)).toList();
+    if (!values.isEmpty()
+        && values.stream()
+            .allMatch(text -> ValueShape.typed(text) || AMOUNT.matcher(text).matches())
+        && values.stream().noneMatch(text -> text.matches("[0+][0-9]+"))) {
+      settings.note(
+          name,
+          "column %s has values such as %s, but is read as String and sorts as text; a structure or schema_inference_hints gives another type"
+              .formatted(column, values.get(0)));
+    }
   }
 
   /** Whether a text of the first line is also a value of its column, as a name hardly is. */

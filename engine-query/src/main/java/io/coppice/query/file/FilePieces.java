@@ -153,7 +153,8 @@ final class FilePieces {
       unread.clear(); // only parsing tells an unknown header from a row
     }
     this.formats =
-        inferred ? context.formats().withInferredColumns().withUnread(unread) : context.formats();
+        (inferred ? context.formats().withInferredColumns().withUnread(unread) : context.formats())
+            .forOnePattern();
     this.severalFiles = files.size() > 1;
     this.columns = columns;
     this.schema = Batches.schema(columns);

@@ -116,10 +116,84 @@ class OrdinaryFilesTest {
     assertThat(inferred(file("list.tsv", "a\t1,2\nb\t3,4\n"), "")).isEqualTo("a\t1,2\nb\t3,4\n");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {",", ";", "\t"})
+  void aTableTakesNumbersWhoseMeaningIsClear(String separator) throws IOException {
+    sql("CREATE TABLE n (k Int32, w Int128, d Decimal(12, 2)) ENGINE = MergeTree ORDER BY k");
+    String text = "1.0|2.00|12.50\n-3.0|4|\"1,200.00\"\n\"1,000,000\"|5|\"-1,234,567.5\"\n";
+    String saved = (separator.equals(",") ? text : text.replace("\"", "")).replace("|", separator);
+
+    sql(
+        "INSERT INTO n FROM INFILE '"
+            + file(separator.equals("\t") ? "n.tsv" : "n.csv", saved)
+            + "'");
+
+    assertThat(sql("SELECT * FROM n"))
+        .isEqualTo("-3\t4\t1200\n1\t2\t12.5\n1000000\t5\t-1234567.5\n");
+    assertThat(sql("SELECT * FROM format(JSONEachRow, 'k Int8', '{\"k\": 7.0}')")).isEqualTo("7\n");
+    for (String other : List.of("1.5", "1.000", "1.", ".0", "\"1,200\"", "\"1,20.5\"")) {
+      String path = file("other.csv", other + ",1,1\n");
+      assertThatThrownBy(() -> sql("INSERT INTO n FROM INFILE '" + path + "'"))
+          .hasMessageContaining("expected a whole number");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          12.50 "1,200.00" 99.90 | true
+          1/5/2026 2/13/2026     | true
+          $5.00 $12.00           | true
+          9% 10%                 | true
+          9 NA 10                | true
+          007 008                | false
+          tea 10                 | false
+          9 10                   | false
+          """)
+  void numbersAndDatesThatStayTextAreNoted(String values, boolean noted) throws IOException {
+    String path = file("v.csv", "k,v\nx," + values.replace(" ", "\nx,") + "\n");
+
+    sql("SELECT max(v) FROM file('" + path + "', CSVWithNames)");
+
+    assertThat(notes.stream().anyMatch(note -> note.contains("sorts as text"))).isEqualTo(noted);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1.csv, 2.csv", "2.csv, 1.csv"})
+  void aPointBesideAFileWithDecimalCommasIsAmbiguous(String commas, String points)
+      throws IOException {
+    file(commas, "k;m\nx;1.002,5\n");
+    file(points, "k;m\ny;3.000\n");
+
+    for (String structure : List.of("", ", CSVWithNames, 'k String, m Float64'")) {
+      String sum = "SELECT sum(m) FROM file('" + directory + "/*.csv'" + structure + ")";
+      assertThatThrownBy(() -> sql(sum))
+          .hasMessageContainingAll("3.000", "input_format_decimal_separator");
+      assertThat(sql(sum + " SETTINGS input_format_decimal_separator = ','")).isEqualTo("4002.5\n");
+    }
+  }
+
+  @Test
+  void infinityAndNanOfJsonAreNumbers() throws IOException {
+    String path = file("x.jsonl", "{\"x\":80.5}\n{\"x\":Infinity}\n{\"x\":700.5}\n{\"x\":NaN}\n");
+
+    assertThat(sql("SELECT min(x), max(x), countIf(isNaN(x)) FROM file('" + path + "')"))
+        .isEqualTo("80.5\tinf\t1\n");
+  }
+
+  @Test
+  void aRowWithAGapIsNoHeaderBelowATitle() throws IOException {
+    String path = file("parts.csv", "part,,\nbolt,steel,none\nnut,brass,6\n");
+
+    assertThat(sql("SELECT part FROM file('" + path + "', CSVWithNames)")).isEqualTo("bolt\nnut\n");
+  }
+
   @Test
   void anAmbiguousNumberNamesTheSettingThatDecides() throws IOException {
     sql("CREATE TABLE prices (k UInt8, price Float64) ENGINE = MergeTree ORDER BY k");
-    for (String text : List.of("1;1,234\n", "1;1.234\n2;2,5\n", "1;1.5\n2;2,5\n", "1;1,234.5\n")) {
+    for (String text : List.of("1;1,234\n", "1;1.234\n2;2,5\n", "1;1.5\n2;2,5\n")) {
       String path = file("p.csv", text);
       assertThatThrownBy(() -> sql("INSERT INTO prices FROM INFILE '" + path + "'"))
           .hasMessageContaining("input_format_decimal_separator");
