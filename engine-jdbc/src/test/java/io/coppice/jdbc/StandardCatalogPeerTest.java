@@ -30,6 +30,12 @@ class StandardCatalogPeerTest extends CatalogWalk {
 
   private static final Pattern FRACTION = Pattern.compile("\\d+\\.\\d{9,}");
 
+  /** The forms for which the manual says that ClickHouse cannot compute them. */
+  private static final Pattern UNREADABLE =
+      Pattern.compile(
+          "(lag|lead|ntile|cume_dist|percent_rank)\\(.* ROWS BETWEEN|(lag|lead|nth_value)\\(\\w+, (NULL|-1)"
+              + "|SELECT bar\\(.* FROM awkward");
+
   private static PostgresPeer peer;
 
   @BeforeAll
@@ -72,6 +78,7 @@ class StandardCatalogPeerTest extends CatalogWalk {
               answer.ok() ? new String(answer.bytes(), StandardCharsets.UTF_8) : answer.error();
           // ClickHouse may also compute a check beside an argument that is NULL.
           if (!rounded(found).equals(rounded(expected))
+              && !UNREADABLE.matcher(query).find()
               && !(expected.equals("(NULL)") && found.contains("'error "))) {
             differences.add("%s%n  Coppice %s%n  ClickHouse %s".formatted(query, expected, found));
           }

@@ -210,7 +210,9 @@ final class Arithmetic {
       return inFloat(
           function.equals("round")
               ? halfAway(in(value, PlainType.FLOAT64), digits)
-              : calls.call(function, value, places),
+              : digits == 0
+                  ? calls.call(function, value, places)
+                  : calls.call("ifNotFinite", calls.call(function, value, places), value),
           type);
     }
     if (digits >= type.scale()) {
