@@ -328,3 +328,23 @@ SELECT lag(n) IGNORE NULLS OVER (ORDER BY id) FROM readings;
 -- 5	5	3	3
 -- 5	5	\N	\N
 -- error 48
+
+-- case subquery_with_idle_fill: WITH FILL without bounds cannot change one value
+SELECT (SELECT number FROM numbers(3) WHERE number = o.number ORDER BY number WITH FILL) FROM numbers(2, 2) AS o ORDER BY number;
+-- expect:
+-- 2
+-- \N
+
+-- case delete_by_rows_not_in: NOT IN of rows uses the changed row, which needs a unique key
+SET standard_sql = 1;
+CREATE TABLE keyed (id INTEGER PRIMARY KEY, n INTEGER);
+CREATE TABLE plain (id INTEGER, n INTEGER);
+INSERT INTO keyed VALUES (1, 1), (2, NULL), (3, 3);
+INSERT INTO plain VALUES (1, 1), (2, 2);
+DELETE FROM keyed WHERE (id, n) NOT IN (SELECT id, n FROM plain);
+SELECT id FROM keyed ORDER BY id;
+DELETE FROM plain WHERE (id, n) NOT IN (SELECT id, n FROM keyed);
+-- expect:
+-- 1
+-- 2
+-- error 48

@@ -241,6 +241,9 @@ final class ExpressionBinder {
 
   /** A value of this query, as one of its subqueries writes it. */
   Value forSubquery(Value value) {
+    if (!value.constant()) {
+      own.noteUseBySubquery();
+    }
     return outerValues.inside(value);
   }
 

@@ -118,7 +118,7 @@ record ScalarValue(PlanNode.Aggregate groups, Expression value, DataType type) {
 
   /** Any row of a query, and a check of their number. */
   private static ScalarValue ofOnlyRow(Nodes nodes, PlanNode query) {
-    PlanNode rows = Nodes.byPlace(query);
+    PlanNode rows = Nodes.byPlace(withoutGaps(query));
     List<Expression> row = Nodes.names(rows.columns());
     List<FunctionCall> calls =
         List.of(
@@ -141,6 +141,17 @@ record ScalarValue(PlanNode.Aggregate groups, Expression value, DataType type) {
         nodes,
         groups,
         checked(value, "greater", "gives more than one row where a value is expected"));
+  }
+
+  /** WITH FILL without bounds adds rows only between two others, which are too many anyway. */
+  private static PlanNode withoutGaps(PlanNode query) {
+    if (query instanceof PlanNode.Fill fill
+        && fill.spec().axes().stream()
+            .allMatch(
+                axis -> axis.from() == null && axis.to() == null && axis.staleness() == null)) {
+      return fill.input();
+    }
+    return query instanceof PlanNode.Trim ? query.withInputs(ScalarValue::withoutGaps) : query;
   }
 
   private static Expression checked(Expression value, String comparison, String fault) {
