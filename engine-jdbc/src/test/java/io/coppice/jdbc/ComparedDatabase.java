@@ -1,5 +1,7 @@
 package io.coppice.jdbc;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.coppice.fixtures.peer.PostgresPeer;
 import io.coppice.language.type.DataType.DateTime64Type;
 import java.math.BigDecimal;
@@ -21,6 +23,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.UUID;
 import org.duckdb.DuckDBResultSet;
 
 /** A new database whose answers have one text for all products. */
@@ -46,6 +49,21 @@ final class ComparedDatabase implements AutoCloseable {
 
   static ComparedDatabase coppice() throws SQLException {
     return new ComparedDatabase("jdbc:coppice:?standard_sql=true");
+  }
+
+  /** The zone of a server is that of its profile {@code default}, in which its users begin. */
+  static ComparedDatabase coppice(String serverZone) throws SQLException {
+    String url = "jdbc:coppice:temp:" + UUID.randomUUID();
+    try (ComparedDatabase administrator = new ComparedDatabase(url)) {
+      administrator.run(
+          "CREATE SETTINGS PROFILE OR REPLACE default SETTINGS session_timezone = '%s'"
+              .formatted(serverZone));
+      administrator.runAll(List.of("CREATE USER tester", "GRANT ALL ON *.* TO tester"));
+      try (ComparedDatabase fresh = new ComparedDatabase(url + "?user=tester")) {
+        assertThat(fresh.answer("SELECT timezone()")).isEqualTo("'" + serverZone + "'");
+      }
+      return new ComparedDatabase(url + "?user=tester&standard_sql=true");
+    }
   }
 
   static ComparedDatabase duckDb() throws SQLException {

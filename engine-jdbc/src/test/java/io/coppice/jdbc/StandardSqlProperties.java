@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Random standard statements have DuckDB's answers and failures, where a witness confirms them. The
- * JVM, the session that creates the tables and the one that uses them are in three zones.
+ * JVM, the server, the session that creates the tables and the one that uses them are in four
+ * zones.
  */
 @Tag("sweep")
 abstract class StandardSqlProperties {
@@ -53,7 +54,7 @@ abstract class StandardSqlProperties {
     ZonedStatements zoned = new ZonedStatements(seed);
     TimeZone.setDefault(TimeZone.getTimeZone(zoned.jvmZone));
     List<ComparedDatabase> peers = new ArrayList<>(List.of(ComparedDatabase.duckDb()));
-    try (ComparedDatabase coppice = ComparedDatabase.coppice()) {
+    try (ComparedDatabase coppice = ComparedDatabase.coppice(zoned.serverZone)) {
       peers.addAll(witnesses());
       run(seed, zoned, coppice, peers);
     } finally {
@@ -98,9 +99,10 @@ abstract class StandardSqlProperties {
       List<String> found = outcome(coppice, sql, changes);
       if (!found.equals(expected.get())) {
         String difference =
-            "-Dcoppice.seed=%s, created in %s, run in %s: %s%nexpected %s%nfound    %s"
+            "-Dcoppice.seed=%s, server in %s, created in %s, run in %s: %s%nexpected %s%nfound    %s"
                 .formatted(
                     seed,
+                    zoned.serverZone,
                     zoned.creatorZone,
                     zoned.sessionZone,
                     sql,

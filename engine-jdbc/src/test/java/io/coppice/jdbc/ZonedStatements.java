@@ -35,9 +35,10 @@ final class ZonedStatements {
           "Asia/Tokyo",
           "UTC");
 
-  /** Three zones that differ: of the JVM, of the session that creates tables, and of later ones. */
+  /** Four zones that differ: of the JVM, the server, the tables' creator and later sessions. */
   final String jvmZone;
 
+  final String serverZone;
   final String creatorZone;
   final String sessionZone;
 
@@ -51,6 +52,7 @@ final class ZonedStatements {
     jvmZone = zones.get(0);
     creatorZone = zones.get(1);
     sessionZone = zones.get(2);
+    serverZone = zones.get(3);
   }
 
   private String any(String... choices) {
@@ -58,7 +60,7 @@ final class ZonedStatements {
   }
 
   private String zone() {
-    return any(sessionZone, sessionZone, creatorZone, jvmZone, "Europe/Paris");
+    return any(sessionZone, sessionZone, creatorZone, jvmZone, serverZone);
   }
 
   /**
@@ -69,6 +71,7 @@ final class ZonedStatements {
         "CREATE TABLE z (id INTEGER, wall TIMESTAMP, moment TIMESTAMP WITH TIME ZONE, born DATE, taken %s, code UUID, cents DECIMAL(38, 18))"
             .formatted(instantInUtc),
         "CREATE TABLE notes (id INTEGER, created TIMESTAMP DEFAULT CURRENT_TIMESTAMP, changed TIMESTAMP)",
+        "CREATE TABLE checked (wall TIMESTAMP, moment TIMESTAMP WITH TIME ZONE, CHECK (CAST(moment AS TIMESTAMP) = wall))",
         "CREATE VIEW shown AS SELECT id, CAST(moment AS TIMESTAMP) AS wall FROM z");
   }
 
@@ -77,7 +80,8 @@ final class ZonedStatements {
         IntStream.range(0, ROWS)
             .mapToObj(this::row)
             .collect(Collectors.joining(", ", "INSERT INTO z VALUES ", "")),
-        "INSERT INTO notes (id, changed) VALUES (1, CURRENT_TIMESTAMP)");
+        "INSERT INTO notes (id, changed) VALUES (1, CURRENT_TIMESTAMP)",
+        "INSERT INTO checked SELECT CAST(moment AS TIMESTAMP), moment FROM z");
   }
 
   private String row(int id) {
@@ -157,12 +161,14 @@ final class ZonedStatements {
       case 5 ->
           any(
               "SELECT created BETWEEN changed - INTERVAL '9' MINUTE AND changed + INTERVAL '9' MINUTE FROM notes",
+              "SELECT wall, moment FROM checked",
               "SELECT id, wall FROM shown");
       case 6, 7 ->
           values(
               "%s AT TIME ZONE '%s'".formatted(time, zone()),
               "CAST(%s AS TIMESTAMP WITH TIME ZONE)".formatted(any("wall", "born")),
               "CAST(%s AS TIMESTAMP WITH TIME ZONE)".formatted(wall()),
+              "CAST(CAST(moment AS VARCHAR) AS TIMESTAMP WITH TIME ZONE)",
               "CAST(moment AS %s)".formatted(any("TIMESTAMP", "DATE", "VARCHAR")));
       case 8 -> values(time + " " + step, "EXTRACT(HOUR FROM " + time + " " + step + ")");
       case 9 ->
