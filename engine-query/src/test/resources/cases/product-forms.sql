@@ -108,3 +108,8 @@ SELECT sumIf(toUnixTimestamp(seen), id < 3) FROM scores;
 -- error 349
 -- 172800	86401
 -- error 407
+
+-- case interval_text_before_another_interval: a later unit does not belong to the first interval
+SELECT toDateTime('2020-01-01 00:00:00', 'UTC') + INTERVAL '1 day' + INTERVAL '2' HOUR;
+-- expect:
+-- 2020-01-02 02:00:00

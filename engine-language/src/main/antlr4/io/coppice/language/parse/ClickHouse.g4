@@ -17,7 +17,7 @@ options {
 
 // QueryWords tells them from names.
 // Those from SIMILAR on exist only in the standard dialect; StandardLexer makes most of them.
-tokens { RECURSIVE, ESCAPE, MODIFIER, NATURAL, SIMILAR, GLOB, NULL_TEST, POWER, QUOTIENT, TILDE, MATCH, OPERATOR }
+tokens { RECURSIVE, INTERVAL_TEXT, ESCAPE, MODIFIER, NATURAL, SIMILAR, GLOB, NULL_TEST, POWER, QUOTIENT, TILDE, MATCH, OPERATOR }
 
 @parser::members {
   /** Whether the next word is a later one of a type's name, as in DOUBLE PRECISION. */
@@ -695,7 +695,7 @@ primary
   | TRIM '(' (kind=(BOTH | LEADING | TRAILING) (FROM | expression FROM) expression
              | expression ((FROM | comma=',') expression)?) ')'                # trimPrimary
   | INTERVAL value unit=ID                                                     # intervalPrimary
-  | INTERVAL STRING                                                            # intervalTextPrimary
+  | INTERVAL (STRING | INTERVAL_TEXT)                                          # intervalTextPrimary
   | (DATE | TIMESTAMP) STRING                                                  # datePrimary
   | {nextIs("TIME")}? ID STRING                                                # timePrimary
   | '(' (select (unionWord selectOperand)* | rowsUnion) ')'                    # subqueryPrimary

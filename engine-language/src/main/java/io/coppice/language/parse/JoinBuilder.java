@@ -145,11 +145,11 @@ final class JoinBuilder {
       require(fits, word.getStart(), "JOIN");
     }
     boolean filters = strictness == Join.Strictness.SEMI || strictness == Join.Strictness.ANTI;
-    if (kind == null) {
-      kind = filters ? Join.Kind.LEFT : Join.Kind.INNER;
-    }
-    boolean sided = kind == Join.Kind.LEFT || kind == Join.Kind.RIGHT;
+    boolean sided = kind == null || kind == Join.Kind.LEFT || kind == Join.Kind.RIGHT;
     require(sided || !filters, node.getStart(), "LEFT or RIGHT with SEMI and ANTI");
+    if (kind == null) { // the translation of standard SQL gives a SEMI JOIN its side
+      kind = filters && !expressions.isStandard() ? Join.Kind.LEFT : Join.Kind.INNER;
+    }
     ClickHouseParser.JoinConditionContext condition = node.joinCondition();
     if (natural) {
       require(

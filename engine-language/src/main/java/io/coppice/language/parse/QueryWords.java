@@ -6,6 +6,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.language.statement.Explain;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.antlr.v4.runtime.CharStream;
 import org.antlr.v4.runtime.Token;
 import org.antlr.v4.runtime.TokenFactory;
@@ -107,9 +108,16 @@ final class QueryWords implements TokenSource {
           ClickHouseLexer.NOT,
           ClickHouseLexer.NAME);
 
+  /** The text of an interval that has its units, as '1 day' or '02:30'. */
+  private static final Pattern WITH_UNITS = Pattern.compile("'[-+.\\s\\d]*+(:|[a-zA-Z]{2})[^']*+'");
+
+  private static final Pattern UNIT =
+      Pattern.compile("(?i)(YEAR|QUARTER|MONTH|WEEK|DAY|HOUR|MINUTE|\\w*SECOND)S?( TO \\w+)?");
+
   private final ClickHouseLexer lexer;
   private Token ahead;
   private boolean behindDot;
+  private boolean behindInterval;
   private int previous;
 
   /** Whether the last token begins the items of a SELECT or the arguments of a call. */
@@ -194,6 +202,11 @@ final class QueryWords implements TokenSource {
       if (member || continuesExpression(ahead) || BEHIND_ALIAS.contains(ahead.getType())) {
         ((WritableToken) token).setType(ClickHouseLexer.ID);
       }
+    } else if (behindInterval && WITH_UNITS.matcher(token.getText()).matches()) {
+      ahead = lexer.nextToken();
+      if (!UNIT.matcher(ahead.getText()).matches()) { // so a later unit belongs to another interval
+        ((WritableToken) token).setType(ClickHouseParser.INTERVAL_TEXT);
+      }
     } else if (CLAUSE_WORDS.contains(token.getType())) {
       ahead = lexer.nextToken();
       if (BEHIND_ALIAS.contains(ahead.getType()) || ahead.getText().matches("[,);]")) {
@@ -204,6 +217,7 @@ final class QueryWords implements TokenSource {
         token.getType() == ClickHouseLexer.SELECT
             || previous == ClickHouseLexer.ID && token.getText().equals("(");
     previous = type;
+    behindInterval = token.getType() == ClickHouseLexer.INTERVAL && !beforeColumn;
     beforeColumn = type == ClickHouseLexer.COLUMN || type == ClickHouseLexer.EXISTS;
     return token;
   }

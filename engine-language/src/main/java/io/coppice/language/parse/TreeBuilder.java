@@ -642,7 +642,7 @@ final class TreeBuilder {
           : FunctionCall.of("toInterval" + unit(interval.unit).text(), amount);
     }
     if (node instanceof ClickHouseParser.IntervalTextPrimaryContext interval) {
-      Token text = interval.STRING().getSymbol();
+      Token text = interval.getStop();
       return standard ? StandardDialect.interval(string(text), List.of()) : intervals(text);
     }
     if (node instanceof ClickHouseParser.DatePrimaryContext date) {

@@ -190,6 +190,12 @@ final class FromBinder {
     }
     Join.Table join = (Join.Table) written;
     int leftCount = scope.fields.size();
+    if (join.kind() == Join.Kind.INNER
+        && join.strictness()
+            .filter(one -> one == Join.Strictness.SEMI || one == Join.Strictness.ANTI)
+            .isPresent()) {
+      return filter(join);
+    }
     boolean keepsRight = join.kind() == Join.Kind.RIGHT || join.kind() == Join.Kind.FULL;
     if (join.kind() == Join.Kind.COMMA) {
       beforeComma = leftCount;
@@ -227,6 +233,30 @@ final class FromBinder {
         join.sample(),
         on,
         List.of());
+  }
+
+  /** A SEMI or ANTI JOIN without a side. As in DuckDB, an asterisk has only its left columns. */
+  private Join filter(Join.Table join) {
+    List<Field> left = List.copyOf(scope.fields);
+    Join bound =
+        join(
+            new Join.Table(
+                Join.Kind.LEFT,
+                join.strictness(),
+                join.global(),
+                join.source(),
+                join.finalRead(),
+                join.sample(),
+                join.on(),
+                join.using()));
+    List<Field> right =
+        scope.fields.subList(left.size(), scope.fields.size()).stream()
+            .map(field -> new Field(field.name(), field.value(), true))
+            .toList();
+    scope.fields.clear();
+    scope.fields.addAll(left);
+    scope.fields.addAll(right);
+    return bound;
   }
 
   /** The index of the comma behind which a RIGHT or FULL JOIN follows; else -1. */

@@ -79,9 +79,18 @@ final class Texts {
 
   /** DuckDB prints a decimal as a DOUBLE there. */
   private Value formatted(String function, Value pattern, List<Value> values) {
+    // ClickHouse prints the bits of a large UInt64 as a negative number for %d.
+    boolean signed =
+        function.equals("printf")
+            && pattern.text().orElse("%d").matches("(?s).*%[-+ #.\\d]*[di].*");
     Stream<Value> printed =
         values.stream()
             .map(one -> one.type().isDecimal() ? conversions.to(one, PlainType.FLOAT64) : one)
+            .map(
+                one ->
+                    signed && one.type() == PlainType.UINT64
+                        ? conversions.to(one, PlainType.INT64)
+                        : one)
             .map(
                 one ->
                     function.equals("printf")
