@@ -1,6 +1,7 @@
 package io.coppice.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.coppice.engine.Appender;
 import io.coppice.engine.Engine;
@@ -25,6 +26,7 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoField;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Calendar;
@@ -146,6 +148,52 @@ class TimeRoutesTest {
       }
       assertThat(moved).isEmpty();
       requireFound(routes.size() / TIMES.size());
+    }
+  }
+
+  /** Regression: a text became an instant, so a time that the clocks skip moved by an hour. */
+  @ParameterizedTest
+  @CsvSource({
+    "America/Los_Angeles, 2026-03-08 02:30:00",
+    "America/Los_Angeles, 2026-11-01 01:30:00.25",
+    "Australia/Lord_Howe, 2025-10-05 02:15:00.000001",
+    "Asia/Kolkata, 1942-09-01 00:30:00"
+  })
+  void aTextWithoutAnOffsetHasNoZone(String zoneName, String text)
+      throws SQLException, IOException {
+    zone = ZoneId.of(zoneName);
+    TimeZone.setDefault(TimeZone.getTimeZone(zone));
+    Getter asInUtc = row -> row.getObject(1, LocalDateTime.class).atZone(ZoneOffset.UTC);
+    ZonedDateTime time = LocalDateTime.parse(text.replace(' ', 'T')).atZone(ZoneOffset.UTC);
+    try (Connection one = DriverManager.getConnection("jdbc:coppice:temp:?standard_sql=true")) {
+      standard = one;
+      int digits = time.toLocalTime().get(ChronoField.NANO_OF_SECOND) == 0 ? 0 : 6;
+      run(one, "CREATE TABLE t (id INTEGER, at TIMESTAMP(" + digits + "))");
+      insert(one, 1, "'" + text + "'");
+      for (String format : List.of("csv", "tsv", "jsonl", "json", "parquet", "arrow")) {
+        String file = export(format);
+        run(one, "INSERT INTO t SELECT * FROM file(" + file + ") LIMIT 1");
+        assertThat(rows(one, "at", "file(" + file + ") f (id, at)", asInUtc)).containsOnly(time);
+        assertThat(rows(one, "at", "t", asInUtc)).as(format).containsOnly(time);
+      }
+
+      // One offset makes a column of instants. Behind the sample, it is refused.
+      run(one, "SET input_format_max_rows_to_read_for_schema_inference = 100000");
+      String mixed =
+          quoted(
+              Files.writeString(
+                  file("csv"), ("1," + text + "\n").repeat(60_000) + "2," + text + "-03\n"));
+      String table = "file(" + mixed + ") f (id, at)";
+      assertThat(
+              rows(
+                  one,
+                  "at",
+                  table + " WHERE id = 2",
+                  row -> row.getObject(1, Instant.class).atZone(ZoneOffset.UTC)))
+          .containsOnly(time.plusHours(3));
+      run(one, "SET input_format_max_rows_to_read_for_schema_inference = 3");
+      assertThatThrownBy(() -> rows(one, "at", table, asInUtc))
+          .hasMessageContaining("inferred from a sample");
     }
   }
 

@@ -448,7 +448,7 @@ public final class FormatKeys {
       KEYS.flag(
               "coppice_infer_standard_times",
               false,
-              "The local times of a file or of Arrow vectors become a TIMESTAMP without a zone, and instants in UTC are shown in the session's zone. It is on under standard_sql.")
+              "The local times of a file or of Arrow vectors, and texts without an offset, become a TIMESTAMP without a zone, and instants in UTC are shown in the session's zone. It is on under standard_sql.")
           .with(SettingKey.Trait.OWN, SettingKey.Trait.CHANGES_CLAUSES);
 
   public static final SettingKey<Boolean> COPPICE_REQUIRE_VALUES =

@@ -169,6 +169,8 @@ public final class InferredType {
     }
     ValueShape leaf =
         object || element.isPresent() ? ValueShape.TEXT : shape.orElse(ValueShape.TEXT);
-    return "Nullable(" + leaf.type() + ")";
+    return "Nullable("
+        + (settings.is(FormatSetting.STANDARD_TIMES) ? leaf.standardType() : leaf.type())
+        + ")";
   }
 }

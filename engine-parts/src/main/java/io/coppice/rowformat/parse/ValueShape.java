@@ -1,5 +1,6 @@
 package io.coppice.rowformat.parse;
 
+import io.coppice.language.type.DataType.DateTime64Type;
 import io.coppice.parts.text.FormatSetting;
 import io.coppice.parts.text.FormatSettings;
 import java.math.BigDecimal;
@@ -31,6 +32,8 @@ public enum ValueShape {
   FAR_DATE("Date32"),
   TIME("DateTime"),
   FINE_TIME("DateTime64(9)"),
+  /** Times of which some name their offset from UTC. */
+  OFFSET_TIME("DateTime64(9)"),
   TEXT("String");
 
   /** No type holds a longer number, and parsing one takes quadratic time. */
@@ -54,6 +57,13 @@ public enum ValueShape {
 
   String type() {
     return type;
+  }
+
+  /** The type in standard SQL, where a time without an offset has no zone. */
+  String standardType() {
+    return this == TIME || this == FINE_TIME
+        ? DateTime64Type.withoutZone(this == TIME ? 0 : 9).text()
+        : type;
   }
 
   /** A field of CSV or TSV, with {@code NaN}, {@code Infinity} and {@code 15.03.2024} respelled. */
@@ -177,7 +187,8 @@ public enum ValueShape {
       if (!inDateTime64 || !settings.is(FormatSetting.INFER_DATETIMES)) {
         return TEXT;
       }
-      return plain && inDateTime ? TIME : FINE_TIME;
+      boolean offset = iso.group(3).chars().anyMatch(c -> c == 'Z' || c == '+' || c == '-');
+      return offset ? OFFSET_TIME : plain && inDateTime ? TIME : FINE_TIME;
     }
     if (day.getYear() < 1900 || day.getYear() > 2299 || !settings.is(FormatSetting.INFER_DATES)) {
       return TEXT;
@@ -206,6 +217,7 @@ public enum ValueShape {
       case FLOAT -> this == NATURAL || this == INTEGER ? FLOAT : TEXT;
       case EDGE_DATE, WIDE_DATE, FAR_DATE -> moment ? other : TEXT;
       case TIME, FINE_TIME -> !moment || this == FAR_DATE ? TEXT : this == DATE ? other : FINE_TIME;
+      case OFFSET_TIME -> !moment || this == FAR_DATE ? TEXT : other;
       default -> TEXT;
     };
   }

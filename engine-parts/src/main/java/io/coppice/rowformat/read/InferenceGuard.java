@@ -38,6 +38,8 @@ final class InferenceGuard {
     DATE,
     TIME,
     FINE_TIME,
+    /** Fine times without a zone, which would lose an offset. */
+    LOCAL_TIME,
     ARRAY,
     TUPLE
   }
@@ -66,7 +68,10 @@ final class InferenceGuard {
             case "Nullable(Date)", "Nullable(Date32)" -> Kind.DATE;
             case "Nullable(DateTime)" -> Kind.TIME;
             case "Nullable(DateTime64(9))" -> Kind.FINE_TIME;
-            default -> Kind.NONE;
+            default ->
+                !type.bare().isWithoutZone()
+                    ? Kind.NONE
+                    : type.bare().scale() == 0 ? Kind.TIME : Kind.LOCAL_TIME;
           };
     }
   }
@@ -91,6 +96,11 @@ final class InferenceGuard {
           case DATE -> size != DATE_CHARS || bytes[from + 4] != '-';
           case TIME -> size != TIME_CHARS || bytes[from + 4] != '-';
           case FINE_TIME -> size < TIME_CHARS || size > TIME_CHARS + 10 || bytes[from + 4] != '-';
+          case LOCAL_TIME ->
+              size < TIME_CHARS
+                  || size > TIME_CHARS + 10
+                  || bytes[from + 4] != '-'
+                  || hasOffset(bytes, from, to);
           default -> false;
         };
     if (doubtful
@@ -112,6 +122,8 @@ final class InferenceGuard {
           shape == ValueShape.TEXT || shape != ValueShape.FLOAT && !ValueShape.survivesFloat(text);
       case DATE -> standard.equals(text) || shape == ValueShape.TEXT;
       case TIME -> shape != ValueShape.DATE;
+      case LOCAL_TIME ->
+          shape.compareTo(ValueShape.DATE) < 0 || shape.compareTo(ValueShape.FINE_TIME) > 0;
       default -> shape == ValueShape.TEXT || shape.compareTo(ValueShape.DATE) < 0;
     };
   }
@@ -119,6 +131,15 @@ final class InferenceGuard {
   private static boolean oddStart(byte[] bytes, int from, int to) {
     int first = bytes[from] == '-' ? from + 1 : from;
     return bytes[first] == '+' || bytes[first] == '0' && first + 1 < to && bytes[first + 1] != '.';
+  }
+
+  private static boolean hasOffset(byte[] bytes, int from, int to) {
+    for (int i = from + TIME_CHARS; i < to; i++) {
+      if (bytes[i] != '.' && (bytes[i] < '0' || bytes[i] > '9')) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static boolean hasExponent(byte[] bytes, int from, int to) {
