@@ -16,6 +16,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The changes of a schema that a program for a standard database makes. */
 class MigrationsTest {
@@ -152,6 +154,92 @@ class MigrationsTest {
     assertThat(rows("SELECT a, b FROM above")).containsExactly("6172500000 5000000001");
     assertThat(rows("SELECT comment FROM system.tables WHERE name = 'totals'"))
         .containsExactly("mine");
+  }
+
+  /** Regression: the view got the zone and the settings of the session that changed the type. */
+  @ParameterizedTest
+  @ValueSource(strings = {"", "SQL SECURITY NONE"})
+  void aViewKeepsTheZoneAndTheSettingsOfItsAuthor(String security) throws SQLException {
+    run(
+        "SET session_timezone = 'America/Los_Angeles'",
+        "CREATE VIEW v "
+            + security
+            + " AS SELECT n, TIMESTAMPTZ '2026-01-15 10:00:00' AS at, EXTRACT(HOUR FROM TIMESTAMPTZ '2026-01-15 10:00:00+00') AS h FROM o");
+    String query = "SELECT * FROM v ORDER BY n";
+    List<String> before = rows(query);
+    run(
+        "SET session_timezone = 'Asia/Kolkata', additional_table_filters = {'o': 'id = 1'}",
+        "ALTER TABLE o ALTER COLUMN n TYPE BIGINT");
+    close();
+    connect();
+    run("SET session_timezone = 'America/Los_Angeles'");
+
+    assertThat(rows(query)).isEqualTo(before);
+  }
+
+  /** Regression: the new translation took a column that was added later. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SELECT (SELECT max(q + n) FROM other) AS x FROM o WHERE id = 1",
+        "SELECT max(n) + (SELECT count(*) FROM (SELECT DISTINCT * FROM other) d) AS x FROM o"
+      })
+  void aLaterColumnDoesNotChangeAView(String query) throws SQLException {
+    run(
+        "CREATE TABLE other (q INTEGER)",
+        "INSERT INTO other VALUES (7), (7)",
+        "CREATE VIEW v AS " + query,
+        "ALTER TABLE other ADD COLUMN n INTEGER");
+
+    assertThatThrownBy(() -> run("ALTER TABLE o ALTER COLUMN n TYPE BIGINT"))
+        .hasMessageContainingAll("default.v", "create it again");
+  }
+
+  /** A translation has other helpers for other types, and they are no later columns. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "SELECT n, sum(price) AS s, avg(n) AS a FROM o GROUP BY n HAVING max(n) > 0",
+        "SELECT * FROM (SELECT n + 1 AS m, n * price FROM o) x",
+        "WITH x AS (SELECT n FROM o) SELECT n FROM x UNION SELECT id FROM o",
+        "SELECT a.n, rank() OVER (ORDER BY b.n) AS r FROM o a FULL JOIN o b USING (n)",
+        "SELECT n FROM o WHERE EXISTS (SELECT 1 FROM o p WHERE p.id < o.n) AND n IN (SELECT id + 2 FROM o)"
+      })
+  void anyViewFollowsAWiderColumn(String query) throws SQLException {
+    run("CREATE VIEW v AS " + query);
+    List<String> before = rows("SELECT * FROM v");
+    run("ALTER TABLE o ALTER COLUMN n TYPE BIGINT");
+
+    assertThat(rows("SELECT * FROM v")).containsExactlyInAnyOrderElementsOf(before);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TIMESTAMP(%s)", "TIMESTAMP(%s) WITH TIME ZONE"})
+  void aTimestampGetsMoreDigits(String type) throws SQLException {
+    run(
+        "SET session_timezone = 'Australia/Lord_Howe'",
+        "CREATE TABLE t (at " + type.formatted(3) + ")",
+        "INSERT INTO t VALUES ('0001-01-02 10:00:00.5'), ('9999-12-30 10:00:00'), (NULL)",
+        "ALTER TABLE t ALTER COLUMN at TYPE " + type.formatted(6),
+        "INSERT INTO t VALUES ('2026-01-15 10:00:00.123456')",
+        "OPTIMIZE TABLE t FINAL");
+
+    assertThat(rows("SELECT at FROM t ORDER BY at"))
+        .containsExactly(
+            "0001-01-02 10:00:00.500000",
+            "2026-01-15 10:00:00.123456",
+            "9999-12-30 10:00:00.000000",
+            "null");
+  }
+
+  @Test
+  void aNewColumnChangesNoRowOfAMaterializedView() throws SQLException {
+    run("CREATE MATERIALIZED VIEW copy ENGINE = MergeTree ORDER BY id AS SELECT id FROM o");
+    try (Statement statement = connection.createStatement()) {
+      statement.execute("ALTER TABLE o ADD COLUMN seen TIMESTAMP DEFAULT CURRENT_TIMESTAMP");
+
+      assertThat((Throwable) statement.getWarnings()).isNull();
+    }
   }
 
   @Test

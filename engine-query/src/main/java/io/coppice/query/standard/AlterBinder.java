@@ -358,6 +358,7 @@ final class AlterBinder {
                 && Types.common(old.bare(), type.bare(), Types.WORKING_DIGITS)
                     .equals(Optional.of(type.bare()))
                 && !type.bare().isInstant()
+            || addsDigits(old.bare(), type.bare())
             || type.bare() == PlainType.FLOAT64 && old.bare().isNumber();
     boolean settles = settles(written, type);
     if (!(widens || settles) || old.nullable() && !type.nullable()) {
@@ -393,6 +394,15 @@ final class AlterBinder {
                     new Alter.AddConstraint(
                         lengthens(written.name(), check) ? check : ofAllRows(check), false)));
     return commands;
+  }
+
+  /** Up to microseconds, a timestamp has the same years with any number of digits. */
+  private static boolean addsDigits(DataType from, DataType to) {
+    return from.isDateTime64()
+        && to.isDateTime64()
+        && from.zone().equals(to.zone())
+        && from.scale() < to.scale()
+        && to.scale() <= 6;
   }
 
   /** Whether an ambiguous column keeps its ticks, and only gets a zone that tells their kind. */

@@ -207,7 +207,8 @@ final class CreateBinder {
       if (view.to().isPresent()) {
         query = changes.feeding(query, view.to().get().in(binding.context().database()));
       }
-      return view.with(ViewSources.kept(result(query, types), create), view.to());
+      return view.with(
+          ViewSources.kept(result(query, types), create, binding.calls.zone()), view.to());
     }
     if (!(source instanceof CreateTable.Source.Rows rows)) {
       return source;

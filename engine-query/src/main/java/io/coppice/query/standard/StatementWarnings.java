@@ -114,9 +114,24 @@ record StatementWarnings(Context context) {
     if (statement instanceof TruncateTable truncate) {
       return Stream.of(truncate.table());
     } else if (statement instanceof Alter alter) {
-      return alter.commands().stream().flatMap(command -> changed(alter.table(), command));
+      return alter.commands().stream()
+          .filter(command -> !fillsNewColumns(alter, command))
+          .flatMap(command -> changed(alter.table(), command));
     }
     return StandardStatements.changed(statement).stream();
+  }
+
+  private static boolean fillsNewColumns(Alter alter, Alter.Command command) {
+    List<String> added =
+        alter.commands().stream()
+            .flatMap(
+                one ->
+                    one instanceof Alter.AddColumn add
+                        ? Stream.of(add.column().name())
+                        : Stream.empty())
+            .toList();
+    return command instanceof Alter.Update update
+        && update.assignments().stream().allMatch(set -> added.contains(set.column()));
   }
 
   private static Stream<TableName> changed(TableName table, Alter.Command command) {

@@ -3,13 +3,16 @@ package io.coppice.query.standard;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.engine.snapshot.CatalogVersion;
+import io.coppice.expression.compile.PinnedSettings;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Dialect;
 import io.coppice.language.parse.QueryTables;
 import io.coppice.language.parse.Script;
 import io.coppice.language.rewrite.StandardNodes;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.setting.ServerKeys;
+import io.coppice.language.setting.SettingKey;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Column;
 import io.coppice.language.statement.CreateTable;
@@ -18,11 +21,18 @@ import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
 import io.coppice.language.statement.Statement;
 import io.coppice.language.statement.TableName;
+import io.coppice.parts.table.SettingsRegistry;
 import io.coppice.query.context.Context;
+import java.time.ZoneId;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * The statements that made views. A view's translation suits the types that its tables had. So the
@@ -30,8 +40,13 @@ import java.util.Set;
  * is the query's setting {@code log_comment}, which ClickHouse accepts too. Stateless.
  */
 public final class ViewSources {
-  /** What the stored text begins with. The number is the version of the format. */
-  private static final String HEAD = "coppice_source 1: ";
+  /** The version of the format, the zone of the statement's literals, and the statement. */
+  private static final Pattern SOURCE =
+      Pattern.compile("coppice_source (?:1|2 (\\S+)): (.*)", Pattern.DOTALL);
+
+  /** A column of a table in a translation, where the table's alias ends with a number. */
+  private static final Pattern COLUMN =
+      Pattern.compile("`([^`]*)#\\d+`\\.(?!_c\\d)(`(?:[^`\\\\]|\\\\.)*+`|\\w+)");
 
   private ViewSources() {}
 
@@ -39,11 +54,16 @@ public final class ViewSources {
    * A translated query with the statement of its view. The arguments of a table function may be
    * secrets, so such a view keeps none.
    */
-  static Select kept(Select translation, CreateTable written) {
+  static Select kept(Select translation, CreateTable written, ZoneId zone) {
     return written.settings().get(StandardNodes.SOURCE) instanceof Literal.StringLiteral text
             && QueryTables.of(translation).functions().isEmpty()
         ? translation.withSetting(
-            ServerKeys.LOG_COMMENT.name(), new Literal.StringLiteral(HEAD + text.value()))
+            ServerKeys.LOG_COMMENT.name(),
+            new Literal.StringLiteral(
+                "coppice_source 2 "
+                    + (PinnedSettings.isUtc(zone) ? "UTC" : zone.getId())
+                    + ": "
+                    + text.value()))
         : translation;
   }
 
@@ -111,12 +131,11 @@ public final class ViewSources {
     return context.engine().snapshots().catalog().require(view).create();
   }
 
-  private static Optional<String> source(CreateTable view) {
+  private static Optional<Matcher> source(CreateTable view) {
     return body(view) instanceof Select select
             && select.settings().get(ServerKeys.LOG_COMMENT.name())
                 instanceof Literal.StringLiteral text
-            && text.value().startsWith(HEAD)
-        ? Optional.of(text.value().substring(HEAD.length()))
+        ? Optional.of(SOURCE.matcher(text.value())).filter(Matcher::matches)
         : Optional.empty();
   }
 
@@ -128,16 +147,35 @@ public final class ViewSources {
     return view.view().orElseThrow().body();
   }
 
+  /** A context with the zone and the settings that a view had from its author, and no others. */
+  public static Context ofAuthor(Context context, TableName name) {
+    CreateTable view = create(context, name);
+    Map<String, Literal> settings = new LinkedHashMap<>(context.settings());
+    Map<String, Literal> stored = ((Select) body(view)).settings();
+    for (SettingKey<?> key : SettingsRegistry.queryKeys(SettingKey::isPartOfMeaning)) {
+      if (key != QueryKeys.STANDARD_SQL) {
+        settings.compute(key.name(), (setting, own) -> stored.get(setting));
+      }
+    }
+    source(view)
+        .map(source -> source.group(1))
+        .ifPresent(
+            zone ->
+                settings.put(QueryKeys.SESSION_TIMEZONE.name(), new Literal.StringLiteral(zone)));
+    return StandardStatements.context(context.under(settings), view, false);
+  }
+
   /** The statement that replaces a view by its translation for the present types. */
   public static CreateTable translated(Context context, TableName name) {
     CreateTable stored = create(context, name);
     try {
-      Statement parsed = Script.one(source(stored).orElseThrow(), Dialect.STANDARD).statement();
+      Statement parsed =
+          Script.one(source(stored).orElseThrow().group(2), Dialect.STANDARD).statement();
       CreateTable written =
           (CreateTable) (parsed instanceof OnCluster on ? on.statement() : parsed);
       CreateTable bound =
           new CreateBinder(
-                  new Binding(context.inside(name)),
+                  new Binding(ofAuthor(context, name).inside(name)),
                   written.named(false, name, Optional.empty()),
                   false)
               .bind();
@@ -159,7 +197,10 @@ public final class ViewSources {
     }
   }
 
-  /** An asterisk stands for the columns that its table had when the view was made. */
+  /**
+   * An asterisk stands for the columns that its table had when the view was made. A later column
+   * must not get into a subquery's asterisk, or take a name that meant another.
+   */
   private static Query.Body sameColumns(Select query, CreateTable stored) {
     List<String> names = names(stored);
     List<Expression> items =
@@ -172,10 +213,19 @@ public final class ViewSources {
             .in(stored.database().orElseThrow(), any -> true);
     if (items.size() != names.size()
         || query.distinct() && items.size() != query.items().size()
+        || !columnsOf(body(stored)).containsAll(columnsOf(same))
         || !QueryTables.of(same).all().equals(QueryTables.of(body(stored)).all())) {
       throw EngineException.of(
           ErrorCode.NOT_IMPLEMENTED, "its statement now names other tables or columns");
     }
     return same;
+  }
+
+  private static Set<String> columnsOf(Query.Body translation) {
+    return COLUMN
+        .matcher(translation.text(0))
+        .results()
+        .map(column -> column.group(1) + "." + column.group(2))
+        .collect(Collectors.toSet());
   }
 }

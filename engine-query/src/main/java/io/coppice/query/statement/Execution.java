@@ -170,7 +170,8 @@ public record Execution(
     for (TableName view : views) {
       context.snapshot().checking(any -> {});
       context.snapshot().release();
-      resolveAndRun(ViewSources.translated(context, view), true);
+      in(ViewSources.ofAuthor(context, view))
+          .resolveAndRun(ViewSources.translated(context, view), true);
     }
   }
 
