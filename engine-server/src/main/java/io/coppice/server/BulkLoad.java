@@ -33,10 +33,10 @@ import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.insert.LoadIds;
 import io.coppice.replicated.insert.ReplicatedInsert;
 import io.coppice.replicated.queue.Activity;
+import io.coppice.replicated.replica.CatalogMark;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.ReplicaSettings;
 import io.coppice.replicated.replica.TablePaths;
-import io.coppice.replicated.replica.ViewsMark;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.table.ReplicatedTable;
 import io.coppice.replicated.znode.ReplicaAddress;
@@ -259,7 +259,7 @@ public final class BulkLoad implements AutoCloseable {
     Coordinator zookeeper = place.ensemble().session();
     for (Peer peer : withoutViews ? List.<Peer>of() : Peer.all(zookeeper, place.paths())) {
       if (peer.mark().isPresent()
-          && ViewsMark.isIn(Znodes.text(zookeeper.get(peer.paths().mark())))) {
+          && CatalogMark.feedsViews(Znodes.text(zookeeper.get(peer.paths().mark())))) {
         throw EngineException.of(
             ErrorCode.NOT_IMPLEMENTED,
             "can't load into the table at %s: a materialized view on replica %s would not get the rows; INSERT them on a replica, detach the view, or load with %s = 1",

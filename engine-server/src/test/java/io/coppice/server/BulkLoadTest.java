@@ -14,8 +14,8 @@ import io.coppice.engine.ReplicationConfig;
 import io.coppice.query.ClusterDdl;
 import io.coppice.query.Session;
 import io.coppice.replicated.exchange.InProcessTransport;
+import io.coppice.replicated.replica.CatalogMark;
 import io.coppice.replicated.replica.PartForms;
-import io.coppice.replicated.replica.ViewsMark;
 import io.coppice.replicated.replica.Znodes;
 import io.coppice.replicated.znode.ReplicaAddress;
 import java.io.IOException;
@@ -79,7 +79,7 @@ class BulkLoadTest {
 
   private void awaitMark(boolean views) {
     try (SimEnsemble ensemble = keeper.connect()) {
-      while (ViewsMark.isIn(
+      while (CatalogMark.feedsViews(
               ensemble.session().get("/t/replicas/server/coppice").orElseThrow().text())
           != views) {
         TimeSource.system().pause(Duration.ofMillis(10));

@@ -10,6 +10,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.CallLog;
 import io.coppice.coordination.Coordinator;
 import io.coppice.coordination.Ensemble;
+import io.coppice.coordination.Op;
 import io.coppice.distributed.ddl.DatabaseNodes;
 import io.coppice.distributed.ddl.DatabaseReplica;
 import io.coppice.distributed.ddl.DatabaseSettings;
@@ -27,6 +28,7 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableSettings.Profile;
 import io.coppice.replicated.health.LastCopies;
 import io.coppice.replicated.health.Membership;
+import io.coppice.replicated.replica.CatalogMark;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Replica;
@@ -35,6 +37,7 @@ import io.coppice.replicated.replica.TablePaths;
 import io.coppice.replicated.transaction.ReplicaKey;
 import io.coppice.replicated.znode.Macros;
 import io.coppice.replicated.znode.ReplicaAddress;
+import io.coppice.replicated.znode.ReplicaMark;
 import io.coppice.replicated.znode.TableSchema;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -42,6 +45,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -405,9 +409,11 @@ public final class Replication {
 
   /**
    * Makes the znodes of a new replica; tells its definition as the table that is there needs it.
+   *
+   * @param instants the columns that its mark lists from the start
    */
   @Internal
-  public CreateTable join(TableEntry table) {
+  public CreateTable join(TableEntry table, Set<String> instants) {
     Place place = place(argument(table, 0));
     String name = replicaName(table);
     if (TableDefinition.ofStored(table.create(), profile).oldSyntax()) {
@@ -438,7 +444,14 @@ public final class Replication {
         name,
         table.uuid(),
         TableSchema.of(create, profile(create, profile), own.format()),
-        own.classic());
+        own.classic(),
+        () ->
+            instants.isEmpty()
+                ? List.of()
+                : List.of(
+                    Op.set(
+                        place.paths().replica(name).mark(),
+                        new ReplicaMark(0, false).text() + CatalogMark.line(instants))));
     return create;
   }
 

@@ -5,6 +5,8 @@ import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
 import io.coppice.base.time.Backoff;
+import io.coppice.engine.catalog.AmbiguousTimes;
+import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.Routes;
 import io.coppice.engine.view.StorageContext;
@@ -32,7 +34,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /**
  * Runs the query of a materialized view with REFRESH when it is due, on a thread of the engine. The
@@ -428,6 +432,14 @@ public final class ViewRefresh {
             old.comment(),
             Optional.empty(),
             true);
+    AmbiguousTimes times = context.alters().ambiguousTimes();
+    if (AmbiguousTimes.concerns(old)) {
+      UUID uuid = context.resources().config().uuids().get();
+      TableEntry replaced =
+          new TableEntry(target, context.tables().storage(target).uuid(), old, false);
+      times.expectCopy(uuid, old, Stream.of(replaced));
+      replacement = replacement.withUuid(uuid);
+    }
     FirstRows rows =
         new FirstRows() {
           @Override

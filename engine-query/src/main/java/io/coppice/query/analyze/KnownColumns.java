@@ -6,6 +6,7 @@ import io.coppice.engine.view.TableVersion;
 import io.coppice.language.rewrite.NameScope;
 import io.coppice.language.statement.Column.DefaultKind;
 import io.coppice.language.statement.Select;
+import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.scan.Scan;
 import io.coppice.query.context.Context;
@@ -56,6 +57,13 @@ public final class KnownColumns implements NameScope.Tables {
     } catch (IOException e) {
       throw Subqueries.failed(e);
     }
+  }
+
+  /** The tables whose columns a call of {@code merge} has; none for another table function. */
+  public static List<TableName> merged(Context context, Select.Source.Function source) {
+    return source.call().name().equalsIgnoreCase(MergeFunction.NAME)
+        ? MergeTableSource.shown(context, MergeFunction.members(context, source.call()))
+        : List.of();
   }
 
   @Override

@@ -128,7 +128,8 @@ final class MergeFunction {
     return name -> name.database().filter(databases).isPresent() && tables.isFoundIn(name.table());
   }
 
-  private static List<TableName> members(Context context, FunctionCall call) {
+  /** The tables that a call reads. */
+  static List<TableName> members(Context context, FunctionCall call) {
     // A table that is not available is among them, and fails: its rows would be missing.
     return Stream.concat(
             SystemTables.all().stream()

@@ -3,12 +3,15 @@ package io.coppice.query.standard;
 import io.coppice.engine.Engine;
 import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.engine.catalog.TableEntry;
+import io.coppice.language.statement.Select;
 import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.parts.table.ColumnDefinition;
+import io.coppice.query.analyze.KnownColumns;
 import io.coppice.query.context.Context;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Standard SQL takes the {@link AmbiguousTimes ambiguous columns} of 1.0.0 for times without a
@@ -23,6 +26,13 @@ final class AmbiguousColumns {
     return context.isOfSession(table)
         ? Set.of()
         : context.find(table).map(found -> of(context, found.entry())).orElse(Set.of());
+  }
+
+  /** Those of the tables that a table function reads. */
+  static Set<String> of(Context context, Select.Source.Function source) {
+    return KnownColumns.merged(context, source).stream()
+        .flatMap(table -> of(context, table).stream())
+        .collect(Collectors.toSet());
   }
 
   private static Set<String> of(Context context, TableEntry table) {

@@ -114,7 +114,9 @@ final class Binding {
     Set<String> ambiguous =
         source instanceof Select.Source.Table table
             ? ask(statement -> AmbiguousColumns.of(statement, table.name()))
-            : Set.of();
+            : source instanceof Select.Source.Function call
+                ? AmbiguousColumns.of(context(), call)
+                : Set.of();
     if (ambiguous.isEmpty()) {
       return columns;
     }

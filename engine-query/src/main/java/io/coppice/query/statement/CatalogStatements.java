@@ -7,6 +7,9 @@ import io.coppice.engine.FirstRows;
 import io.coppice.engine.InsertResult;
 import io.coppice.engine.InsertRoute;
 import io.coppice.engine.Storage;
+import io.coppice.engine.catalog.AmbiguousTimes;
+import io.coppice.engine.catalog.TableEntry;
+import io.coppice.engine.view.TableVersion;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.QueryTables;
 import io.coppice.language.setting.ChangeKeys;
@@ -37,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
 
 /** The statements that create, attach, rename, detach and drop databases and tables. */
@@ -79,13 +83,14 @@ final class CatalogStatements {
       return StatementResult.DONE;
     }
     List<Column> columns = create.columns().isEmpty() ? columns(source.body()) : create.columns();
+    CreateTable typed =
+        create.columns().isEmpty() ? withAmbiguous(create.with(columns), source.body()) : create;
     context.snapshot().release();
 
     CreateTable complete =
         (CreateTable)
             NewExpressions.of(
-                context,
-                StatementResolver.qualified(context, create).with(columns).from(Optional.empty()));
+                context, StatementResolver.qualified(context, typed).from(Optional.empty()));
     Map<String, Literal> allowing = Settings.allowing(context.settings());
     if (source.empty()) {
       engine.createStorage(complete, allowing);
@@ -95,12 +100,7 @@ final class CatalogStatements {
         new FirstRows() {
           @Override
           public Set<TableName> sources() {
-            QualifiedNames names = new QualifiedNames(context, QualifiedNames.Place.VIEW);
-            return QueryTables.of(names.query(source.body(), KnownColumns.scope(context)))
-                .all()
-                .stream()
-                .filter(name -> name.database().isPresent())
-                .collect(Collectors.toSet());
+            return tablesOf(source.body());
           }
 
           @Override
@@ -127,6 +127,35 @@ final class CatalogStatements {
         .createStorage(complete, allowing, rows)
         .map(StatementResult::of)
         .orElse(StatementResult.DONE);
+  }
+
+  private Set<TableName> tablesOf(Query.Body query) {
+    QualifiedNames names = new QualifiedNames(context, QualifiedNames.Place.VIEW);
+    return QueryTables.of(names.query(query, KnownColumns.scope(context))).all().stream()
+        .filter(name -> name.database().isPresent())
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * Announces that the copy of an ambiguous column is ambiguous. The table needs a UUID for that.
+   */
+  private CreateTable withAmbiguous(CreateTable create, Query.Body query) {
+    if (!AmbiguousTimes.concerns(create)) {
+      return create;
+    }
+    AmbiguousTimes times = engine.ambiguousTimes();
+    List<TableEntry> sources =
+        tablesOf(query).stream()
+            .flatMap(name -> context.find(name).stream())
+            .map(TableVersion::entry)
+            .filter(table -> !times.of(table.uuid(), table.create()).isEmpty())
+            .toList();
+    if (sources.isEmpty()) {
+      return create;
+    }
+    UUID uuid = create.uuid().map(UUID::fromString).orElseGet(engine.config().uuids());
+    times.expectCopy(uuid, create, sources.stream());
+    return create.withUuid(uuid);
   }
 
   /** The columns of a new table are found before its rows are read, and must still fit them. */

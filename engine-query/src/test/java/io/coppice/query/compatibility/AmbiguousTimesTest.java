@@ -3,9 +3,15 @@ package io.coppice.query.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.time.SimTime;
+import io.coppice.base.time.TimeSource;
+import io.coppice.coordination.Ensemble;
+import io.coppice.coordination.Op;
+import io.coppice.coordination.sim.SimKeeper;
 import io.coppice.engine.Engine;
 import io.coppice.engine.EngineConfig;
 import io.coppice.query.Session;
+import io.coppice.query.fixture.TestReplica;
+import io.coppice.replicated.exchange.InProcessTransport;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
@@ -14,11 +20,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Release 1.0.0 wrote {@code times.tar.gz} from {@code times.sql}. Its TIMESTAMP {@code events.at}
@@ -87,6 +96,7 @@ class AmbiguousTimesTest {
     assertThat(instants("SELECT at FROM events WHERE at = CURRENT_TIMESTAMP")).containsOnly(MOMENT);
     assertThat(notes).singleElement().asString().contains("columns at, seen", "MODIFY COLUMN at");
     assertThat(instants("SELECT DISTINCT at + INTERVAL '0' DAY FROM latest")).containsOnly(MOMENT);
+    assertThat(instants("SELECT at FROM merge('^events$')")).containsOnly(MOMENT);
     assertThat(instants("SELECT taken FROM readings")).containsOnly(MISREAD);
     session.update("INSERT INTO events (id, at) VALUES (?, ?)", 2, MOMENT);
     run("INSERT INTO events (id, at) SELECT 3, CURRENT_TIMESTAMP");
@@ -156,6 +166,103 @@ class AmbiguousTimesTest {
     assertThat(warned()).isEqualTo(expected);
     reopen();
     assertThat(warned()).isEqualTo(expected);
+  }
+
+  /**
+   * Regression: a query in ClickHouse's dialect made instants of them, and standard SQL moved
+   * those.
+   */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CREATE TABLE x AS events",
+        "CREATE TABLE x CLONE AS events",
+        "CREATE TABLE x ENGINE = MergeTree ORDER BY at AS SELECT * FROM events",
+        "CREATE OR REPLACE TABLE x ENGINE = MergeTree ORDER BY () EMPTY AS SELECT at FROM latest",
+        "CREATE VIEW x AS SELECT at FROM events",
+        "CREATE MATERIALIZED VIEW x ENGINE = MergeTree ORDER BY at POPULATE AS SELECT at FROM events",
+        "CREATE TABLE y AS events; CREATE TABLE x AS readings; EXCHANGE TABLES x AND y"
+      })
+  void aCopyReadsAsItsSource(String statements) throws IOException {
+    run("SET standard_sql = 0");
+    run(statements.split(";"));
+    if (instants("SELECT at FROM x").isEmpty()) {
+      run("INSERT INTO x (at) SELECT at FROM events");
+    }
+    reopen();
+    assertThat(instants("SELECT at FROM x")).containsOnly(MOMENT);
+    assertThat(warned()).anyMatch(text -> text.matches("x: columns? at.*"));
+  }
+
+  /** Regression: a refresh replaced its target by a table of instants. */
+  @Test
+  @Tag("extended")
+  void aRefreshKeepsTheColumnsOfItsTarget() throws IOException {
+    engine.close();
+    engine = Engine.open(EngineConfig.at(directory.resolve("data")).withTime(time));
+    session = new Session(engine);
+    run(
+        "CREATE TABLE x AS readings",
+        "CREATE MATERIALIZED VIEW fresh REFRESH EVERY 1 YEAR TO x AS SELECT * FROM readings",
+        "SYSTEM WAIT VIEW fresh");
+    assertThat(instants("SELECT taken FROM x")).containsOnly(MOMENT);
+    assertThat(warned()).contains("x: column taken");
+  }
+
+  /** Regression: a new replica took the columns for instants, so its TTL deleted rows early. */
+  @Test
+  @Tag("extended")
+  void aNewReplicaLearnsWhatTheOthersKnow() throws IOException {
+    engine.close();
+    SimKeeper keeper = new SimKeeper(TimeSource.system());
+    InProcessTransport transport = new InProcessTransport();
+    Function<String, TestReplica> start =
+        name ->
+            new TestReplica(
+                name, EngineConfig.at(directory.resolve(name)), keeper.connect(), transport);
+    String replicated = " ENGINE = ReplicatedMergeTree('/%s', '{replica}') ORDER BY ()";
+    String warning =
+        "SELECT extract(message, '^table default.(%s: .*?) may hold') AS m FROM system.warnings WHERE m != ''";
+    try (TestReplica first = start.apply("data");
+        TestReplica second = start.apply("second");
+        TestReplica third = start.apply("third");
+        Ensemble ensemble = keeper.connect()) {
+      for (TestReplica replica : List.of(first, second)) {
+        replica.run("CREATE TABLE fresh (at DateTime64(3, 'UTC'))" + replicated.formatted("fresh"));
+        assertThat(replica.tsv(warning.formatted("fresh"))).isEmpty();
+      }
+
+      first.run(
+          "CREATE TABLE r AS readings" + replicated.formatted("r"),
+          "ALTER TABLE r ADD COLUMN `sent at` DateTime64(3, 'UTC')");
+      first.awaits(
+          "SELECT count() FROM system.zookeeper WHERE path = '/r/replicas/data' AND value LIKE '%instants: sent%'",
+          "1");
+      String create =
+          first
+              .tsv("SELECT create_table_query FROM system.tables WHERE name = 'r'")
+              .replace("\\'", "'");
+      second.run(create);
+      assertThat(second.tsv(warning.formatted("r"))).isEqualTo("r: column taken");
+
+      // The marks of 1.0.0 list no column.
+      for (String name : List.of("data", "second")) {
+        ensemble
+            .session()
+            .multi(
+                List.of(
+                    Op.set(
+                        "/r/replicas/" + name + "/coppice",
+                        ensemble
+                            .session()
+                            .get("/r/replicas/" + name + "/coppice")
+                            .orElseThrow()
+                            .text()
+                            .replaceAll("instants:.*\n", ""))));
+      }
+      third.run(create);
+      assertThat(third.tsv(warning.formatted("r"))).isEqualTo("r: columns taken, sent at");
+    }
   }
 
   @Test

@@ -114,12 +114,16 @@ class StandardZonesTest {
     assertThat(notes).singleElement().asString().contains("America/Los_Angeles", "MODIFY TTL");
   }
 
-  @Test
-  void aTtlOfClickHousesDialectWaitsForTheLastZone() throws IOException {
+  /** Regression: a TTL of a column that is computed from such a time did not wait. */
+  @ParameterizedTest
+  @ValueSource(strings = {"at", "stored", "copied"})
+  void aTtlOfClickHousesDialectWaitsForTheLastZone(String column) throws IOException {
     run(
         "SET standard_sql = 0",
-        "CREATE TABLE e (at TIMESTAMP WITHOUT TIME ZONE DEFAULT now()) ENGINE = MergeTree ORDER BY () TTL at + INTERVAL 6 HOUR",
-        "INSERT INTO e VALUES (DEFAULT)");
+        "CREATE TABLE e (at TIMESTAMP WITHOUT TIME ZONE DEFAULT now(), stored DateTime MATERIALIZED toDateTime(at), copied DateTime DEFAULT stored) ENGINE = MergeTree ORDER BY () TTL "
+            + column
+            + " + INTERVAL 6 HOUR",
+        "INSERT INTO e (at) VALUES (DEFAULT)");
     for (long left : List.of(1L, 0L)) {
       time.advance(Duration.ofHours(left == 1 ? 9 : 1));
       run("OPTIMIZE TABLE e FINAL");

@@ -103,7 +103,7 @@ public final class Activation {
             own.mark(),
             replica
                 .shard()
-                .views()
+                .catalog()
                 .in(new ReplicaMark(host.version() + 1, replica.loader()).text())));
     if (classic && replica.settings().flag(ReplicaSettings.CAN_LEAD)) {
       ops.add(

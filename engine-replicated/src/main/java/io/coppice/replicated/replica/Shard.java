@@ -27,7 +27,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
 public final class Shard {
   private final EntryTimes times = new EntryTimes(this);
 
-  private final ViewsMark views = new ViewsMark();
+  private final CatalogMark catalog = new CatalogMark();
   private final QueuedRows queuedRows = new QueuedRows();
   private final LostPartCount lostParts = new LostPartCount();
   private final RestoresZnode restores = new RestoresZnode();
@@ -50,7 +50,7 @@ public final class Shard {
    */
   public void follow(Tenure tenure) {
     new Following(tenure).read();
-    views.follow(tenure);
+    catalog.follow(tenure);
     queuedRows.follow(tenure);
   }
 
@@ -107,9 +107,9 @@ public final class Shard {
     }
   }
 
-  /** What this replica tells the others of its materialized views. */
-  public ViewsMark views() {
-    return views;
+  /** What this replica tells the others of its catalog. */
+  public CatalogMark catalog() {
+    return catalog;
   }
 
   /** What this replica tells the others of its asynchronous inserts. */

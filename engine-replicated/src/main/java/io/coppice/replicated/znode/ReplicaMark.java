@@ -19,6 +19,7 @@ import java.util.regex.Pattern;
  * transactions: whole                  missing up to release c3a5bef4
  * dropped ids: noted                   missing up to commit 55c963616
  * views: fed                           only if the table feeds materialized views
+ * instants: taken sent%20at            the columns of DateTime64(p, 'UTC') that are not ambiguous
  * </pre>
  *
  * @param hostVersion of the replica's znode {@code host} when the mark was written. If that has

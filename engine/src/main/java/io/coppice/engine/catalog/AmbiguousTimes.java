@@ -7,6 +7,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.parts.name.FileNames;
 import java.util.Collection;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -60,7 +61,8 @@ public final class AmbiguousTimes {
         .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
-  static boolean concerns(CreateTable create) {
+  /** Whether a column has the type that may be ambiguous. */
+  public static boolean concerns(CreateTable create) {
     return !candidates(create, Set.of()).isEmpty();
   }
 
@@ -68,6 +70,13 @@ public final class AmbiguousTimes {
   public Set<String> of(UUID table, CreateTable create) {
     Set<String> listed = instants.get(table);
     return listed == null ? Set.of() : candidates(create, listed);
+  }
+
+  /** Its columns of that type which hold instants. The table may be about to be created. */
+  public Set<String> instants(TableEntry table) {
+    Set<String> listed = expected.getOrDefault(table.uuid(), instants.get(table.uuid()));
+    return candidates(
+        table.create(), listed == null ? Set.of() : candidates(table.create(), listed));
   }
 
   /** What users must know of a table's ambiguous columns; empty if it has none. */
@@ -135,13 +144,22 @@ public final class AmbiguousTimes {
    * @param text ends with the list, if there is one
    */
   public void expect(UUID table, String text) {
-    expected.put(table, parse(text));
+    expect(table, parse(text));
   }
 
-  /** Lets a new table have the ambiguous columns of another. */
-  public void expectCopy(UUID table, TableEntry source) {
-    if (!of(source.uuid(), source.create()).isEmpty()) {
-      expect(table, list(source.uuid(), source.create()));
+  /** Lets a new table have ambiguous columns, except for some that hold instants. */
+  public void expect(UUID table, Set<String> listed) {
+    expected.put(table, listed);
+  }
+
+  /** Lets the columns of a new table be ambiguous if their namesakes in its sources are. */
+  public void expectCopy(UUID table, CreateTable create, Stream<TableEntry> sources) {
+    List<String> ambiguous =
+        sources.flatMap(source -> of(source.uuid(), source.create()).stream()).toList();
+    if (!ambiguous.isEmpty()) {
+      Set<String> listed = candidates(create, ambiguous);
+      listed.retainAll(expected.getOrDefault(table, listed)); // a backup may have listed fewer
+      expect(table, listed);
     }
   }
 

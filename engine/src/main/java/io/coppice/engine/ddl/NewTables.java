@@ -5,6 +5,7 @@ import io.coppice.base.error.ErrorCode;
 import io.coppice.base.error.IoFailures;
 import io.coppice.engine.LoggedStatements;
 import io.coppice.engine.Replication;
+import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.engine.catalog.Catalog;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.catalog.Layout;
@@ -16,6 +17,7 @@ import io.coppice.engine.view.StorageContext;
 import io.coppice.engine.view.Tables;
 import io.coppice.engine.view.ViewStorage;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.parse.QueryTables;
 import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import java.io.IOException;
@@ -243,13 +245,25 @@ public record NewTables(
           name.text());
     }
     UUID uuid = create.uuid().or(complete::uuid).map(UUID::fromString).orElseGet(catalog::newUuid);
-    if (create.source().orElse(null) instanceof CreateTable.Source.Like like
-        && create.columns().isEmpty()) {
-      catalog
-          .table(Tables.inDefault(like.table()))
-          .ifPresent(source -> catalog.ambiguousTimes().expectCopy(uuid, source));
+    TableEntry entry = new TableEntry(name, uuid, complete, false);
+    if ((create.columns().isEmpty() || create.view().isPresent())
+        && AmbiguousTimes.concerns(complete)) {
+      Set<TableName> sources =
+          create.source().orElse(null) instanceof CreateTable.Source.Like like
+              ? Set.of(like.table())
+              : complete.view().map(view -> QueryTables.of(view.body()).all()).orElse(Set.of());
+      for (TableEntry one :
+          Stream.concat(Stream.of(entry), ViewStorage.innerTable(entry).stream()).toList()) {
+        catalog
+            .ambiguousTimes()
+            .expectCopy(
+                one.uuid(),
+                complete,
+                sources.stream()
+                    .flatMap(source -> catalog.table(Tables.inDefault(source)).stream()));
+      }
     }
-    return new TableEntry(name, uuid, complete, false);
+    return entry;
   }
 
   /** Opens and stores a table, or a view after its inner table, in place of what has the name. */

@@ -418,19 +418,19 @@ public final class TableRegistry implements Tables {
     // Readers come first, so that no insert uses a definition that they lack.
     snapshots.publish(next, changed);
     view = next;
-    changed.forEach(this::noteViews);
-    before.routes().sourcesOf(changed).forEach(this::noteViews);
-    next.routes().sourcesOf(changed).forEach(this::noteViews);
+    changed.forEach(this::markReplica);
+    before.routes().sourcesOf(changed).forEach(this::markReplica);
+    next.routes().sourcesOf(changed).forEach(this::markReplica);
     objects.lookups().releaseUnused();
     watches.published(changed, before.tables(), served);
     open.published();
     assert missedNames().isEmpty() : "changes were not published: " + missedNames();
   }
 
-  /** Tells a replica whether it feeds views. */
-  private void noteViews(TableName name) {
+  /** Tells a replica whether it feeds views, and which of its columns hold instants. */
+  private void markReplica(TableName name) {
     if (served.get(name) instanceof ReplicatedStorage replica) {
-      replica.protocol().tenures().replica().shard().views().set(!routes().viewsOf(name).isEmpty());
+      replica.mark(!routes().viewsOf(name).isEmpty(), ambiguousTimes());
     }
   }
 

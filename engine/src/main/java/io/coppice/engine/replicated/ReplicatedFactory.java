@@ -3,6 +3,7 @@ package io.coppice.engine.replicated;
 import io.coppice.base.disk.Disk;
 import io.coppice.base.error.IoFailures;
 import io.coppice.engine.Replication;
+import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.engine.catalog.TableEntry;
 import io.coppice.engine.disks.TableDisks;
 import io.coppice.engine.mergetree.MergeTreeFactory;
@@ -17,6 +18,7 @@ import io.coppice.language.statement.CreateTable;
 import io.coppice.language.statement.TableName;
 import io.coppice.replicated.health.Membership;
 import io.coppice.replicated.health.Watermark;
+import io.coppice.replicated.replica.CatalogMark;
 import io.coppice.replicated.replica.Replacement;
 import io.coppice.replicated.replica.SchemaHistory;
 import io.coppice.replicated.replica.TransactionGuards;
@@ -87,7 +89,13 @@ public final class ReplicatedFactory extends MergeTreeFactory {
     } catch (IOException e) {
       throw IoFailures.ofWrite("create table " + entry.name().text(), e);
     }
-    return replication.join(entry);
+    AmbiguousTimes times = context.alters().ambiguousTimes();
+    if (AmbiguousTimes.concerns(entry.create())) {
+      Membership.find(place.ensemble().session(), place.paths())
+          .flatMap(table -> CatalogMark.instants(place.ensemble().session(), place.paths()))
+          .ifPresent(instants -> times.expect(entry.uuid(), instants));
+    }
+    return replication.join(entry, times.instants(entry));
   }
 
   @Override
@@ -115,8 +123,10 @@ public final class ReplicatedFactory extends MergeTreeFactory {
             context.alters());
     table.publisher().conceal(Replacement.uncounted(directory, table.partSet()));
     if (!readOnly) {
-      return new ReplicatedStorage(
-          table, context, replication.orElseThrow(), sharedDrops, kept.get());
+      ReplicatedStorage replica =
+          new ReplicatedStorage(table, context, replication.orElseThrow(), sharedDrops, kept.get());
+      replica.mark(false, context.alters().ambiguousTimes()); // before it becomes active
+      return replica;
     }
     context
         .resources()

@@ -19,6 +19,7 @@ import io.coppice.engine.alter.Alteration;
 import io.coppice.engine.alter.MutationSettings;
 import io.coppice.engine.alter.PendingExpiry;
 import io.coppice.engine.alter.RowRules;
+import io.coppice.engine.catalog.AmbiguousTimes;
 import io.coppice.engine.catalog.CatalogLock;
 import io.coppice.engine.insert.EarlierAttempts;
 import io.coppice.engine.insert.InsertGroups;
@@ -175,6 +176,11 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
 
   public ReplicatedTable protocol() {
     return protocol;
+  }
+
+  /** Tells the other replicas and loaders what the catalog knows of this table. */
+  public void mark(boolean feedsViews, AmbiguousTimes times) {
+    protocol().tenures().replica().shard().catalog().set(feedsViews, times.instants(entry()));
   }
 
   /** Whether its znodes are in the ZooKeeper that has the queue of ON CLUSTER statements. */

@@ -6,9 +6,11 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.parse.Parser;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
-import io.coppice.parts.expression.Aliases;
+import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.table.TableDefinition.TtlRule;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -49,9 +51,24 @@ public final class TtlWaits {
                 .toList());
   }
 
+  /** Whether a rule reads some columns, or others that are computed from them. */
   private static boolean reads(TableDefinition table, TtlRule rule, Predicate<String> columns) {
-    return ExpressionRewriter.freeNames(Aliases.expand(table, rule.expression())).stream()
-        .anyMatch(name -> columns.test(name.name()) || columns.test(name.parts().get(0)));
+    Set<String> read = new HashSet<>();
+    addColumns(table, rule.expression(), read);
+    return read.stream().anyMatch(columns);
+  }
+
+  private static void addColumns(TableDefinition table, Expression expression, Set<String> read) {
+    for (Expression.Identifier name : ExpressionRewriter.freeNames(expression)) {
+      for (String column : List.of(name.name(), name.parts().get(0))) {
+        if (read.add(column)) {
+          table
+              .column(column)
+              .flatMap(ColumnDefinition::expression)
+              .ifPresent(value -> addColumns(table, value, read));
+        }
+      }
+    }
   }
 
   /** The zone of a time that is cast to an instant at last, as standard SQL writes a TTL. */
