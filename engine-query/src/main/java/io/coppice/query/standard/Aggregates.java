@@ -161,7 +161,9 @@ final class Aggregates {
             .toList();
     if (base.equals("count")) {
       List<Value> counted =
-          call.distinct() ? arguments : arguments.stream().map(containers::presence).toList();
+          arguments.stream()
+              .map(call.distinct() ? new Intervals(calls)::whole : containers::presence)
+              .toList();
       return Optional.of(
           Calls.cast("CAST", apply(call, "count", List.of(), counted), PlainType.INT64));
     } else if (STATISTICS.containsKey(base)) {

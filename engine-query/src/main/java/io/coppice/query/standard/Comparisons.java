@@ -67,7 +67,8 @@ final class Comparisons {
         : calls.test(function, a, b);
   }
 
-  private Value length(String function, Value value, Value interval) {
+  /** The length of a value that is compared with an interval. */
+  Value length(String function, Value value, Value interval) {
     Intervals intervals = new Intervals(calls);
     if (value.isNull()) {
       return conversions.to(value, PlainType.INT128);
@@ -268,21 +269,23 @@ final class Comparisons {
 
   /** ClickHouse's coalesce computes all its arguments, so one that may fail needs a CASE. */
   Value coalesce(List<Value> arguments) {
-    if (arguments.stream()
-        .skip(1)
-        .allMatch(
-            one ->
-                one.sql() instanceof Literal
-                    || one.sql() instanceof Identifier
-                    || one.number().isPresent())) {
+    if (arguments.stream().noneMatch(one -> Intervals.isOne(one.type()))
+        && arguments.stream()
+            .skip(1)
+            .allMatch(
+                one ->
+                    one.sql() instanceof Literal
+                        || one.sql() instanceof Identifier
+                        || one.number().isPresent())) {
       return oneOf("coalesce", arguments);
     }
     List<Value> unified = conversions.unified(arguments);
     List<Value> branches = new ArrayList<>();
     for (int i = 0; i < unified.size() - 1; i++) {
       Value value = unified.get(i);
-      branches.add(calls.test("isNotNull", arguments.get(i)));
-      branches.add(value.isNull() ? value : calls.call("assumeNotNull", value));
+      branches.add(calls.test("isNotNull", new Intervals(calls).whole(arguments.get(i))));
+      branches.add(
+          value.isNull() || value.type().isTuple() ? value : calls.call("assumeNotNull", value));
     }
     branches.add(unified.get(unified.size() - 1));
     return choice(branches);

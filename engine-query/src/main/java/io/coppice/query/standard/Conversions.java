@@ -96,8 +96,8 @@ final class Conversions {
 
   /** A value for GROUP BY, DISTINCT or a set operation, which would tell -0 from 0. */
   Value grouped(Value value) {
-    if (value.type().isTuple() && Intervals.isOne(value.type()) && !value.constant()) {
-      return new Intervals(calls).justified(value);
+    if (Intervals.hasParts(value.type()) && !value.constant()) {
+      return to(value, Intervals.grouped(value.type()));
     }
     return mayHoldFloats(value.type()) && !value.type().isAggregate()
         ? Calls.cast("CAST", withPositiveZeros(value), value.type())
@@ -106,7 +106,7 @@ final class Conversions {
 
   /** Whether ClickHouse sorts a type otherwise. It begins with the second half of a UUID. */
   static boolean needsSortKey(DataType type) {
-    return type.contains(one -> one == PlainType.UUID || (one.isTuple() && Intervals.isOne(one)))
+    return type.contains(one -> one == PlainType.UUID || Intervals.hasParts(one))
         && !type.isAggregate();
   }
 
@@ -235,6 +235,11 @@ final class Conversions {
     DataType from = value.type();
     if (from.equals(type)) {
       return value;
+    } else if (value.isNull()
+        && Intervals.hasParts(type)
+        && type.children().stream().allMatch(DataType::nullable)) {
+      return calls.call(
+          "tuple", type.children().stream().map(part -> to(value, part.bare())).toList());
     } else if (value.isNull()) {
       DataType nullable = Types.nullable(type, true);
       if (!nullable.holdsNull()) {
@@ -261,6 +266,8 @@ final class Conversions {
           : times.to(value, type);
     } else if (type.isInterval()) {
       return new Intervals(calls).to(value, type);
+    } else if (Intervals.hasParts(type) && Intervals.isOne(from)) {
+      return new Intervals(calls).toParts(value, type);
     } else if (type.isTimeOrTime64()) {
       TimesOfDay timesOfDay = new TimesOfDay(calls);
       return from.isStringOrFixedString()
@@ -408,7 +415,12 @@ final class Conversions {
 
   private Value text(Value value) {
     DataType from = value.type();
-    if (Intervals.isOne(from)) {
+    if (Intervals.hasParts(from) && !value.constant()) {
+      // The text uses the interval many times, and a lambda computes it once.
+      Value texts =
+          mapped(calls.call("array", value), one -> new IntervalFields(calls, one).text());
+      return calls.call("arrayElement", texts, Value.of(1));
+    } else if (Intervals.isOne(from)) {
       return new IntervalFields(calls, value).text();
     } else if (from.contains(DataType::isInterval)) {
       throw Refusals.unsupported("an array or a row of intervals as a text");

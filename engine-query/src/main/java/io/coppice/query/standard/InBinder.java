@@ -73,12 +73,20 @@ final class InBinder {
             .toList());
   }
 
+  /** An interval is compared by its length. */
+  private Value measured(Value value, Value other) {
+    return Intervals.isOne(value.type()) || Intervals.isOne(other.type())
+        ? comparisons.length("IN", value, other)
+        : value;
+  }
+
   private Value inQuery(List<Value> given, BoundQuery written, boolean filters) {
     Refusals.requireCount("the query behind IN", written.fields().size(), given.size());
     List<Value> row = new ArrayList<>();
     List<DataType> types = new ArrayList<>();
-    for (Value left : given) {
-      Value right = written.values().get(row.size());
+    for (Value one : given) {
+      Value left = measured(one, written.values().get(row.size()));
+      Value right = measured(written.values().get(row.size()), one);
       Value value = comparisons.typed(left, right.type());
       Value member = comparisons.typed(right, left.type());
       DataType common = binding.conversions.common(List.of(value, member));
@@ -94,7 +102,9 @@ final class InBinder {
       row.add(alike ? value : binding.conversions.exact(binding.conversions.to(value, type)));
     }
     BoundQuery query =
-        written.converted(binding, (i, member) -> binding.conversions.to(member, types.get(i)));
+        written.converted(
+            binding,
+            (i, member) -> binding.conversions.to(measured(member, given.get(i)), types.get(i)));
     boolean anyNull =
         Stream.concat(row.stream(), query.values().stream()).anyMatch(Value::nullable);
     Value subject = row.size() == 1 ? row.get(0) : calls.call("tuple", row);

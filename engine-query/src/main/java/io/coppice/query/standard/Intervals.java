@@ -8,11 +8,11 @@ import io.coppice.language.type.DataType.IntervalType.Unit;
 import io.coppice.language.type.PlainType;
 import java.math.BigInteger;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BinaryOperator;
 import java.util.function.UnaryOperator;
@@ -56,6 +56,17 @@ final class Intervals {
             && type.children().stream().allMatch(part -> part.bare().isInterval()));
   }
 
+  /** Whether it is a tuple of intervals. Such an interval is NULL if a part is. */
+  static boolean hasParts(DataType type) {
+    return type.isTuple() && isOne(type);
+  }
+
+  private static List<Unit> units(DataType interval) {
+    return (interval.isTuple() ? interval.children().stream() : Stream.of(interval))
+        .map(Intervals::unit)
+        .toList();
+  }
+
   static Unit unit(DataType interval) {
     return ((IntervalType) interval.bare()).unit();
   }
@@ -81,17 +92,28 @@ final class Intervals {
     return nanos(longer) / nanos(shorter);
   }
 
-  /** The type that holds the intervals of two; empty if only one counts months. */
-  static Optional<DataType> common(DataType a, DataType b) {
-    Unit shorter = Stream.of(unit(a), unit(b)).min(Comparator.naturalOrder()).orElseThrow();
-    Span first = Span.of(unit(a));
-    Span second = Span.of(unit(b));
-    if (first == second) {
-      return Optional.of(new IntervalType(shorter));
+  /** The type that holds the intervals of two. It is a tuple only for months beside less. */
+  static DataType common(DataType a, DataType b) {
+    Map<Span, Unit> units = new EnumMap<>(Span.class);
+    Stream.concat(units(a).stream(), units(b).stream())
+        .sorted()
+        .forEach(unit -> units.putIfAbsent(Span.of(unit), unit));
+    if (units.size() == 1) {
+      return new IntervalType(units.values().iterator().next());
+    } else if (!units.containsKey(Span.MONTHS)) {
+      return new IntervalType(finest(units.get(Span.CLOCK)));
     }
-    return first == Span.MONTHS || second == Span.MONTHS
-        ? Optional.empty()
-        : Optional.of(new IntervalType(finest(shorter)));
+    if (units.containsKey(Span.DAYS) && units.containsKey(Span.CLOCK)) {
+      units.remove(Span.DAYS);
+      units.put(Span.CLOCK, finest(units.get(Span.CLOCK)));
+    }
+    return new DataType.TupleType(
+        units.values().stream()
+            .map(
+                unit ->
+                    new DataType.Element(
+                        Optional.empty(), new DataType.NullableType(new IntervalType(unit))))
+            .toList());
   }
 
   private static Unit finest(Unit clock) {
@@ -215,15 +237,14 @@ final class Intervals {
         .orElseThrow();
   }
 
-  /** The same length in months and less than a month, so that equal intervals look alike. */
-  Value justified(Value interval) {
-    Value length = length(interval);
-    Value month = Value.of(nanos(Unit.MONTH));
-    Value rest = calls.call("intDiv", calls.call("modulo", length, month), Value.of(1000));
-    return calls.call(
-        "tuple",
-        calls.call("toIntervalMonth", calls.call("toInt64", calls.call("intDiv", length, month))),
-        calls.call("toIntervalMicrosecond", calls.call("toInt64", rest)));
+  /** A value of any type as one that is NULL and equal as it is: a tuple becomes its length. */
+  Value whole(Value value) {
+    return hasParts(value.type()) ? length(value) : value;
+  }
+
+  /** The type in which equal intervals look alike. Months stay apart, since they are no days. */
+  static DataType grouped(DataType type) {
+    return hasParts(type) ? common(type, type) : type;
   }
 
   /** An interval in a type of one unit. It is an error if that unit does not hold it exactly. */
@@ -231,6 +252,9 @@ final class Intervals {
     Unit unit = unit(type);
     if (interval.text().isPresent()) {
       return of(unit, Value.of(IntervalText.amount(interval.text().get(), unit)));
+    } else if (Types.isText(interval.type())) {
+      throw Refusals.unsupported(
+          "an interval from a text that is no literal, instead of a product such as n * INTERVAL '1' DAY,");
     } else if (!isOne(interval.type())) {
       throw Refusals.types("a conversion to an interval", interval);
     }
@@ -247,6 +271,29 @@ final class Intervals {
             ErrorCode.VALUE_IS_OUT_OF_RANGE_OF_DATA_TYPE,
             "an interval is no whole " + type.text(),
             conversions.to(calls.call("intDiv", length, step), PlainType.INT64)));
+  }
+
+  /** An interval in a tuple that can hold it. */
+  Value toParts(Value interval, DataType type) {
+    Map<Span, Value> parts = parts(interval);
+    Value first = calls.call("toInt64", parts.values().iterator().next());
+    Value zeroOrNull = calls.call("multiply", first, Value.of(0));
+    List<Value> all = new ArrayList<>();
+    for (Unit unit : units(type)) {
+      // A type without days has them in its clock time.
+      all.add(
+          Stream.of(
+                  Span.of(unit) == Span.CLOCK ? parts.remove(Span.DAYS) : null,
+                  parts.remove(Span.of(unit)))
+              .filter(Objects::nonNull)
+              .map(part -> to(part, new IntervalType(unit)))
+              .reduce(sum("plus"))
+              .orElseGet(() -> calls.call("toInterval" + unit.text(), zeroOrNull)));
+    }
+    if (!parts.isEmpty()) {
+      throw Refusals.types("a conversion to " + type.text(), interval);
+    }
+    return Calls.cast("CAST", calls.call("tuple", all), type);
   }
 
   static void requireConvertible(Unit from, Unit to) {
@@ -283,7 +330,7 @@ final class Intervals {
 
   private BinaryOperator<Value> sum(String function) {
     return (a, b) -> {
-      Unit unit = unit(common(a.type(), b.type()).orElseThrow());
+      Unit unit = unit(common(a.type(), b.type()));
       return of(unit, checked(function, amount(a, unit), amount(b, unit)));
     };
   }
@@ -297,7 +344,10 @@ final class Intervals {
     if (!factor.type().isNumber()) {
       throw Refusals.types(function, interval, factor);
     }
-    Map<Span, Value> parts = parts(interval);
+    return scaled(function, parts(interval), factor);
+  }
+
+  private Value scaled(String function, Map<Span, Value> parts, Value factor) {
     if (function.equals("multiply") && factor.type().isInteger()) {
       return joined(
           parts.values().stream()
@@ -335,16 +385,17 @@ final class Intervals {
    * @param count the divisor of a mean
    */
   Value total(Value interval, UnaryOperator<Value> sum, Optional<Value> count) {
-    Value total =
-        joined(
-            parts(interval).values().stream()
-                .map(
-                    part ->
-                        of(
-                            unit(part.type()),
-                            conversions.to(
-                                sum.apply(calls.call("toInt64", part)), PlainType.INT64)))
-                .toList());
-    return count.map(rows -> scaled("divide", total, rows)).orElse(total);
+    Map<Span, Value> parts = parts(interval);
+    parts.replaceAll(
+        (span, part) -> {
+          Value total = conversions.to(sum.apply(calls.call("toInt64", part)), PlainType.INT64);
+          Unit unit = unit(part.type());
+          return count.isPresent()
+              ? calls.call("toInterval" + unit.text(), total)
+              : of(unit, total);
+        });
+    return count
+        .map(rows -> scaled("divide", parts, rows))
+        .orElseGet(() -> joined(List.copyOf(parts.values())));
   }
 }

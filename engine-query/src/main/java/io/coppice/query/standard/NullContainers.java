@@ -168,6 +168,8 @@ final class NullContainers {
   }
 
   Value isNull(Value value) {
-    return has(value) ? known.get(value.sql()).isNull() : calls.test("isNull", value);
+    return has(value)
+        ? known.get(value.sql()).isNull()
+        : calls.test("isNull", new Intervals(calls).whole(value));
   }
 }

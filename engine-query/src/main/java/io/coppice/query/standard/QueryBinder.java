@@ -176,6 +176,9 @@ final class QueryBinder {
           && !operators.stream().allMatch(Query.Operator.UNION_ALL::equals)) {
         return inPairs(operands, operators);
       }
+      if (!operators.stream().allMatch(Query.Operator.UNION_ALL::equals)) {
+        common = Intervals.grouped(common);
+      }
       DataType type =
           Types.nullable(
               common == PlainType.NOTHING ? PlainType.INT32 : common,

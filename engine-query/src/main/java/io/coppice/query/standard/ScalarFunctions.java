@@ -201,7 +201,7 @@ final class ScalarFunctions {
     return switch (lower) {
       case "not" -> comparisons.not(value);
       case "isnull", "isnotnull" -> {
-        if (value.type().isTuple() && Intervals.isOne(value.type())) {
+        if (Intervals.hasParts(value.type())) {
           yield calls.test(name, new Intervals(calls).length(value));
         } else if (value.type().isTuple()) {
           throw Refusals.unsupported("IS NULL of a row");

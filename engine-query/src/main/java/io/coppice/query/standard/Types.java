@@ -122,8 +122,8 @@ final class Types {
       return Optional.of(PlainType.STRING);
     } else if (a.isDateOrDate32() && b.isDateOrDate32()) {
       return Optional.of(PlainType.DATE32);
-    } else if (a.isInterval() && b.isInterval()) {
-      return Intervals.common(a, b);
+    } else if (Intervals.isOne(a) && Intervals.isOne(b)) {
+      return Optional.of(Intervals.common(a, b));
     } else if (a.isTimeOrTime64() && b.isTimeOrTime64()) {
       return Optional.of(new DataType.Time64Type(Math.max(a.scale(), b.scale())));
     } else if (a.isDateOrInstant() && b.isDateOrInstant()) {
