@@ -177,6 +177,19 @@ class TimeRoutesTest {
         assertThat(rows(one, "at", "t", asInUtc)).as(format).containsOnly(time);
       }
 
+      run(one, "SET date_time_output_format = 'iso'");
+      assertThat(rows(one, "at", "file(" + export("csv") + ") f (id, at)", asInUtc))
+          .containsOnly(time);
+
+      // As an instant, the text is the same in a literal and in a file.
+      run(one, "CREATE TABLE instants (id INTEGER, at TIMESTAMPTZ)");
+      run(one, "INSERT INTO instants VALUES (1, '" + text + "')");
+      String plainText = quoted(Files.writeString(file("csv"), "2," + text + "\n"));
+      run(one, "INSERT INTO instants FROM INFILE " + plainText);
+      run(one, "INSERT INTO instants SELECT * FROM file(" + plainText + ")");
+      assertThat(rows(one, "at", "instants", row -> row.getObject(1, Instant.class).atZone(zone)))
+          .containsOnly(time.toLocalDateTime().atZone(zone).withLaterOffsetAtOverlap());
+
       // One offset makes a column of instants. Behind the sample, it is refused.
       run(one, "SET input_format_max_rows_to_read_for_schema_inference = 100000");
       String mixed =

@@ -64,6 +64,7 @@ public final class TimeParser {
   private final long least;
   private final long most;
   private final ZoneOffsets offsets;
+  private final boolean later;
 
   /** Called in place of an error, or null. */
   private final Runnable onRefusal;
@@ -74,11 +75,17 @@ public final class TimeParser {
    * @param zone of times whose text and type name none
    */
   public TimeParser(DataType type, ZoneId zone, DayOrder order, Loss loss) {
-    this(type, ZoneOffsets.of(type.zone().map(ZoneId::of).orElse(zone)), order, loss, null);
+    this(type, ZoneOffsets.of(type.zone().map(ZoneId::of).orElse(zone)), false, order, loss, null);
   }
 
   private TimeParser(
-      DataType type, ZoneOffsets offsets, DayOrder order, Loss loss, Runnable onRefusal) {
+      DataType type,
+      ZoneOffsets offsets,
+      boolean later,
+      DayOrder order,
+      Loss loss,
+      Runnable onRefusal) {
+    this.later = later;
     this.offsets = offsets;
     this.onRefusal = onRefusal;
     this.type = type;
@@ -102,7 +109,16 @@ public final class TimeParser {
    * exception.
    */
   public TimeParser lenient(Runnable onRefusal) {
-    return new TimeParser(type, offsets, order, loss, onRefusal);
+    return new TimeParser(type, offsets, later, order, loss, onRefusal);
+  }
+
+  /** This parser, but a skipped or a repeated time is the later instant, as in standard SQL. */
+  public TimeParser preferringLater() {
+    return new TimeParser(type, offsets, true, order, loss, onRefusal);
+  }
+
+  private int offsetAt(long local) {
+    return later ? offsets.atLaterLocal(local) : offsets.atLocal(local);
   }
 
   /**
@@ -198,7 +214,7 @@ public final class TimeParser {
       int nanos = fractionToEnd(bytes, from + 19, utc ? to - 1 : to);
       if (day != NO_DAY && clock >= 0 && nanos >= 0) {
         long local = day * DAY_SECONDS + clock;
-        return ticks(utc ? local : local - offsets.atLocal(local), nanos, bytes, from, to);
+        return ticks(utc ? local : local - offsetAt(local), nanos, bytes, from, to);
       }
     }
     return anyTime(bytes, from, to);
@@ -227,7 +243,7 @@ public final class TimeParser {
             + fields.minute * 60L
             + fields.second;
     return ticks(
-        local - (fields.hasOffset ? fields.offsetSeconds : offsets.atLocal(local)),
+        local - (fields.hasOffset ? fields.offsetSeconds : offsetAt(local)),
         fields.nanos,
         bytes,
         from,

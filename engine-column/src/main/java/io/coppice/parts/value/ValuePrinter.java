@@ -186,7 +186,7 @@ public abstract class ValuePrinter {
       case DATE, DATE32 -> dressed(new DateText(), style);
       case DATE_TIME, DATE_TIME64 -> {
         ZoneId zone = type.zone().map(ZoneId::of).orElse(look.zone());
-        yield dressed(dateTime(type.scale(), type.widthBytes(), zone, look), style);
+        yield dressed(dateTime(type, zone, look), style);
       }
       case TIME, TIME64 -> dressed(new TimeText(type.scale(), type.widthBytes()), style);
       case UUID -> dressed(new UuidText(), style);
@@ -292,9 +292,12 @@ public abstract class ValuePrinter {
     return new JsonKeyText(of(key, Style.PLAIN, look));
   }
 
-  private static ValuePrinter dateTime(int scale, int width, ZoneId zone, Look look) {
+  private static ValuePrinter dateTime(DataType type, ZoneId zone, Look look) {
+    int scale = type.scale();
+    int width = type.widthBytes();
     return switch (look.dateTime()) {
-      case "iso" -> new DateTimeText(scale, width, ZoneOffset.UTC, 'T', "Z");
+      case "iso" ->
+          new DateTimeText(scale, width, ZoneOffset.UTC, 'T', type.isWithoutZone() ? "" : "Z");
       case "unix_timestamp" -> new UnixTimeText(scale, width);
       default -> new DateTimeText(scale, width, zone, ' ', "");
     };

@@ -107,6 +107,11 @@ public final class ZoneOffsets {
         .getTotalSeconds();
   }
 
+  /** As {@link #atLocal}, but with the other offset for a skipped or a repeated time. */
+  int atLaterLocal(long local) {
+    return at(local - at(local + MARGIN_SECONDS));
+  }
+
   private int known(long second) {
     if (pages == null) {
       return fixedOffset;

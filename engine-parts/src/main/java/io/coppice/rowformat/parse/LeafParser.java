@@ -47,8 +47,15 @@ public abstract class LeafParser {
     text(bytes, from, to, vector, row);
   }
 
-  static LeafParser of(DataType type, ZoneId zone, TimeParser.DayOrder order) {
-    Supplier<TimeParser> times = () -> new TimeParser(type, zone, order, TimeParser.Loss.NONE);
+  /**
+   * @param standard whether skipped and repeated times follow standard SQL
+   */
+  static LeafParser of(DataType type, ZoneId zone, TimeParser.DayOrder order, boolean standard) {
+    Supplier<TimeParser> times =
+        () -> {
+          TimeParser parser = new TimeParser(type, zone, order, TimeParser.Loss.NONE);
+          return standard ? parser.preferringLater() : parser;
+        };
     return switch (type.kind()) {
       case INT8, INT16, INT32, INT64, INTERVAL, UINT8, UINT16, UINT32, UINT64 ->
           new OfInteger(type);

@@ -78,7 +78,11 @@ public abstract class ValueParser {
               ? new OfNothing()
               : new OfLeaf(
                   type,
-                  LeafParser.of(type, parsing.zone, parsing.json.dayOrder()),
+                  LeafParser.of(
+                      type,
+                      parsing.zone,
+                      parsing.json.dayOrder(),
+                      parsing.settings.is(FormatSetting.STANDARD_TIMES)),
                   parsing.settings);
     };
   }

@@ -101,7 +101,7 @@ class LeafParserTest {
   /** The value that a format reads, or the name of the error. */
   private String byFormat(DataType type, String text) {
     byte[] bytes = ("7" + text + "7").getBytes(StandardCharsets.UTF_8);
-    LeafParser parser = LeafParser.of(type, ZoneOffset.UTC, TimeParser.DayOrder.UNKNOWN);
+    LeafParser parser = LeafParser.of(type, ZoneOffset.UTC, TimeParser.DayOrder.UNKNOWN, false);
     try (FieldVector vector =
         Vectors.filled(
             type,
