@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -30,8 +31,17 @@ final class MemoryRows {
     final Object insert;
     final AtomicInteger users;
 
-    Batch(Batch previous, VectorSchemaRoot rows, Object insert, AtomicInteger users) {
+    /** Whether the table still has its share. A drop may overtake an insert that ends. */
+    final AtomicBoolean owned;
+
+    Batch(
+        Batch previous,
+        VectorSchemaRoot rows,
+        Object insert,
+        AtomicInteger users,
+        AtomicBoolean owned) {
       this.users = users;
+      this.owned = owned;
       this.previous = previous;
       this.rows = rows;
       this.insert = insert;
@@ -39,6 +49,12 @@ final class MemoryRows {
 
     boolean retain() {
       return users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
+    }
+
+    void disown() {
+      if (owned.getAndSet(false)) {
+        release();
+      }
     }
 
     void release() {
@@ -57,7 +73,7 @@ final class MemoryRows {
   MemoryRows with(Object insert, List<VectorSchemaRoot> batches) {
     Batch newest = last;
     for (VectorSchemaRoot batch : batches) {
-      newest = new Batch(newest, batch, insert, new AtomicInteger(1));
+      newest = new Batch(newest, batch, insert, new AtomicInteger(1), new AtomicBoolean(true));
     }
     Set<Object> more = new HashSet<>(hidden);
     more.add(insert);
@@ -71,10 +87,17 @@ final class MemoryRows {
   }
 
   /**
-   * These rows without the oldest ones, which an insert pushes out. It gives up the share in those.
+   * These rows without the oldest ones, which an insert pushes out as it becomes visible. It gives
+   * up the share in those.
    */
   MemoryRows keeping(KeptRowCount kept, Object insert) {
-    long rowCount = kept.maxRows() == 0 ? 0 : sum(VectorSchemaRoot::getRowCount);
+    long rowCount =
+        kept.maxRows() == 0
+            ? 0
+            : newestFirst()
+                .filter(batch -> !hidden.contains(batch.insert))
+                .mapToLong(batch -> batch.rows.getRowCount())
+                .sum();
     if (rowCount <= kept.maxRows()) {
       return this;
     }
@@ -85,11 +108,11 @@ final class MemoryRows {
         && !hidden.contains(all.getFirst().insert)
         && rowCount - all.getFirst().rows.getRowCount() >= kept.minRows()) {
       rowCount -= all.getFirst().rows.getRowCount();
-      all.removeFirst().release();
+      all.removeFirst().disown();
     }
     Batch newest = null;
     for (Batch batch : all) {
-      newest = new Batch(newest, batch.rows, batch.insert, batch.users);
+      newest = new Batch(newest, batch.rows, batch.insert, batch.users, batch.owned);
     }
     return new MemoryRows(newest, hidden);
   }
@@ -104,7 +127,7 @@ final class MemoryRows {
 
   /** Gives up the table's share in the batches. */
   void release() {
-    newestFirst().forEach(Batch::release);
+    newestFirst().forEach(Batch::disown);
   }
 
   /** Holds the rows; empty if some have been freed. */

@@ -99,7 +99,8 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
     earlier.retainAll(known);
     Object insert = ids.isEmpty() ? new Object() : (earlier.isEmpty() ? ids : earlier).get(0);
     try (JointPublications.Publication joint = context.publications().begin()) {
-      joint.add(uuid(), () -> contents.update(before -> before.revealing(insert)));
+      joint.add(
+          uuid(), () -> contents.update(before -> before.revealing(insert).keeping(kept, insert)));
       if (!earlier.isEmpty()) {
         return;
       }
@@ -107,7 +108,7 @@ public final class MemoryStorage extends PartlessStorage implements MemoryTable 
       while (known.size() > LocalInserts.VIEW_WINDOW) {
         known.remove(known.iterator().next());
       }
-      contents.update(before -> before.with(insert, rows).keeping(kept, insert));
+      contents.update(before -> before.with(insert, rows));
       rows.clear();
     }
   }
