@@ -14,6 +14,7 @@ import io.coppice.parts.expression.Values;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.apache.arrow.memory.BufferAllocator;
@@ -23,7 +24,8 @@ import org.apache.arrow.memory.BufferAllocator;
  * neighbouring frames are worked off together, each as a group. The rows that all of them share are
  * aggregated once and merged into each group. That shared state grows on while frames start at the
  * same row. Every state gets its rows in their order. EXCLUDE cuts a frame into parts, of which
- * each has its own shared state.
+ * each has its own shared state. A long frame whose start moves merges the states of fixed chunks
+ * of rows.
  */
 final class FrameAggregation implements AutoCloseable {
 
@@ -40,6 +42,8 @@ final class FrameAggregation implements AutoCloseable {
   private final Runnable check;
   private final BufferAllocator allocator;
   private final List<Part> parts = new ArrayList<>();
+  private final int chunkRows = 4 * Threshold.WINDOW_FRAMES.size();
+  private long chunkBytes;
   private final int[] listed = new int[MAX_OWN_ROWS];
   private final int[] groups = new int[MAX_OWN_ROWS];
 
@@ -92,7 +96,7 @@ final class FrameAggregation implements AutoCloseable {
             0,
             end - first);
       }
-      reserved.growTo(all.heapBytes());
+      reserve(all.heapBytes());
     }
     return all.take();
   }
@@ -101,6 +105,10 @@ final class FrameAggregation implements AutoCloseable {
     return parts.stream()
         .mapToLong(part -> part.shared == null ? 0 : part.shared.heapBytes())
         .sum();
+  }
+
+  private void reserve(long bytes) {
+    reserved.growTo(chunkBytes + bytes);
   }
 
   /** Whether a row has the last of {@code count} frames. */
@@ -125,7 +133,10 @@ final class FrameAggregation implements AutoCloseable {
 
   @Override
   public void close() {
-    parts.forEach(Part::dropShared);
+    for (Part part : parts) {
+      part.dropShared();
+      part.dropChunksBefore(Integer.MAX_VALUE);
+    }
     reserved.close();
   }
 
@@ -134,7 +145,7 @@ final class FrameAggregation implements AutoCloseable {
       for (Part part : parts) {
         part.addTo(states, count);
       }
-      reserved.growTo(states.heapBytes());
+      reserve(states.heapBytes());
       return states.finish(count);
     }
   }
@@ -165,6 +176,10 @@ final class FrameAggregation implements AutoCloseable {
 
     private int commonEnd;
     private long sizes;
+
+    /** The states of chunks, by their first rows. */
+    private final TreeMap<Integer, Aggregator> chunks = new TreeMap<>();
+
     private Aggregator shared;
     private int sharedStart;
     private int sharedEnd;
@@ -198,7 +213,7 @@ final class FrameAggregation implements AutoCloseable {
       }
       FrameAggregation.this.add(states, count, frame -> starts[frame], frame -> commonStart);
       share(commonStart, commonEnd);
-      reserved.growTo(sharedBytes() * (1L + count));
+      reserve(sharedBytes() * (1L + count));
       for (int frame = 0; frame < count; frame++) {
         states.merge(shared, new int[] {frame}, count);
       }
@@ -212,30 +227,58 @@ final class FrameAggregation implements AutoCloseable {
       }
     }
 
+    void dropChunksBefore(int row) {
+      while (!chunks.isEmpty() && chunks.firstKey() < row) {
+        try (Aggregator chunk = chunks.pollFirstEntry().getValue()) {
+          chunkBytes -= chunk.heapBytes();
+        }
+      }
+    }
+
     /** Makes {@link #shared} the state of the rows [from, to). */
     private void share(int from, int to) {
       if (shared == null || sharedStart != from || sharedEnd > to) {
+        boolean moves = shared != null && from < sharedEnd;
         dropShared();
+        dropChunksBefore(from);
         shared = function.create(allocator);
         sharedStart = from;
         sharedEnd = from;
-      }
-      while (sharedEnd < to) {
-        check.run();
-        int[] rows =
-            IntStream.range(sharedEnd, sharedEnd + Math.min(to - sharedEnd, input.mostRows()))
-                .toArray();
-        try (BatchMemory memory = new BatchMemory(allocator)) {
-          // Not Aggregator.oneGroup, for which floats may be summed in another order.
-          shared.addColumns(
-              input.pick(arguments, rows, rows.length, memory),
-              new int[rows.length],
-              rows.length,
-              1);
+        if (moves && to - from > 2L * chunkRows) {
+          sharedEnd += Math.floorMod(-from, chunkRows);
+          addRows(shared, from, sharedEnd);
+          for (; to - sharedEnd >= chunkRows; sharedEnd += chunkRows) {
+            shared.merge(chunk(sharedEnd), new int[] {0}, 1);
+          }
         }
-        reserved.growTo(shared.heapBytes());
-        sharedEnd += rows.length;
       }
+      addRows(shared, sharedEnd, to);
+      sharedEnd = to;
+    }
+
+    private Aggregator chunk(int first) {
+      Aggregator chunk = chunks.get(first);
+      if (chunk == null) {
+        chunk = function.create(allocator);
+        chunks.put(first, chunk);
+        addRows(chunk, first, first + chunkRows);
+        chunkBytes += chunk.heapBytes();
+      }
+      return chunk;
+    }
+  }
+
+  private void addRows(Aggregator state, int from, int to) {
+    for (int next = from; next < to; ) {
+      check.run();
+      int[] rows = IntStream.range(next, next + Math.min(to - next, input.mostRows())).toArray();
+      try (BatchMemory memory = new BatchMemory(allocator)) {
+        // Not Aggregator.oneGroup, for which floats may be summed in another order.
+        state.addColumns(
+            input.pick(arguments, rows, rows.length, memory), new int[rows.length], rows.length, 1);
+      }
+      reserve(state.heapBytes());
+      next += rows.length;
     }
   }
 }
