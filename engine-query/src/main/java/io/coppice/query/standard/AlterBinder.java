@@ -228,14 +228,15 @@ final class AlterBinder {
           ofAllRows(columns.constraint(add.constraint())), add.ifNotExists());
     } else if (command instanceof Alter.ModifyQuery modify) {
       BoundQuery query = new QueryBinder(binding).bind(modify.query(), new Scope());
-      return new Alter.ModifyQuery(
+      Select translation =
           table
               .create()
               .view()
               .flatMap(CreateTable.Source.View::to)
               .map(target -> rows.feeding(query, target))
               .orElseGet(() -> rows.filling(query, table.columns()))
-              .result(binding));
+              .result(binding);
+      return new Alter.ModifyQuery(SingleUses.notMaterialized(translation));
     } else if (command instanceof Alter.RenameColumn rename) {
       String from = table.spelled(rename.from());
       return new Alter.RenameColumn(

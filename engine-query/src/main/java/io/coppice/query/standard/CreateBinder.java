@@ -208,7 +208,9 @@ final class CreateBinder {
         query = changes.feeding(query, view.to().get().in(binding.context().database()));
       }
       return view.with(
-          ViewSources.kept(result(query, types), create, binding.calls.zone()), view.to());
+          ViewSources.kept(
+              SingleUses.notMaterialized(result(query, types)), create, binding.calls.zone()),
+          view.to());
     }
     if (!(source instanceof CreateTable.Source.Rows rows)) {
       return source;

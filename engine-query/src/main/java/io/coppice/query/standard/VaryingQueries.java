@@ -12,6 +12,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.query.clause.AggregatePlan;
 import io.coppice.query.context.Context;
 import io.coppice.query.system.SystemTables;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -23,19 +24,25 @@ final class VaryingQueries extends QueryRewriter {
       Pattern.compile(
           "(?i)(count|sum|avg|min|max|uniq|var|stddev|covar|corr|groupBit|quantileExact).*|(dense_?|percent_?)?rank|cume_dist");
 
-  private static final Set<String> FIXED_FUNCTIONS = Set.of("values", "numbers", "generate_series");
-
-  private final Binding binding;
+  private final Context context;
+  private final Set<TableName> seenViews = new HashSet<>();
   private boolean varies;
 
-  private VaryingQueries(Binding binding) {
-    this.binding = binding;
+  private VaryingQueries(Context context) {
+    this.context = context;
   }
 
   static boolean mayVary(Binding binding, Query.Body query) {
-    VaryingQueries visitor = new VaryingQueries(binding);
-    visitor.query(query, NameScope.of(any -> Optional.empty()));
-    return visitor.varies;
+    return binding.ask(
+        context -> {
+          VaryingQueries visitor = new VaryingQueries(context);
+          visitor.visit(query);
+          return visitor.varies;
+        });
+  }
+
+  private void visit(Query.Body query) {
+    query(query, NameScope.of(any -> Optional.empty()));
   }
 
   @Override
@@ -48,21 +55,26 @@ final class VaryingQueries extends QueryRewriter {
   @Override
   protected Select.Source source(Select.Source source, NameScope scope) {
     if (source instanceof Select.Source.Function function) {
-      varies |= !FIXED_FUNCTIONS.contains(function.call().name());
+      varies |= function.call().name().equalsIgnoreCase("generateRandom");
+      visit(TableName.of(function.call().name()));
     } else if (source instanceof Select.Source.Table table) {
-      TableName name = table.name();
-      varies |= binding.ask(context -> hasOtherRowsThanParts(context, name));
+      visit(table.name());
     }
     return super.source(source, scope);
   }
 
-  /** The snapshot of a statement fixes only the parts of tables. A view may draw random values. */
-  private static boolean hasOtherRowsThanParts(Context context, TableName name) {
+  /** A table counts as fixed, because keeping its rows would keep all conditions from it. */
+  private void visit(TableName name) {
     TableName full = name.in(context.database());
-    return full.database().orElseThrow().equals(SystemTables.DATABASE)
-        ? !full.table().equals("one")
-        : context.snapshot().catalog().find(full).isPresent()
-            && context.table(full).present().isEmpty();
+    if (full.database().orElseThrow().equals(SystemTables.DATABASE)) {
+      varies |= !full.table().equals("one");
+    } else if (seenViews.add(full)) {
+      context
+          .find(full)
+          .flatMap(table -> table.create().view())
+          .filter(view -> !view.materialized())
+          .ifPresent(view -> visit(view.body()));
+    }
   }
 
   @Override
