@@ -264,7 +264,7 @@ SELECT i FROM (VALUES (1), (NULL)) AS t (n), generate_series(1, n) AS g (i);
 SELECT CAST(d AS DATE) FROM generate_series(DATE '2024-01-15', DATE '2024-03-15', INTERVAL '1' MONTH) AS days (d);
 SELECT count(*), min(t) FROM generate_series(TIMESTAMP '2024-01-02 00:00:00', TIMESTAMP '2024-01-01 00:30:00', INTERVAL '-1' HOUR) AS hours (t);
 SELECT count(*) FROM generate_series(DATE '2024-01-02', DATE '2024-01-01', INTERVAL '1 day');
-SELECT count(*) FROM generate_series(DATE '2024-01-31', DATE '2024-06-01', INTERVAL '1' MONTH);
+SELECT count(*) FROM generate_series(DATE '2024-01-30', DATE '2024-06-01', INTERVAL '1 month 1 day');
 SELECT count(*) FROM generate_series(DATE '2024-01-01', DATE '2024-06-01', INTERVAL '0' DAY);
 SELECT * FROM generate_series('a', 'b');
 -- expect:
@@ -322,7 +322,7 @@ SET standard_sql = 1;
 CREATE TABLE readings (id INTEGER PRIMARY KEY, n INTEGER);
 INSERT INTO readings VALUES (1, NULL), (2, 5), (3, NULL);
 SELECT first_value(n) IGNORE NULLS OVER w, last_value(n) IGNORE NULLS OVER w, last_value(id) IGNORE NULLS OVER (ORDER BY id ROWS BETWEEN 1 FOLLOWING AND 1 FOLLOWING), lead(id) OVER w FROM readings WINDOW w AS (ORDER BY id ROWS 1 PRECEDING) ORDER BY id;
-SELECT lag(n) IGNORE NULLS OVER (ORDER BY id) FROM readings;
+SELECT lag(n, id) IGNORE NULLS OVER (ORDER BY id) FROM readings;
 -- expect:
 -- \N	\N	2	2
 -- 5	5	3	3
@@ -348,3 +348,98 @@ DELETE FROM plain WHERE (id, n) NOT IN (SELECT id, n FROM keyed);
 -- 1
 -- 2
 -- error 48
+
+-- case random_values_of_each_outer_row: outer rows with equal values draw their own random values
+SELECT uniqExact((SELECT rand64() + k)), uniqExact((SELECT number FROM numbers(20000) WHERE number % 2 = k ORDER BY rand() LIMIT 1)) > 1 FROM (SELECT intDiv(number, 100) AS k FROM numbers(8));
+SELECT uniqExact(l.r) FROM (SELECT intDiv(number, 100) AS k FROM numbers(8)) AS o, LATERAL (SELECT rand64() + k AS r) AS l;
+-- expect:
+-- 8	1
+-- 8
+
+-- case series_of_computed_bounds: generate_series takes expressions, subqueries and the ends of BIGINT
+SET standard_sql = 1;
+SELECT sum(n), count(*) FROM generate_series(1 - 3, 1) AS g (n);
+SELECT sum(n) FROM generate_series(1, (SELECT 3)) AS g (n);
+SELECT * FROM generate_series(9223372036854775806, 9223372036854775807);
+SELECT * FROM generate_series(-1, 9223372036854775807, 9223372036854775807);
+SELECT * FROM generate_series(1, 1000000 * 1000) LIMIT 1;
+SELECT toUInt64(9223372036854775805);
+SELECT * FROM generate_series(-1, 1, 0);
+-- expect:
+-- -2	4
+-- 6
+-- 9223372036854775806
+-- 9223372036854775807
+-- -1
+-- 9223372036854775806
+-- 1
+-- 9223372036854775805
+-- error 153
+
+-- case series_of_months: a short month moves the day of all later values
+SET standard_sql = 1;
+SELECT string_agg(CAST(CAST(d AS DATE) AS VARCHAR), ' ' ORDER BY d) FROM generate_series(DATE '2024-01-31', DATE '2024-04-29', INTERVAL '1' MONTH) AS g (d);
+SELECT string_agg(CAST(CAST(d AS DATE) AS VARCHAR), ' ' ORDER BY d) FROM generate_series(DATE '2024-08-31', DATE '2023-11-29', INTERVAL '-3' MONTH) AS g (d);
+SELECT CAST(max(d) AS DATE) FROM generate_series(DATE '2024-02-29', DATE '2028-12-31', INTERVAL '1' YEAR) AS g (d);
+-- expect:
+-- 2024-01-31 2024-02-29 2024-03-29 2024-04-29
+-- 2023-11-29 2024-02-29 2024-05-31 2024-08-31
+-- 2028-02-28
+
+-- case offsets_that_ignore_nulls: lag, lead and nth_value count only the values that are not NULL
+SET standard_sql = 1;
+CREATE TABLE readings (id INTEGER PRIMARY KEY, n INTEGER);
+INSERT INTO readings VALUES (1, 4), (2, NULL), (3, 6), (4, NULL), (5, 8);
+SELECT lag(n) IGNORE NULLS OVER w, lag(n, 2, -1) IGNORE NULLS OVER w, lead(n, 2) IGNORE NULLS OVER w, nth_value(n, 2) IGNORE NULLS OVER w FROM readings WINDOW w AS (ORDER BY id) ORDER BY id;
+-- expect:
+-- \N	-1	8	\N
+-- 4	-1	8	\N
+-- 4	-1	\N	6
+-- 6	4	\N	6
+-- 6	4	\N	6
+
+-- case columns_of_an_outer_table: t.* may name a table of an outer query
+SET standard_sql = 1;
+SELECT l.* FROM (VALUES (1, 'a')) AS t (n, s), LATERAL (SELECT t.*, 7) AS l;
+SELECT n FROM (VALUES (1), (2)) AS t (n) WHERE 2 IN (SELECT t.*);
+-- expect:
+-- 1	a	7
+-- 2
+
+-- case joins_in_brackets: the right side of a join may be joins, whose USING merges columns
+SET standard_sql = 1;
+CREATE TABLE a (id INTEGER PRIMARY KEY);
+CREATE TABLE b (id INTEGER PRIMARY KEY, x INTEGER);
+INSERT INTO a VALUES (1), (2);
+INSERT INTO b VALUES (1, 5), (3, 6);
+SELECT *, c.id FROM a LEFT JOIN (b JOIN a AS c USING (id)) USING (id) ORDER BY 1;
+SELECT count(*) FROM a, (b RIGHT JOIN a AS c ON b.id = c.id) WHERE b.x IS NULL;
+-- expect:
+-- 1	5	1
+-- 2	\N	\N
+-- 2
+
+-- case recursion_over_nan: a NaN is one value of a set, whatever its sign
+SET standard_sql = 1;
+WITH RECURSIVE r (f) AS (SELECT CAST('NaN' AS DOUBLE) UNION SELECT -f FROM r) SELECT count(*) FROM r;
+-- expect:
+-- 1
+
+-- case view_stores_materialized_if_needed: release 1.0.0 cannot parse the word
+SET standard_sql = 1;
+CREATE TABLE t (id INTEGER PRIMARY KEY);
+INSERT INTO t VALUES (1), (2);
+CREATE VIEW plain AS SELECT id FROM t;
+CREATE VIEW drawn AS SELECT id, random() AS r FROM t;
+CREATE VIEW used_once AS WITH w AS (SELECT id FROM t LIMIT 1), x AS (SELECT * FROM w) SELECT * FROM x;
+CREATE VIEW of_plain AS WITH w AS (SELECT * FROM plain) SELECT count(*) AS n FROM w AS a, w AS b;
+CREATE VIEW of_drawn AS WITH w AS (SELECT * FROM drawn) SELECT count(*) AS n FROM w AS a JOIN w AS b USING (r);
+CREATE VIEW indirect AS WITH w AS (SELECT * FROM drawn), x AS (SELECT * FROM w) SELECT count(*) AS n FROM x AS a JOIN x AS b USING (r);
+CREATE VIEW in_steps AS WITH RECURSIVE w AS (SELECT random() AS r), s (n, r) AS (SELECT 0, CAST(NULL AS DOUBLE) UNION ALL SELECT n + 1, w.r FROM s, w WHERE n < 3) SELECT count(DISTINCT r) AS n FROM s;
+SELECT name FROM system.tables WHERE database = currentDatabase() AND create_table_query LIKE '%AS MATERIALIZED%' ORDER BY name;
+SELECT * FROM of_drawn, indirect, in_steps;
+-- expect:
+-- in_steps
+-- indirect
+-- of_drawn
+-- 2	2	1

@@ -118,8 +118,18 @@ final class RandomSubqueries {
           "CASE WHEN %s THEN %s ELSE %s END"
               .formatted(condition(names), value(names), pick(names.all()));
       case 3 -> pick(names.all());
+      case 4 -> standard && chance(3) ? ofSeries(names) : pick(names.own());
       default -> pick(names.own());
     };
+  }
+
+  private String ofSeries(Names names) {
+    return "(SELECT sum(%s.n) FROM generate_series(%s, %s, %s) AS %1$s (n))"
+        .formatted(
+            "g" + ++aliasCount,
+            pick(pick(names.all()), "1 - 3"),
+            pick(pick(names.all()), "1 + 1", "(SELECT max(k) FROM w)"),
+            pick("1", "2", "0 - 1"));
   }
 
   private String scalar(Names inside) {
@@ -310,6 +320,27 @@ final class RandomSubqueries {
         before.with(List.of(alias + ".c1", alias + ".c2"), List.of()));
   }
 
+  /**
+   * Joins in brackets.
+   *
+   * @param seen the names that their ON may use besides their own
+   */
+  private From group(Names before, Names seen) {
+    From first = table(seen);
+    From second = table(first.names());
+    Names both = second.names();
+    return new From(
+        "(%s %s JOIN %s ON %s = %s%s)"
+            .formatted(
+                first.text(),
+                pick("INNER", "LEFT", "RIGHT", "FULL"),
+                second.text(),
+                pick(first.names().own()),
+                pick(both.own().subList(first.names().own().size(), both.own().size())),
+                chance(3) ? " AND " + condition(both) : ""),
+        before.with(both.own(), both.tables().subList(seen.tables().size(), both.tables().size())));
+  }
+
   private From from(Names inside) {
     From first = inside.depth() > 0 && nests(inside) ? derived(inside, inside) : table(inside);
     if (aliasCount > 5 || !chance(3)) {
@@ -319,7 +350,9 @@ final class RandomSubqueries {
     From second =
         lateral
             ? derived(first.names(), first.names())
-            : chance(4) ? derived(first.names(), inside) : table(first.names());
+            : chance(4)
+                ? derived(first.names(), inside)
+                : standard && chance(4) ? group(first.names(), inside) : table(first.names());
     String kind =
         lateral ? pick("CROSS", "INNER", "LEFT") : pick("CROSS", "INNER", "LEFT", "RIGHT", "FULL");
     String on =

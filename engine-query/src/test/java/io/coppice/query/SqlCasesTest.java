@@ -159,7 +159,8 @@ class SqlCasesTest {
 
   private static String output(Engine engine, Session session, String sql) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    try (QueryResult result = session.execute(new Script(sql).next().orElseThrow())) {
+    try (QueryResult result =
+        session.execute(new Script(sql, session.dialect()).next().orElseThrow())) {
       if (result.givesRows()) {
         DataFormat format = result.format().map(DataFormat::named).orElse(DataFormat.TSV);
         try (BatchWriter writer =

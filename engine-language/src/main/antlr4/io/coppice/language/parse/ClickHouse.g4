@@ -205,10 +205,10 @@ joinGroup: '(' (tableName (AS identifier | alias)? sampling* join+ | joinGroup j
 // item to tell, and again for each level of nesting.
 join
   : LEFT? ARRAY JOIN direction (',' direction)*                                # arrayJoin
-  | joinWord* JOIN source sampling* joinCondition? commaJoin*                  # tableJoin
+  | joinWord* JOIN (source sampling* | joinGroup) joinCondition? commaJoin*    # tableJoin
   ;
 
-commaJoin: ',' source sampling*;
+commaJoin: ',' (source sampling* | joinGroup);
 
 // In any order; the tree builder knows which go together.
 joinWord: NATURAL | GLOBAL | INNER | LEFT | RIGHT | FULL | OUTER | CROSS | ALL | ANY | SEMI | ANTI | ASOF;

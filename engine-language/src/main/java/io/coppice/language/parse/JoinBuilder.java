@@ -1,11 +1,15 @@
 package io.coppice.language.parse;
 
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.rewrite.StandardNodes;
 import io.coppice.language.statement.Join;
+import io.coppice.language.statement.Select;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import org.antlr.v4.runtime.ParserRuleContext;
 import org.antlr.v4.runtime.Token;
@@ -23,9 +27,9 @@ final class JoinBuilder {
     this.queries = queries;
   }
 
-  /** The innermost brackets around the first table of FROM; null if there are none. */
-  static ClickHouseParser.JoinGroupContext innermost(ClickHouseParser.SelectContext select) {
-    ClickHouseParser.JoinGroupContext group = select.joinGroup();
+  /** The innermost brackets around the first table; null if there are none. */
+  static ClickHouseParser.JoinGroupContext innermost(ClickHouseParser.JoinGroupContext outermost) {
+    ClickHouseParser.JoinGroupContext group = outermost;
     while (group != null && group.joinGroup() != null) {
       group = group.joinGroup();
     }
@@ -46,15 +50,61 @@ final class JoinBuilder {
 
   /** Joins go from left to right, so brackets around the first ones change nothing. */
   List<Join> joins(ClickHouseParser.SelectContext select) {
+    List<Join> joins = joins(select.joinGroup());
+    add(addCommas(alias(select.source()), select.commaJoin(), joins), select.join(), joins);
+    return joins;
+  }
+
+  private List<Join> joins(ClickHouseParser.JoinGroupContext outermost) {
     List<Join> joins = new ArrayList<>();
-    ParserRuleContext around = innermost(select);
+    ParserRuleContext around = innermost(outermost);
     while (around instanceof ClickHouseParser.JoinGroupContext group) {
       add(group.alias(), group.join(), joins);
       around = group.getParent();
     }
-    ClickHouseParser.AliasContext first = select.source() == null ? null : select.source().alias();
-    add(addCommas(first, select.commaJoin(), joins), select.join(), joins);
     return joins;
+  }
+
+  /** The right side of a join, which is one of the two nodes. */
+  private Select.Source side(
+      ClickHouseParser.SourceContext table, ClickHouseParser.JoinGroupContext group) {
+    if (group == null) {
+      return queries.source(table);
+    } else if (!expressions.isStandard()) {
+      throw UnservedWords.error(
+          "joins in brackets on the right side of a join, without standard_sql", group.getStart());
+    }
+    ClickHouseParser.JoinGroupContext first = innermost(group);
+    Select select =
+        new Select(
+            List.of(),
+            false,
+            List.of(FunctionCall.of(StandardNodes.JOINS)),
+            Optional.of(queries.firstTable(first)),
+            QueryBuilder.isFinal(first.sampling()),
+            QueryBuilder.sample(first.sampling()),
+            Optional.empty(),
+            Optional.empty(),
+            List.of(),
+            false,
+            false,
+            Optional.empty(),
+            List.of(),
+            false,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            false,
+            Map.of(),
+            joins(group),
+            Optional.empty(),
+            List.of(),
+            Optional.empty());
+    return new Select.Source.Subquery(select, Optional.empty());
+  }
+
+  private static ClickHouseParser.AliasContext alias(ClickHouseParser.SourceContext table) {
+    return table == null ? null : table.alias();
   }
 
   private void add(
@@ -73,7 +123,7 @@ final class JoinBuilder {
         ClickHouseParser.TableJoinContext join = (ClickHouseParser.TableJoinContext) node;
         refuseKindAsAlias(before);
         joins.add(table(join));
-        before = addCommas(join.source().alias(), join.commaJoin(), joins);
+        before = addCommas(alias(join.source()), join.commaJoin(), joins);
       }
     }
   }
@@ -96,13 +146,13 @@ final class JoinBuilder {
               Join.Kind.COMMA,
               Optional.empty(),
               false,
-              queries.source(comma.source()),
+              side(comma.source(), comma.joinGroup()),
               QueryBuilder.isFinal(comma.sampling()),
               QueryBuilder.sample(comma.sampling()),
               Optional.empty(),
               List.of()));
     }
-    return commas.isEmpty() ? first : commas.get(commas.size() - 1).source().alias();
+    return commas.isEmpty() ? first : alias(commas.get(commas.size() - 1).source());
   }
 
   /** The grammar takes the first word of these joins for the alias of the table before. */
@@ -168,7 +218,7 @@ final class JoinBuilder {
         kind,
         Optional.ofNullable(strictness),
         global,
-        queries.source(node.source()),
+        side(node.source(), node.joinGroup()),
         QueryBuilder.isFinal(node.sampling()),
         QueryBuilder.sample(node.sampling()),
         Optional.ofNullable(condition).map(c -> c.expression()).map(expressions::expression),

@@ -227,7 +227,7 @@ final class QueryBuilder {
       limits.top(node.top());
     }
     OrderByBuilder order = new OrderByBuilder(expressions, node.orderElement(), node.interpolate());
-    ClickHouseParser.JoinGroupContext group = JoinBuilder.innermost(node);
+    ClickHouseParser.JoinGroupContext group = JoinBuilder.innermost(node.joinGroup());
     List<ClickHouseParser.SamplingContext> sampling =
         group == null ? node.sampling() : group.sampling();
     GroupByBuilder groups = new GroupByBuilder(expressions, node);
@@ -237,9 +237,7 @@ final class QueryBuilder {
         node.selectItem().stream().map(this::item).toList(),
         group == null
             ? Optional.ofNullable(node.source()).map(this::source)
-            : Optional.of(
-                new Select.Source.Table(
-                    tableName(group.tableName()), alias(group.identifier(), group.alias()))),
+            : Optional.of(firstTable(group)),
         isFinal(sampling),
         sample(sampling),
         clauses.after(node.PREWHERE()),
@@ -388,6 +386,11 @@ final class QueryBuilder {
   private static Optional<String> alias(
       ClickHouseParser.IdentifierContext behindAs, ClickHouseParser.AliasContext bare) {
     return behindAs != null ? Optional.of(TreeBuilder.name(behindAs)) : bareAlias(bare);
+  }
+
+  Select.Source firstTable(ClickHouseParser.JoinGroupContext group) {
+    return new Select.Source.Table(
+        tableName(group.tableName()), alias(group.identifier(), group.alias()));
   }
 
   Select.Source source(ClickHouseParser.SourceContext node) {

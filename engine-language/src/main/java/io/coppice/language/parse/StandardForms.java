@@ -245,6 +245,8 @@ final class StandardForms {
         Expression value = FunctionCall.of("toNullable", call.arguments().get(0));
         call = FunctionCall.of(lower.equals("first_value") ? "any" : "anyLast", value);
         name = call.name();
+      } else if (standard && !respects && lower.matches("lag|lead|nth_value")) {
+        name = lower + "_ignore_nulls";
       } else if (respects != KEEPING_NULLS.contains(lower)
           || (standard && lower.matches("first_value|last_value"))) { // these then keep NULLs
         throw UnservedWords.error(

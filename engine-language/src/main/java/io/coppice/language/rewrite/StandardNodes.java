@@ -23,6 +23,9 @@ public final class StandardNodes {
   /** A call with a value. ClickHouse sorts its result as the standard sorts the value. */
   public static final String SORT_KEY = "standard sort key";
 
+  /** The only item of a subquery in FROM that stands for joins in brackets. */
+  public static final String JOINS = "standard joins";
+
   /** The operator {@code ||}. */
   public static final String CONCAT = "standard concat";
 

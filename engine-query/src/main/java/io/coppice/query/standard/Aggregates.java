@@ -392,6 +392,8 @@ final class Aggregates {
           Calls.cast("CAST", over(name, arguments, window, PlainType.UINT64), PlainType.INT64));
     } else if (function.matches("percent_rank|percentrank|cume_dist")) {
       return Optional.of(over(name, arguments, window, PlainType.FLOAT64));
+    } else if (function.matches("(lag|lead|nth_value)_ignore_nulls")) {
+      return Optional.of(ignoringNulls(function.replace("_ignore_nulls", ""), arguments, window));
     } else if (arguments.isEmpty()
         || !function.matches(
             "(lag|lead)(inframe)?|nth_value|(first|last)_value(_respect_nulls)?")) {
@@ -412,6 +414,48 @@ final class Aggregates {
       return Optional.of(containers.nullIf(calls.test("isNull", found), result));
     }
     return Optional.of(common == PlainType.NOTHING ? calls.untypedNull(result) : result);
+  }
+
+  /**
+   * The n-th value is the farthest one of the n nearest, which groupArray collects without NULL.
+   */
+  private Value ignoringNulls(String function, List<Value> arguments, Window window) {
+    boolean nth = function.equals("nth_value");
+    if (arguments.size() < (nth ? 2 : 1) || arguments.size() > (nth ? 2 : 3)) {
+      throw Refusals.types(function, arguments.toArray(Value[]::new));
+    }
+    Value count = arguments.size() > 1 ? arguments.get(1) : Value.of(1);
+    Value value = conversions.exact(arguments.get(0));
+    if (!count.type().isInteger()
+        || count.number().filter(number -> number.signum() > 0).isEmpty()
+        || !value.isNull() && !value.type().canBecomeNullable()) {
+      throw Refusals.unsupported(
+          "IGNORE NULLS with a container, or with an offset that is no positive integer literal,");
+    }
+    if (value.isNull()) {
+      return arguments.size() < 3 ? value : arguments.get(2);
+    }
+    boolean back = function.equals("lag");
+    Window.Side side = back ? Window.Side.PRECEDING : Window.Side.FOLLOWING;
+    Window.Bound far = new Window.Bound(side, Optional.empty());
+    Window.Bound near = new Window.Bound(side, Optional.of(Literal.IntegerLiteral.of(1)));
+    Window.Frame frame = new Window.Frame(true, back ? far : near, back ? near : far);
+    Value nearest =
+        Aggregates.over(
+            calls.any(back ? "groupArrayLast" : "groupArray", List.of(count.sql()), List.of(value)),
+            Optional.of(
+                nth
+                    ? window
+                    : new Window(
+                        window.parent(),
+                        window.partitionBy(),
+                        window.orderBy(),
+                        Optional.of(frame))));
+    Value found =
+        calls
+            .call("arrayElementOrNull", nearest, back ? calls.call("negate", count) : count)
+            .as(value.type());
+    return arguments.size() < 3 ? found : containers.coalesce(List.of(found, arguments.get(2)));
   }
 
   private static Value over(String function, List<Value> arguments, Window window, DataType type) {

@@ -147,7 +147,12 @@ final class Conversions {
   private Value withPositiveZeros(Value value) {
     DataType type = value.type();
     if (type.isFloat()) {
-      return calls.call("plus", value, Value.of(0.0));
+      // A NaN has a sign too.
+      return calls.call(
+          "if",
+          calls.call("isNaN", value),
+          Value.of(Double.NaN),
+          calls.call("plus", value, Value.of(0.0)));
     } else if (type.isArray()) {
       return mapped(value, this::grouped);
     } else if (type.isMap()) {

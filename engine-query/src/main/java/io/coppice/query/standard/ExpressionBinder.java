@@ -52,7 +52,7 @@ final class ExpressionBinder {
   private final Map<String, Value> expanded = new HashMap<>();
 
   /** The columns that {@code *} has stood for, by the names that stand for them now. */
-  private final Map<Expression, Field> pinned = new HashMap<>();
+  private final Map<Expression, Scope.Found> pinned = new HashMap<>();
 
   /** The keys of GROUP BY, by the expressions of a row that they stand for. */
   private final Map<Expression, Value> groupKeys = new HashMap<>();
@@ -312,7 +312,7 @@ final class ExpressionBinder {
   String label(Expression written) {
     if (written.bare() instanceof Identifier name) {
       return pinned.containsKey(name)
-          ? pinned.get(name).name()
+          ? pinned.get(name).field().name()
           : scope
               .column(name.parts())
               .filter(found -> found.subcolumn().isEmpty())
@@ -324,8 +324,7 @@ final class ExpressionBinder {
 
   private Value name(Identifier name) {
     if (pinned.containsKey(name)) {
-      binding.usedScopes.add(own);
-      return pinned.get(name).value();
+      return column(pinned.get(name));
     }
     Optional<Scope.Found> found = scope.column(name.parts());
     if (found.isPresent()) {
@@ -409,10 +408,19 @@ final class ExpressionBinder {
     if (!all.applied().isEmpty()) {
       throw Refusals.unsupported("APPLY");
     }
+    Scope owner =
+        all.qualifier()
+            .flatMap(
+                table ->
+                    own.outwards()
+                        .filter(one -> one.source(List.of(table)).isPresent())
+                        .findFirst())
+            .orElse(own);
     List<Field> fields =
         all.qualifier().isEmpty()
             ? own.fields
-            : own.source(List.of(all.qualifier().get()))
+            : owner
+                .source(List.of(all.qualifier().get()))
                 .orElseThrow(
                     () ->
                         EngineException.of(
@@ -431,7 +439,7 @@ final class ExpressionBinder {
         continue;
       }
       Identifier standIn = new Identifier(List.of("", "*", Integer.toString(pinned.size())));
-      pinned.put(standIn, field);
+      pinned.put(standIn, new Scope.Found(field, List.of(), owner));
       items.add(
           Names.find(all.replaced(), Aliased::alias, name)
               .<Expression>map(one -> one)

@@ -60,6 +60,10 @@ final class FromBinder {
   /** Adds a table to the scope. */
   Select.Source source(Select.Source written) {
     if (written instanceof Select.Source.Subquery subquery) {
+      if (subquery.body() instanceof Select joins
+          && joins.items().equals(List.of(FunctionCall.of(StandardNodes.JOINS)))) {
+        return group(joins);
+      }
       return derived(
           new QueryBinder(binding)
               .bind(subquery.body(), written.lateral() ? scope : around)
@@ -76,7 +80,7 @@ final class FromBinder {
         List<Value> bound = expressions.bindAll(call.arguments());
         List<Scope> uses =
             List.copyOf(binding.usedScopes.subList(before, binding.usedScopes.size()));
-        if (!Series.areUnsigned(bound) || scope.outwards().anyMatch(uses::contains)) {
+        if (!Series.areUnsigned(binding, bound) || scope.outwards().anyMatch(uses::contains)) {
           Optional<String> alias = written.alias().or(() -> Optional.of(call.name()));
           return source(
               new Select.Source.Subquery(
@@ -151,6 +155,45 @@ final class FromBinder {
         query.body(binding), Optional.of(alias), List.of(), written.lateral());
   }
 
+  /** Joins in brackets become a subquery, but their tables keep their names. */
+  private Select.Source group(Select joins) {
+    SelectBinder binder =
+        new SelectBinder(
+            binding, joins.withItems(List.of(), List.of(Literal.IntegerLiteral.of(1))), around);
+    Select select = binder.bind(List.of()).select();
+    Scope inner = binder.scope;
+    List<Field> columns =
+        Stream.concat(
+                inner.fields.stream(), inner.sources.stream().flatMap(one -> one.fields().stream()))
+            .filter(field -> !field.hidden())
+            .distinct()
+            .toList();
+    String alias = binding.fresh("_joins");
+    List<Field> references = BoundQuery.references(alias, columns);
+    UnaryOperator<List<Field>> outside =
+        fields ->
+            fields.stream()
+                .filter(field -> !field.hidden())
+                .map(field -> references.get(columns.indexOf(field)))
+                .toList();
+    for (Scope.Source table : inner.sources) {
+      Scope.Source seen =
+          new Scope.Source(table.qualifiers(), new ArrayList<>(outside.apply(table.fields())));
+      scope.sources.add(seen);
+      if (joins.joins().stream().anyMatch(FromBinder::isOuter)) {
+        expressions.mayLackRow(seen, List.of());
+      }
+    }
+    scope.fields.addAll(outside.apply(inner.fields));
+    return new Select.Source.Subquery(
+        new BoundQuery(select, columns, true).body(binding), Optional.of(alias));
+  }
+
+  private static boolean isOuter(Join join) {
+    return join instanceof Join.Table table
+        && Set.of(Join.Kind.LEFT, Join.Kind.RIGHT, Join.Kind.FULL).contains(table.kind());
+  }
+
   private Select.Source stored(
       Select.Source source, String name, List<List<String>> qualifiers, Optional<String> written) {
     String alias = binding.fresh(written.orElse(name));
@@ -190,6 +233,7 @@ final class FromBinder {
     }
     Join.Table join = (Join.Table) written;
     int leftCount = scope.fields.size();
+    int leftSources = scope.sources.size();
     if (join.kind() == Join.Kind.INNER
         && join.strictness()
             .filter(one -> one == Join.Strictness.SEMI || one == Join.Strictness.ANTI)
@@ -211,16 +255,13 @@ final class FromBinder {
         join.kind() == Join.Kind.FULL ? List.of() : on.stream().flatMap(FromBinder::keys).toList();
     if (keepsRight) {
       makeNullable(
-          beforeComma,
-          leftCount,
-          scope.sources.subList(sourcesBeforeComma, scope.sources.size() - 1),
-          keys);
+          beforeComma, leftCount, scope.sources.subList(sourcesBeforeComma, leftSources), keys);
     }
     if (join.kind() == Join.Kind.LEFT || join.kind() == Join.Kind.FULL) {
       makeNullable(
           leftCount,
           scope.fields.size(),
-          scope.sources.subList(scope.sources.size() - 1, scope.sources.size()),
+          scope.sources.subList(leftSources, scope.sources.size()),
           keys);
     }
     merge(join.kind(), pairs);

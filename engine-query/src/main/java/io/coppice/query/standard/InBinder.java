@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** One IN or NOT IN. It is NULL if no member is equal and the value or a member is NULL. */
@@ -140,9 +141,32 @@ final class InBinder {
     List<Value> inside = row.stream().map(expressions::forSubquery).toList();
     Function<List<Value>, Value> test = members -> comparisons.rows(comparison, inside, members);
     Value decided = query.hasRow(binding, all ? test.andThen(comparisons::not) : test);
-    Value unknown = query.hasRow(binding, members -> calls.test("isNull", test.apply(members)));
+    // No index finds the unknown pairs, so only the rows with a NULL are compared with all others.
+    Function<UnaryOperator<List<Value>>, Value> unknownBy =
+        side ->
+            query.hasRow(
+                binding,
+                members ->
+                    calls.test(
+                        "and",
+                        hasNull(side.apply(members)),
+                        calls.test("isNull", test.apply(members))));
+    Value unknown =
+        calls.test("or", unknownBy.apply(members -> members), unknownBy.apply(members -> inside));
     Value found = calls.test("or", decided, calls.call("if", unknown, Value.NULL, Value.of(0)));
     return all ? comparisons.not(found) : found;
+  }
+
+  private Value hasNull(List<Value> row) {
+    return comparisons.chain(
+        "or",
+        row.stream()
+            .map(
+                one ->
+                    calls.test(
+                        "isNull",
+                        one.type().isTuple() ? comparisons.compared("equals", one, one) : one))
+            .toList());
   }
 
   private Value withUnknown(Value subject, BoundQuery query, Value found) {

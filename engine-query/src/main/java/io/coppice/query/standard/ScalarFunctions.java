@@ -299,7 +299,9 @@ final class ScalarFunctions {
                 && call.arguments().size() == 1
             ? call.arguments().get(0)
             : written;
-    if (literal.bare() instanceof FunctionCall call && call.name().equals(StandardNodes.DECIMAL)) {
+    if (literal.bare() instanceof FunctionCall call
+        && call.name().equals(StandardNodes.DECIMAL)
+        && !(argument.sql() instanceof Literal.IntegerLiteral)) {
       return conversions.to(argument, PlainType.FLOAT64);
     }
     return argument.sql() instanceof Literal || argument.sql() instanceof Expression.Lambda

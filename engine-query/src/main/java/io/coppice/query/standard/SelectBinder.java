@@ -22,6 +22,9 @@ import java.util.stream.Stream;
  * a column. Used once.
  */
 final class SelectBinder {
+  /** The tables of its FROM, once it is bound. */
+  final Scope scope;
+
   private final Binding binding;
   private final Select select;
   private final ExpressionBinder expressions;
@@ -35,7 +38,7 @@ final class SelectBinder {
   SelectBinder(Binding binding, Select select, Scope around) {
     this.binding = binding;
     this.select = select;
-    Scope scope = around.inner();
+    this.scope = around.inner();
     this.expressions = new ExpressionBinder(binding, scope);
     this.tables = new FromBinder(binding, around, scope, expressions);
   }

@@ -8,27 +8,46 @@ import io.coppice.language.parse.Script;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.statement.Query;
 import io.coppice.language.statement.Select;
+import io.coppice.parts.expression.ConstantText;
+import io.coppice.query.plan.Expressions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** {@code generate_series} of all that the table function does not take, as a query. Stateless. */
 final class Series {
+  /** The distance of two BIGINTs needs more than 64 bits. */
   private static final String OF_INTEGERS =
-      "SELECT unnest(range(CAST(a AS BIGINT), CAST(b + sign(step) AS BIGINT), CAST(step AS BIGINT))) AS generate_series FROM arguments";
+      """
+      SELECT CAST(a + step * n AS BIGINT) AS generate_series
+      FROM (
+        SELECT a, step, unnest(range(CAST(
+          CASE WHEN sign(b - a) = -sign(step) AND step <> 0 THEN 0 ELSE intDiv(b - a, step) + 1 END
+          AS BIGINT))) AS n
+        FROM (
+          SELECT CAST(a AS HUGEINT) AS a, CAST(b AS HUGEINT) AS b, CAST(step AS HUGEINT) AS step
+          FROM arguments) AS wide) AS numbered""";
 
   /**
    * A month has up to 31 / 28 of the first one's length, so some values too many are computed. Each
-   * must be the one before plus the step, which is not so behind a month that lacks the first day.
+   * must be the one before plus the step. So a step of months keeps the day to which a short month
+   * has moved it.
    */
   private static final String OF_TIMES =
       """
       SELECT v AS generate_series
       FROM (
-        SELECT a + step * n AS v, a + step * greatest(n - 1, 0) AS earlier, n, a, b, step
+        SELECT v, lag(v) OVER (ORDER BY n) AS earlier, n, a, b, step
         FROM (
-          SELECT a, b, step, unnest(range(CAST(greatest(
-            floor((epoch(b) - epoch(a)) / (epoch(a + step) - epoch(a)) * 1.125) + 2, 0) AS BIGINT))) AS n
-          FROM arguments) AS numbered) AS times
+          SELECT CASE WHEN extract(DAY FROM step) = 0 AND (extract(MONTH FROM step) <> 0 OR extract(YEAR FROM step) <> 0)
+            THEN v - INTERVAL '1' DAY * (extract(DAY FROM v) - min(extract(DAY FROM v)) OVER (ORDER BY n))
+            ELSE v END AS v, n, a, b, step
+          FROM (
+            SELECT a + step * n AS v, n, a, b, step
+            FROM (
+              SELECT a, b, step, unnest(range(CAST(greatest(
+                floor((epoch(b) - epoch(a)) / (epoch(a + step) - epoch(a)) * 1.125) + 2, 0) AS BIGINT))) AS n
+              FROM arguments) AS numbered) AS multiples) AS moved) AS times
       WHERE CASE WHEN n > 0 AND earlier + step <> v AND (earlier < b) = (a + step > a) AND earlier <> b
         THEN throwIf(n > 0, 'generate_series: a step has moved the day or the hour of the first value; add a multiple of the interval to it instead') = 0
         WHEN a + step > a THEN v <= b ELSE v >= b END""";
@@ -41,12 +60,24 @@ final class Series {
   }
 
   /** Whether the table function takes these arguments. It does not hold its rows in memory. */
-  static boolean areUnsigned(List<Value> arguments) {
-    return arguments.stream()
-        .allMatch(
-            one ->
-                one.type().isInteger()
-                    && one.number().map(number -> number.signum() >= 0).orElse(true));
+  static boolean areUnsigned(Binding binding, List<Value> arguments) {
+    return arguments.stream().allMatch(one -> one.type().isInteger() && isUnsigned(binding, one));
+  }
+
+  private static boolean isUnsigned(Binding binding, Value argument) {
+    Expression sql = argument.sql();
+    if (argument.number().isPresent()) {
+      return argument.number().get().signum() >= 0;
+    } else if (!argument.constant()) {
+      return !Expressions.any(sql, Expression.Subquery.class::isInstance);
+    }
+    return binding.ask(
+        context ->
+            ConstantText.of(
+                    context.compiler(Map.of()).compile(sql), context.surroundings().zone().getId())
+                .flatMap(ConstantText::whole)
+                .filter(number -> number.signum() >= 0)
+                .isPresent());
   }
 
   /**

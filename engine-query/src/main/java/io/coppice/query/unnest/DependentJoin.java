@@ -10,6 +10,7 @@ import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Join;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.search.TextIndexes;
 import io.coppice.query.context.Conditions;
 import io.coppice.query.exec.OutputColumn;
 import io.coppice.query.plan.Expressions;
@@ -17,6 +18,7 @@ import io.coppice.query.plan.Guards;
 import io.coppice.query.plan.JoinRewrite;
 import io.coppice.query.plan.Needed;
 import io.coppice.query.plan.PlanNode;
+import io.coppice.query.plan.Plans;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -181,9 +183,23 @@ final class DependentJoin {
       names.put(column, Identifier.of(name + ": " + column));
       columns.put(name + ": " + column, Identifier.of(column));
     }
-    late.forEach(
-        one ->
-            on.add(outside(Expressions.renamed(Expressions.withOwnParameters(one, name), names))));
+    for (Expression one : late) {
+      Expression test =
+          outside(Expressions.renamed(Expressions.withOwnParameters(one, name), names));
+      boolean ofOuterRow =
+          Needed.columns(List.of(one), types).isEmpty()
+              && Effects.isRepeatable(one)
+              && !TextIndexes.searches(one) // only a condition has the meaning of its index
+              && safe.cannotFail(one);
+      // As a key, a condition on the outer row alone spares that row all its pairs.
+      on.add(
+          ofOuterRow
+              ? FunctionCall.of(
+                  "equals",
+                  FunctionCall.of("if", test, Nodes.ONE, Literal.IntegerLiteral.of(0)),
+                  found())
+              : test);
+    }
     return joinAny(rows, columns);
   }
 
@@ -233,9 +249,14 @@ final class DependentJoin {
         .filter(all -> all.size() == conditions.size());
   }
 
+  /** The column that is 1 in each partner. */
+  private Identifier found() {
+    return Identifier.of(name + " matches");
+  }
+
   /** Adds some values of one partner to each outer row, and returns whether it has one. */
   private Expression joinAny(PlanNode rows, Map<String, Expression> columns) throws IOException {
-    Identifier found = Identifier.of(name + " matches");
+    Identifier found = found();
     columns.put(found.name(), Nodes.ONE);
     PlanNode partners = unnesting.of(nodes.computed(rows, columns));
     outer = Nodes.join(outer, partners, Join.Kind.LEFT, Join.Strictness.ANY, List.copyOf(on));
@@ -278,7 +299,8 @@ final class DependentJoin {
     Map<String, Expression> kept = Nodes.kept(outer);
     kept.keySet().retainAll(used);
     Map<String, Expression> columns = new LinkedHashMap<>();
-    boolean comparable = true;
+    // Each outer row draws its own random values.
+    boolean comparable = !Plans.has(rows, node -> !Nodes.isRepeatable(node));
     for (int index : usedValues(rows)) {
       Expression value = values.get(index);
       DataType type = nodes.type(value, types);

@@ -52,6 +52,7 @@ record EqualColumns(
     SafeCalls safe = new SafeCalls(input.types()).ignoringOverflow();
     boolean passes =
         !(plan instanceof PlanNode.Aggregate groups && groups.keys().isEmpty() && !isJoined)
+            && Nodes.isRepeatable(plan)
             && !(plan instanceof PlanNode.GroupingSets)
             && !(plan instanceof PlanNode.ArrayJoin)
             && (!(plan instanceof PlanNode.Union) || Nodes.isProjection(plan))

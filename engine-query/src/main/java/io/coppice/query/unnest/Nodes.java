@@ -42,6 +42,11 @@ record Nodes(Context context) {
     return Expressions.any(expression, Placeholders::isCall);
   }
 
+  /** Whether the expressions of a node draw no random values. */
+  static boolean isRepeatable(PlanNode node) {
+    return node.expressions().stream().allMatch(Effects::isRepeatable);
+  }
+
   static List<Expression> names(List<OutputColumn> columns) {
     return columns.stream().<Expression>map(one -> Identifier.of(one.name())).toList();
   }
@@ -257,8 +262,7 @@ record Nodes(Context context) {
     return node instanceof PlanNode.Subquery
         || node instanceof PlanNode.Trim
         || node instanceof PlanNode.Sort
-        || node instanceof PlanNode.Project
-            && node.expressions().stream().allMatch(Effects::isRepeatable);
+        || node instanceof PlanNode.Project && isRepeatable(node);
   }
 
   /**

@@ -93,6 +93,16 @@ class SubqueryWorkTest {
   }
 
   @Test
+  void notInComparesOnlyTheRowsWithNullInPairs() throws IOException {
+    session.update("SET standard_sql = 1");
+    String query =
+        "SELECT count(*) FROM t WHERE (nullif(v, 1), id) NOT IN (SELECT nullif(v + 10, 12), id FROM u)";
+    // The one nested loop reads the rows of u that have a NULL.
+    assertThat(text("EXPLAIN " + query)).containsOnlyOnce("NestedLoop");
+    assertThat(text(query)).isEqualTo("8");
+  }
+
+  @Test
   void otherConditionsOfAnAggregateKeepTheOuterRows() throws IOException {
     String query = "SELECT sum((SELECT count() FROM u WHERE u.id < t.id)) FROM t";
     assertThat(text("EXPLAIN " + query)).contains("KeptRows");
