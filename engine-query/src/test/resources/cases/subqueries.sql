@@ -443,3 +443,24 @@ SELECT * FROM of_drawn, indirect, in_steps;
 -- indirect
 -- of_drawn
 -- 2	2	1
+
+-- case outer_number_as_condition: a condition on the outer row may be any number
+CREATE TABLE t (id UInt8, n Int16, f Nullable(Float64)) ENGINE = Memory;
+INSERT INTO t VALUES (1, 0, NULL), (2, 256, 0.5), (3, -1, 0);
+SELECT id, EXISTS (SELECT 1 FROM numbers(3) WHERE number = id AND n), EXISTS (SELECT 1 FROM numbers(3) WHERE f) FROM t ORDER BY id;
+SELECT id FROM t WHERE NOT n OR EXISTS (SELECT 1 FROM numbers(3) WHERE number = intDiv(256, n)) ORDER BY id;
+SELECT id, n AND (SELECT count() FROM numbers(3) WHERE number < intDiv(256, n)) FROM t ORDER BY id;
+-- expect:
+-- 1	0	0
+-- 2	1	1
+-- 3	0	0
+-- 1
+-- 2
+-- 1	0
+-- 2	1
+-- 3	0
+
+-- case outer_values_are_no_distinct: the limits of DISTINCT do not apply to the outer values
+SELECT sum((SELECT count() FROM numbers(9) AS i WHERE i.number < o.number)) FROM numbers(4) AS o SETTINGS max_rows_in_distinct = 1;
+-- expect:
+-- 6

@@ -196,7 +196,7 @@ final class DependentJoin {
           ofOuterRow
               ? FunctionCall.of(
                   "equals",
-                  FunctionCall.of("if", test, Nodes.ONE, Literal.IntegerLiteral.of(0)),
+                  FunctionCall.of("notEquals", test, Literal.IntegerLiteral.of(0)),
                   found())
               : test);
     }
@@ -343,9 +343,14 @@ final class DependentJoin {
       @Override
       public PlanNode rows() {
         PlanNode each =
-            nodes.selected(JoinRewrite.filtered(reads.get(), asked.stream().toList()), columns);
-        return new PlanNode.Subquery(
-            keys.equals(all) ? new PlanNode.Distinct(each, all.size()) : each, List.of());
+            new PlanNode.Subquery(
+                nodes.selected(JoinRewrite.filtered(reads.get(), asked.stream().toList()), columns),
+                List.of());
+        // Not DISTINCT, whose limits are meant for one that the statement has.
+        return keys.equals(all)
+            ? new PlanNode.Aggregate(
+                each, Nodes.names(all), List.of(), all, PlanNode.Aggregate.Method.ROWS)
+            : each;
       }
     };
   }
