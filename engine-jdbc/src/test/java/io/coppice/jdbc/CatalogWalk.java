@@ -45,6 +45,13 @@ abstract class CatalogWalk {
       Pattern.compile(
           "now|today|version|user|random|.*uuid.*|.*current_.*|session_user|localtime.*|(transaction|statement)_timestamp");
 
+  /** The errors that no value causes. TRY_CAST has one more, for months as microseconds. */
+  private static final Set<Integer> OF_TYPES =
+      Set.of(
+          ErrorCode.NOT_IMPLEMENTED.number(),
+          ErrorCode.ILLEGAL_TYPE_OF_ARGUMENT.number(),
+          ErrorCode.TYPE_MISMATCH.number());
+
   /** A large number would make them fill the memory. */
   private static final Pattern SIZED = Pattern.compile("repeat|[lr]pad|range|bar");
 
@@ -94,7 +101,7 @@ abstract class CatalogWalk {
               "IYYY IW ID"),
           "regexp_.*",
           List.of("i", "g", "s", "[a-c]", "(l)(o)", "\\1-\\0"),
-          "json_.*|->>",
+          "json_.*|->>?",
           List.of("$.a", "$[1]", "$.b"),
           "format|printf",
           List.of("<{}>", "<%s>", "%d", "%5.2f"));
@@ -110,6 +117,7 @@ abstract class CatalogWalk {
   /** The queries whose answers a peer has confirmed, by the name that they are about. */
   final Map<String, List<String>> compared = new TreeMap<>();
 
+  private final Set<String> answered = new HashSet<>();
   private final Map<String, Integer> refused = new TreeMap<>();
   private final Map<String, List<String>> differences = new TreeMap<>();
   private final Random random = new Random(Seeds.seed());
@@ -228,11 +236,16 @@ abstract class CatalogWalk {
     String found = coppice.answer(query);
     if (found.equals(ComparedDatabase.ERROR)) {
       refused.merge(name, 1, Integer::sum);
-      if (coppice.lastError().getErrorCode() == ErrorCode.LOGICAL_ERROR.number()) {
+      int code = coppice.lastError().getErrorCode();
+      if (code == ErrorCode.LOGICAL_ERROR.number()
+          || query.startsWith("SELECT TRY_CAST(")
+              && !OF_TYPES.contains(code)
+              && !coppice.lastError().getMessage().contains("months differ in length")) {
         differ(name, shown + "\n  " + coppice.lastError());
       }
       return;
     }
+    answered.add(name);
     String ofDuckDb = answer(duckDb, query);
     if (agree(found, ofDuckDb)) {
       agreed(name, query);
@@ -323,6 +336,26 @@ abstract class CatalogWalk {
   private void assertNoDifferenceAnywhere(int minNames) throws SQLException {
     differencesElsewhere().forEach(difference -> differ(difference, difference));
     assertNoDifference(minNames);
+  }
+
+  /** A refusal is no difference, so a translation that always fails would pass without this. */
+  private void requireAnswers() throws IOException {
+    if (isFull()) {
+      declared()
+          .filter(line -> !line.matches(".*\\) =( own.*| refused.*)?"))
+          .flatMap(CatalogWalk::names)
+          .filter(name -> refused.containsKey(name) && !answered.contains(name))
+          .forEach(name -> differ(name, name + " has a translation, but each call failed"));
+    }
+  }
+
+  private static Stream<String> declared() throws IOException {
+    return lines(Session.class.getResourceAsStream("standard/functions.txt"))
+        .filter(line -> line.contains(") =") && !line.startsWith(" "));
+  }
+
+  private static Stream<String> names(String line) {
+    return Stream.of(line.substring(0, line.indexOf('(')).split(" ", -1));
   }
 
   private void assertNoDifference(int minNames) {
@@ -434,11 +467,7 @@ abstract class CatalogWalk {
 
   @Test
   void eachNameThatClickHouseSharesIsDeclared() throws SQLException, IOException {
-    Set<String> declared =
-        lines(Session.class.getResourceAsStream("standard/functions.txt"))
-            .filter(line -> line.contains(") =") && !line.startsWith(" "))
-            .flatMap(line -> Stream.of(line.substring(0, line.indexOf('(')).split(" ", -1)))
-            .collect(Collectors.toSet());
+    Set<String> declared = declared().flatMap(CatalogWalk::names).collect(Collectors.toSet());
     Set<List<String>> shared =
         catalog(
             "SELECT lower(function_name) FROM duckdb_functions() WHERE function_type IN ('scalar', 'macro', 'aggregate', 'window')",
@@ -452,7 +481,7 @@ abstract class CatalogWalk {
   }
 
   @Test
-  void scalarFunctionsAgree() throws SQLException {
+  void scalarFunctionsAgree() throws SQLException, IOException {
     Map<String, Boolean> known = new TreeMap<>();
     for (List<String> function : functions("'scalar', 'macro'", "f")) {
       String name = function.get(0);
@@ -462,11 +491,12 @@ abstract class CatalogWalk {
         checkForm(name, call(name, parameters(function).size()), parameters(function));
       }
     }
+    requireAnswers();
     assertNoDifferenceAnywhere(180);
   }
 
   @Test
-  void aggregateAndWindowFunctionsAgree() throws SQLException {
+  void aggregateAndWindowFunctionsAgree() throws SQLException, IOException {
     Set<List<String>> functions = functions("'aggregate', 'window'", "a");
     functions.addAll(functions("'window'", "w"));
     Set<String> calls = new TreeSet<>();
@@ -525,6 +555,7 @@ abstract class CatalogWalk {
           "SELECT id, %s OVER (ORDER BY id ROWS BETWEEN 2 PRECEDING AND 1 PRECEDING) FROM many WHERE id < 5"
               .formatted(call));
     }
+    requireAnswers();
     assertNoDifferenceAnywhere(50);
   }
 
@@ -566,6 +597,11 @@ abstract class CatalogWalk {
       checkForm(test, "%s " + test, List.of("any"));
     }
     checkForm("[]", "(%s)[%s]", List.of("any[]", "integer"));
+    for (String whole : List.of("any[]", "text")) {
+      checkForm("[:]", "(%s)[%s : %s]", List.of(whole, "integer", "bigint"));
+      checkForm("[:]", "(%s)[%s :]", List.of(whole, "integer"));
+      checkForm("[:]", "(%s)[: %s]", List.of(whole, "integer"));
+    }
     assertNoDifferenceAnywhere(35);
   }
 
@@ -623,12 +659,14 @@ abstract class CatalogWalk {
         .stream()
         .map(row -> row.get(0))
         .filter(type -> chosen.matcher(type).matches())
-        .filter(
-            type ->
-                !coppice
-                    .answer("SELECT CAST(NULL AS " + type + ") IS NULL")
-                    .equals(ComparedDatabase.ERROR))
+        .filter(this::isType)
         .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  private boolean isType(String type) {
+    return !coppice
+        .answer("SELECT CAST(NULL AS " + type + ") IS NULL")
+        .equals(ComparedDatabase.ERROR);
   }
 
   @Test
@@ -642,10 +680,17 @@ abstract class CatalogWalk {
     }
     for (List<String> cast :
         catalog(
-            "SELECT 'any', unnest(['DECIMAL(4, 1)', 'DECIMAL(38, 10)', 'INTEGER[]', 'TEXT[]'])",
+            "SELECT 'any', unnest(['DECIMAL(4, 1)', 'DECIMAL(38, 10)', 'INTEGER[]', 'TEXT[]', 'TINYINT[]', 'DECIMAL(4, 1)[]', 'DATE[]'])",
             "SELECT castsource::regtype::text, casttarget::regtype::text FROM pg_cast")) {
       if (chosen.matcher(cast.get(1)).matches()) {
         checkForm(cast.get(1), "CAST(%s AS " + cast.get(1) + ")", cast.subList(0, 1));
+        String type = cast.get(1).toUpperCase(Locale.ROOT);
+        if (isType(type)) {
+          checkForm(type, "TRY_CAST(%s AS " + type + ")", cast.subList(0, 1));
+        }
+        if (cast.get(0).equals("any")) {
+          checkForm(cast.get(1), "CAST(%s AS " + cast.get(1) + ")", List.of("text"));
+        }
       }
     }
     assertNoDifferenceAnywhere(40);

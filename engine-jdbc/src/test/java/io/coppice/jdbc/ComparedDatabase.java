@@ -25,6 +25,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import org.duckdb.DuckDBResultSet;
+import org.duckdb.JsonNode;
 
 /** A new database whose answers have one text for all products. */
 final class ComparedDatabase implements AutoCloseable {
@@ -162,6 +163,8 @@ final class ComparedDatabase implements AutoCloseable {
         elements.add(text(element));
       }
       return elements.toString();
+    } else if (value instanceof JsonNode json) {
+      return text(json.toString());
     } else if (value instanceof Duration ofDay) {
       return LocalTime.MIDNIGHT.plus(ofDay).toString();
     } else if (value instanceof java.sql.Blob blob) {

@@ -55,6 +55,53 @@ class StandardFunctionsTest {
   }
 
   @Test
+  void theDigitsOfADigestAreNotEncodedAgainInSilence() throws SQLException {
+    try (Statement statement = database.connection.createStatement()) {
+      statement.executeQuery("SELECT hex(MD5('a'))");
+      assertThat(statement.getWarnings().getMessage()).contains("encodes them again");
+      statement.executeQuery("SELECT hex(unhex(MD5('a'))), hex(lower('a'))");
+      assertThat((Throwable) statement.getWarnings()).isNull();
+    }
+  }
+
+  /** The zones of the session and the column are 25 hours apart. */
+  @Test
+  @Tag("extended")
+  void aConditionOnTheDayOfAKeyUsesTheIndex() throws SQLException {
+    database.setZone("Pacific/Pago_Pago");
+    for (String type : List.of("TIMESTAMP", "TIMESTAMPTZ", "DateTime64(9, 'Pacific/Kiritimati')")) {
+      database.runAll(
+          List.of(
+              "CREATE OR REPLACE TABLE t (at %s NOT NULL) ENGINE = MergeTree ORDER BY at SETTINGS index_granularity = 24"
+                  .formatted(type),
+              "INSERT INTO t SELECT TIMESTAMP '2024-01-01 00:00:00' + INTERVAL (number) HOUR FROM numbers(2400)"));
+      for (String test :
+          List.of(
+              "date(at) = '2024-02-01'",
+              "DATE '2024-01-03' >= CAST(at AS DATE)",
+              "date(at) BETWEEN '2024-02-01' AND DATE '2024-02-01' + 1")) {
+        assertThat(database.answer("SELECT count(*) FROM t WHERE " + test))
+            .as("%s, %s", type, test)
+            .isEqualTo(database.answer("SELECT count_if(" + test + ") FROM t"));
+        assertThat(database.answer("EXPLAIN indexes = 1 SELECT at FROM t WHERE " + test))
+            .containsPattern("Granules: \\d/100");
+      }
+    }
+  }
+
+  @Test
+  void aKeyInTheStandardOrderServesARangeOfUuids() throws SQLException {
+    database.runAll(
+        List.of(
+            "CREATE TABLE t (id UUID NOT NULL) ENGINE = MergeTree ORDER BY toUInt128(id) SETTINGS index_granularity = 1",
+            "INSERT INTO t SELECT CAST(number || '1900000-0000-7000-8000-000000000000' AS UUID) FROM numbers(10)"));
+    assertThat(
+            database.answer(
+                "EXPLAIN indexes = 1 SELECT id FROM t WHERE id > '80000000-0000-7000-8000-000000000000'"))
+        .contains("Granules: 3/10");
+  }
+
+  @Test
   void nowHasTheFractionOfCurrentTimestamp() {
     assertThat(database.answer("SELECT now() = CURRENT_TIMESTAMP, toTypeName(now())"))
         .isEqualTo("true, 'DateTime64(6)'");

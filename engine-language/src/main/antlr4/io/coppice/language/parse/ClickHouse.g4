@@ -631,10 +631,10 @@ columnUpdate: (identifier '.')* assignment;
 
 dataType: typeName typeWord* parenthesized? TIME_ZONE? (dimension | ARRAY)*;
 
-// Any other word behind it is an alias.
-castType: typeName ({continuesType()}? typeWord)* parenthesized? TIME_ZONE? dimension*;
+// Any other word behind it is an alias, and [1] is an element of the value.
+castType: typeName ({continuesType()}? typeWord)* parenthesized? TIME_ZONE? ('[' ']')*;
 
-dimension: '[' ']';
+dimension: '[' NUMBER? ']';
 
 typeName: ID | QUOTED_ID | ARRAY | DATE | TIMESTAMP | SET | UUID;
 
@@ -657,6 +657,7 @@ lambdaParameters: expressionName | '(' expressionName (',' expressionName)* ')';
 value
   : value '::' castType                                                        # castValue
   | value '[' (expression (',' expression)*)? ']'                              # elementValue
+  | value '[' first=expression? ':' last=expression? ']'                       # sliceValue
   | value '.' (NUMBER | identifier | '*' columnsModifier*)                     # memberValue
   | '-' value                                                                  # negateValue
   | '+' value                                                                  # plusValue

@@ -424,6 +424,9 @@ final class CreateTableBuilder {
     void markStandard(String writtenType) {
       Map<String, Literal> marked = new LinkedHashMap<>(settings);
       StandardDialect.length(writtenType).ifPresent(most -> marked.put(StandardNodes.LENGTH, most));
+      if (StandardDialect.dimensions(writtenType) > 0) {
+        marked.put(StandardNodes.NOT_NULL, new Literal.BoolLiteral(true));
+      }
       if (nullability.isEmpty()) {
         marked.put(StandardNodes.MAY_BE_NULL, new Literal.BoolLiteral(true));
       }

@@ -27,7 +27,8 @@ final class StandardDialect {
       Pattern.compile("(NATIONAL |N)?(VARCHAR2?|CHAR(ACTER)?( VARYING)?)");
   private static final Pattern DECIMAL = Pattern.compile("[0-9]*\\.[0-9]*|[0-9]{19,}");
   private static final Pattern DIMENSION =
-      Pattern.compile("(?i)(\\[\\s*+]|(?<=[\\s)\\]])ARRAY)(?=[\\s\\[\\]ARY]{0,200}+$)");
+      Pattern.compile(
+          "(?i)((?<=[\\s)\\]])ARRAY(\\s*+\\[\\s*+\\d++\\s*+])?|\\[[\\s\\d]*+])(?=[\\s\\d\\[\\]ARY]{0,200}+$)");
   private static final int MAX_DIGITS = 38;
 
   /** Those of the largest 128-bit integers. */
@@ -99,21 +100,16 @@ final class StandardDialect {
     };
   }
 
-  /** The number of times that {@code []} or ARRAY ends a type. */
+  /**
+   * The number of times that {@code []} or ARRAY ends a type. As in PostgreSQL, sizes are ignored.
+   */
   static int dimensions(String written) {
     return (int) DIMENSION.matcher(written).results().count();
   }
 
   /** The type before the {@code []} or ARRAY of an array type. */
   static String elementName(String written) {
-    String name = DIMENSION.matcher(written).replaceAll("").strip();
-    if (length(name).isPresent()) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "%s: the length of an array's elements is not checked; write TEXT[]",
-          written);
-    }
-    return name;
+    return DIMENSION.matcher(written).replaceAll("").strip();
   }
 
   /** An array of some dimensions, whose elements may be NULL. */
@@ -130,7 +126,7 @@ final class StandardDialect {
 
   /** The most characters that a type holds, if its name says so. CHAR alone holds one. */
   static Optional<Literal> length(String written) {
-    Matcher parts = parts(written);
+    Matcher parts = parts(elementName(written));
     if (!parts.matches() || !CHARACTERS.matcher(parts.group(1)).matches()) {
       return Optional.empty();
     }
@@ -150,7 +146,9 @@ final class StandardDialect {
           ErrorCode.NOT_IMPLEMENTED,
           "a CAST to a string of bits is not supported; write BOOLEAN or BIGINT");
     }
-    if (written.equalsIgnoreCase("INTERVAL") && value instanceof Literal.StringLiteral text) {
+    if (function.equals(StandardNodes.CAST)
+        && written.equalsIgnoreCase("INTERVAL")
+        && value instanceof Literal.StringLiteral text) {
       return interval(text.value(), List.of());
     }
     List<Expression> arguments =

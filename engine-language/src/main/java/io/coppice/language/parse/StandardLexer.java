@@ -52,6 +52,15 @@ final class StandardLexer extends ClickHouseLexer {
   private static final Pattern BEFORE_TIMESTAMP_TEXT =
       Pattern.compile("(?i)(\\s*\\(\\d\\))?(\\s+WITH(OUT)?\\s+TIME\\s+ZONE)?(?=\\s*')");
 
+  private static final int MAX_CONTEXT_CHARS = 400;
+  private static final Pattern JSON_KEY = Pattern.compile("->\\s*+['?\\d]");
+
+  /** The parameters of a lambda, in a function such as arrayMap or in CREATE FUNCTION. */
+  private static final Pattern LAMBDA_HEAD =
+      Pattern.compile(
+          "\\b((array|map)[A-Z]\\w*+\\s*+\\(|(?i:AS)\\b)(\\s|--.*+|/\\*.*?\\*/)*+"
+              + "(\\w++|\"[^\"]*+\"|`[^`]*+`|\\([^()]*+\\))\\s*+$");
+
   private final CharStream written;
   private Token previous;
   private boolean behindIntervalText;
@@ -137,6 +146,8 @@ final class StandardLexer extends ClickHouseLexer {
     } else if (length == 2 && beginsWith("->>")) {
       getInterpreter().consume(_input);
       _type = ClickHouseParser.OPERATOR;
+    } else if (length == 2 && beginsWith("->") && selectsJson()) {
+      _type = ClickHouseParser.OPERATOR;
     } else if (_type == ID) {
       _type = wordType(getText().toUpperCase(Locale.ROOT));
     } else if (length == 1
@@ -145,6 +156,17 @@ final class StandardLexer extends ClickHouseLexer {
       operator();
     }
     return super.emit();
+  }
+
+  /** Whether an arrow has a key or an index behind it, and stands where no lambda can. */
+  private boolean selectsJson() {
+    int start = _tokenStartCharIndex;
+    int end = Math.min(_input.size(), _input.index() + MAX_CONTEXT_CHARS) - 1;
+    return start > 0
+        && JSON_KEY.matcher(_input.getText(Interval.of(start, end))).lookingAt()
+        && !LAMBDA_HEAD
+            .matcher(_input.getText(Interval.of(Math.max(0, start - MAX_CONTEXT_CHARS), start - 1)))
+            .find();
   }
 
   /** Reads a string like {@code E'a\tb'}, if ClickHouse has the same meaning for its escapes. */

@@ -385,6 +385,16 @@ final class TreeBuilder {
       }
       return new FunctionCall("array", List.of(), inside, true);
     }
+    if (node instanceof ClickHouseParser.SliceValueContext slice) {
+      if (!standard) {
+        throw SyntaxErrors.error(slice.getStop(), "one index before it");
+      }
+      return StandardNodes.operator(
+          "[:]",
+          left,
+          slice.first == null ? Literal.IntegerLiteral.of(1) : logical(slice.first),
+          slice.last == null ? Literal.IntegerLiteral.of(-1) : logical(slice.last));
+    }
     if (node instanceof ClickHouseParser.MemberValueContext member) {
       return member(left, member);
     }

@@ -41,7 +41,7 @@ public final class StandardNodes {
   /** A column's setting: the n of VARCHAR(n). */
   public static final String LENGTH = "standard length";
 
-  /** A column's setting: true for SET NOT NULL, and false for DROP NOT NULL. */
+  /** A column's setting: true for SET NOT NULL or a type like TEXT[], false for DROP NOT NULL. */
   public static final String NOT_NULL = "standard not null";
 
   /** A view's setting: the text of its statement. */

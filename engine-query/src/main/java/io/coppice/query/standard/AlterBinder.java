@@ -263,7 +263,11 @@ final class AlterBinder {
     }
     Optional<Expression> value = column.defaults().flatMap(Column.Default::expression);
     boolean onSeveralServers = isOnSeveralServers();
-    if (value.isEmpty() && column.type().filter(DataType::canBecomeNullable).isPresent()) {
+    Optional<CreateTable.Constraint> ofArray = ColumnBinder.ofArray(written);
+    ofArray.ifPresent(
+        check -> commands.add(new Alter.AddConstraint(withFreeName(check, List.of()), false)));
+    if (value.isEmpty()
+        && (ofArray.isPresent() || column.type().filter(DataType::canBecomeNullable).isPresent())) {
       if (hasRow(new Literal.BoolLiteral(true))) {
         throw Refusals.notNull(column.name());
       }

@@ -15,6 +15,7 @@ import io.coppice.language.statement.TableName;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.TypeKind;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -24,7 +25,7 @@ import java.util.regex.Pattern;
 final class ColumnBinder {
   private static final String LENGTH_CHECK = "length_of_";
   private static final Pattern LENGTH_TEXT =
-      Pattern.compile("ifNull\\(lengthUTF8\\(.+\\) <= (\\d{1,9}), 1\\)");
+      Pattern.compile("ifNull\\((?:arrayMax\\(.*)?lengthUTF8\\(.+\\) <= (\\d{1,9}), 1\\)");
 
   private final Binding binding;
   private final Scope scope;
@@ -119,11 +120,32 @@ final class ColumnBinder {
                 new CreateTable.Constraint(
                     LENGTH_CHECK + column.name(),
                     false,
-                    orTrue(
-                        FunctionCall.operator(
-                            "lessOrEquals",
-                            FunctionCall.of("lengthUTF8", Identifier.of(column.name())),
-                            most))));
+                    orTrue(FunctionCall.operator("lessOrEquals", longest(column), most))));
+  }
+
+  private static Expression longest(Column column) {
+    Identifier name = Identifier.of(column.name());
+    if (column.type().filter(DataType::isArray).isEmpty()) {
+      return FunctionCall.of("lengthUTF8", name);
+    }
+    Identifier element = Identifier.of("element'");
+    Expression length =
+        FunctionCall.of("lengthUTF8", FunctionCall.of("ifNull", element, Value.of("").sql()));
+    return FunctionCall.of(
+        "arrayMax",
+        new Expression.Lambda(List.of(element.name()), length),
+        FunctionCall.of("arrayFlatten", name));
+  }
+
+  /**
+   * The constraint of a type like {@code TEXT[]}, which holds no NULL. An {@code Array(T)} has
+   * none, and is empty where an INSERT leaves it out.
+   */
+  static Optional<CreateTable.Constraint> ofArray(Column column) {
+    return column.settings().containsKey(StandardNodes.NOT_NULL)
+            && column.kind() == DefaultKind.DEFAULT
+        ? Optional.of(notNull(column.name()))
+        : Optional.empty();
   }
 
   /** The constraint of SET NOT NULL, which leaves the type and the stored rows as they are. */

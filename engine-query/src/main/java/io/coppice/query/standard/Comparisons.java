@@ -1,5 +1,6 @@
 package io.coppice.query.standard;
 
+import io.coppice.expression.compile.ValueChecks;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.FunctionCall;
 import io.coppice.language.expression.Expression.Identifier;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 
 /** Comparisons, IN with a list, and the conditional expressions, in three-valued logic. */
@@ -65,6 +67,56 @@ final class Comparisons {
                 b,
                 calls.test(function, conversions.to(a, type.get()), conversions.to(b, type.get())))
         : calls.test(function, a, b);
+  }
+
+  /**
+   * A condition on rows, with bounds that an index can use if it compares the day of a column. The
+   * check of the day's range hides the column from indexes. No two zones are two days apart.
+   */
+  Value withBounds(Value test) {
+    if (!(test.sql() instanceof FunctionCall call)
+        || !call.name().matches("equals|(less|greater)(OrEquals)?")) {
+      return test;
+    }
+    boolean swaps = columnOfDay(call.arguments().get(0)).isEmpty();
+    Optional<Expression> column = columnOfDay(call.arguments().get(swaps ? 1 : 0));
+    Expression day = call.arguments().get(swaps ? 0 : 1);
+    if (column.isEmpty()
+        || !ExpressionRewriter.freeNames(day).isEmpty()
+        || ExpressionRewriter.any(day, Zones::mayVary)) {
+      return test;
+    }
+    Expression start = Value.cast(day, Types.nullable(Types.timestamp(0), test.nullable()));
+    BiFunction<String, Integer, Value> bound =
+        (function, days) ->
+            Value.of(
+                    FunctionCall.operator(
+                        function,
+                        column.get(),
+                        FunctionCall.of("addDays", start, Value.of(days).sql())),
+                    test.actual())
+                .as(PlainType.BOOL);
+    List<Value> tests = new ArrayList<>();
+    if (!call.name().startsWith(swaps ? "greater" : "less")) {
+      tests.add(bound.apply("greater", -2));
+    }
+    if (!call.name().startsWith(swaps ? "less" : "greater")) {
+      tests.add(bound.apply("less", 3));
+    }
+    tests.add(test);
+    return calls.test("and", tests);
+  }
+
+  /** The column in the translation of {@code CAST(column AS DATE)}. */
+  private static Optional<Expression> columnOfDay(Expression sql) {
+    return sql instanceof FunctionCall day
+            && day.name().equals("toDate32")
+            && day.arguments().get(0) instanceof FunctionCall checked
+            && checked.name().equals("if")
+            && ValueChecks.condition(checked.arguments().get(0)).isPresent()
+            && checked.arguments().get(1) instanceof Expression.Identifier column
+        ? Optional.of(column)
+        : Optional.empty();
   }
 
   /** The length of a value that is compared with an interval. */

@@ -169,7 +169,7 @@ final class Conversions {
         "grouping values of " + value.actual().text() + ", which may hold -0,");
   }
 
-  private Value mapped(Value array, UnaryOperator<Value> change) {
+  Value mapped(Value array, UnaryOperator<Value> change) {
     Identifier element = Identifier.of("element'");
     Value body = change.apply(Value.of(element, array.type().children().get(0)));
     Expression lambda = new Expression.Lambda(List.of(element.name()), body.sql());
@@ -278,6 +278,8 @@ final class Conversions {
       return from.isStringOrFixedString()
           ? parsed(value, "00:00:00", text -> timesOfDay.parsed(text, type))
           : timesOfDay.of(value, type);
+    } else if (from.isStringOrFixedString() && type.isContainer() && !roomy(type).equals(type)) {
+      return to(Calls.cast("accurateCast", value, roomy(type)), type);
     } else if (from.isStringOrFixedString() && type.canBecomeNullable()) {
       return ofText(value, type);
     } else if (type.isNumber()) {
@@ -293,6 +295,29 @@ final class Conversions {
       return Calls.cast("accurateCast", withElements(value, source, target), type);
     }
     return Calls.cast(type.isContainer() ? "accurateCast" : "CAST", exact(value), type);
+  }
+
+  /** A type in which ClickHouse reads the elements in a text without wrapping or cutting them. */
+  private static DataType roomy(DataType whole) {
+    DataType type = whole.bare();
+    List<DataType> parts = type.isContainer() ? type.children() : List.of();
+    if (type.isArray()) {
+      return new DataType.ArrayType(roomy(parts.get(0)));
+    } else if (type.isMap()) {
+      return new DataType.MapType(roomy(parts.get(0)), roomy(parts.get(1)));
+    } else if (type instanceof DataType.TupleType tuple) {
+      return new DataType.TupleType(
+          tuple.elements().stream()
+              .map(one -> new DataType.Element(one.name(), roomy(one.type())))
+              .toList());
+    } else if (type.isInteger() && type != PlainType.BOOL && type.widthBytes() < 32) {
+      return Types.nullable(PlainType.INT256, whole.holdsNull());
+    } else if (type instanceof DataType.DecimalType decimal
+        && decimal.precision() < Types.WORKING_DIGITS) {
+      return Types.nullable(
+          new DataType.DecimalType(Types.WORKING_DIGITS, type.scale() + 1), whole.holdsNull());
+    }
+    return type.isDateOrInstant() ? Types.nullable(PlainType.STRING, whole.holdsNull()) : whole;
   }
 
   private static BigDecimal number(String text, DataType type) {

@@ -110,6 +110,9 @@ final class CreateBinder {
       throw Refusals.unsupported("VARCHAR(n) in the columns of a view without a table of its own");
     }
     constraints.addAll(lengths);
+    if (create.view().isEmpty()) {
+      create.columns().forEach(one -> ColumnBinder.ofArray(one).ifPresent(constraints::add));
+    }
     if (temporary
         && columns.isEmpty()
         && source.orElse(null) instanceof CreateTable.Source.Like like

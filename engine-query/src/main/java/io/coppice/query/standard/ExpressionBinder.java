@@ -171,7 +171,9 @@ final class ExpressionBinder {
       }
     }
     Value test = binding.comparisons.truth(bind(written));
-    return afterGrouping ? test : binding.containers.condition(test);
+    return afterGrouping
+        ? test
+        : binding.comparisons.withBounds(binding.containers.condition(test));
   }
 
   Value bind(Expression written) {

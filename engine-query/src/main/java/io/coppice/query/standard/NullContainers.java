@@ -20,7 +20,7 @@ import java.util.function.Function;
 final class NullContainers {
   private static final String STRICT =
       "arrayelement|tupleelement|length|cardinality|empty|notempty|has|hasany|hasall|mapcontains|arraysum|arrayavg|arraymin|arraymax|arrayuniq|indexof"
-          + "|len|array_length|array_to_string|(array_|list_)?contains|(array|list)_position";
+          + "|len|array_length|array_to_string|(array_|list_)?contains|(array|list)_(position|slice)|.*\\[:]";
 
   /**
    * @param filled has default values where it should be NULL

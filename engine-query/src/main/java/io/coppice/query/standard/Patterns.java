@@ -88,7 +88,7 @@ final class Patterns {
         written.type().isInteger() && written.number().isPresent()
             ? "$[" + written.number().get() + "]"
             : literal("a search in JSON", written);
-    if (path.matches("[\\p{L}_][\\p{L}\\w .-]*+")) {
+    if (path.matches("[\\p{L}_@][^\"\\\\]*+")) {
       return Value.of("$.\"" + path + "\"");
     } else if (!path.matches("\\$(\\.\\w++|\\.\"[^\"\\\\]*+\"|\\[\\d{1,9}])++")) {
       throw Refusals.unsupported("the path '" + path + "', which is not like $.a[0],");

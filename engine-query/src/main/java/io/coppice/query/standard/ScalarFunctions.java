@@ -73,6 +73,9 @@ final class ScalarFunctions {
       return translated(name, arguments);
     }
     FunctionTable.Form form = found.get();
+    if (name.equalsIgnoreCase("hex") && isDigest(arguments.get(0).sql())) {
+      binding.warn("md5, sha1 and sha256 give hexadecimal digits, and hex encodes them again");
+    }
     return switch (form.meaning()) {
       case FORMULA -> Optional.of(Formula.of(binding, form, arguments, Formula.NO_AGGREGATION));
       case TRANSLATED ->
@@ -86,6 +89,12 @@ final class ScalarFunctions {
         yield Optional.empty();
       }
     };
+  }
+
+  private static boolean isDigest(Expression sql) {
+    return sql instanceof FunctionCall call
+        && (call.name().matches("MD5|SHA1|SHA256")
+            || call.name().matches("lower|hex") && isDigest(call.arguments().get(0)));
   }
 
   private Optional<Value> translated(String name, List<Value> arguments) {
@@ -150,15 +159,12 @@ final class ScalarFunctions {
     DataType type = type(arguments);
     Value value = conversions.cast(operand, type.bare());
     if (arguments.size() == 3) {
-      Value most = arguments.get(2);
       value =
-          Types.isText(operand.type())
-              ? calls.call("substringUTF8", value, Value.of(1), most)
-              : calls.failingIf(
-                  calls.test("greater", calls.call("lengthUTF8", value), most),
-                  ErrorCode.TOO_LARGE_STRING_SIZE,
-                  "a value is too long for its VARCHAR",
-                  value);
+          limited(
+              value,
+              operand.type().contains(Types::isText) && operand.type().isArray() == type.isArray()
+                  || Types.isText(operand.type()),
+              arguments.get(2));
     }
     if (type.nullable()) {
       return conversions.nullable(value);
@@ -167,6 +173,19 @@ final class ScalarFunctions {
     return value.text().isPresent()
         ? calls.call("toString", value)
         : value.type().isInteger() ? conversions.exact(value) : value;
+  }
+
+  private Value limited(Value value, boolean cuts, Value most) {
+    if (value.type().isArray()) {
+      return conversions.mapped(value, element -> limited(element, cuts, most));
+    }
+    return cuts
+        ? calls.call("substringUTF8", value, Value.of(1), most)
+        : calls.failingIf(
+            calls.test("greater", calls.call("lengthUTF8", value), most),
+            ErrorCode.TOO_LARGE_STRING_SIZE,
+            "a value is too long for its VARCHAR",
+            value);
   }
 
   /** The text of an interval, with or without its first and last unit. */
@@ -208,6 +227,8 @@ final class ScalarFunctions {
         }
         yield calls.test(name, value);
       }
+      // The test keeps an aggregate function in the argument.
+      case "typeof" -> calls.after(calls.test("isNull", value), Value.of(Types.name(value.type())));
       case "negate" -> arithmetic.negated(value);
       case "abs" -> arithmetic.absolute(value);
       case "round", "floor", "trunc" -> arithmetic.rounded(lower, value, Value.of(0));

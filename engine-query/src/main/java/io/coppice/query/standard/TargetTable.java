@@ -21,9 +21,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** The table that a statement writes to or alters. */
 record TargetTable(TableName name, CreateTable create, List<ColumnDefinition> columns) {
+  private static final Optional<Expression> NULL = Optional.of(Value.NULL.sql());
+
   static TargetTable of(Context context, TableName name) {
     Optional<Storage> temporary = context.scope().temporary().find(name);
     if (temporary.isPresent()) {
@@ -38,7 +41,9 @@ record TargetTable(TableName name, CreateTable create, List<ColumnDefinition> co
     return new TargetTable(
         name.in(context.database()),
         table.create(),
-        AmbiguousColumns.typed(AmbiguousColumns.of(context, name), table.columns()));
+        withNullDefaults(
+            table.create(),
+            AmbiguousColumns.typed(AmbiguousColumns.of(context, name), table.columns())));
   }
 
   static TargetTable of(Engine engine, Storage table) {
@@ -46,8 +51,24 @@ record TargetTable(TableName name, CreateTable create, List<ColumnDefinition> co
     return new TargetTable(
         name,
         table.create(),
-        AmbiguousColumns.typed(
-            AmbiguousColumns.of(engine, name), engine.route(table).definition().columns()));
+        withNullDefaults(
+            table.create(),
+            AmbiguousColumns.typed(
+                AmbiguousColumns.of(engine, name), engine.route(table).definition().columns())));
+  }
+
+  /** The default of an array with the constraint of NOT NULL is NULL, which it refuses. */
+  private static List<ColumnDefinition> withNullDefaults(
+      CreateTable create, List<ColumnDefinition> columns) {
+    Set<String> notNull = StandardValues.notNullColumns(create);
+    return columns.stream()
+        .map(
+            one ->
+                one.type().isArray() && one.expression().isEmpty() && notNull.contains(one.name())
+                    ? new ColumnDefinition(
+                        one.name(), one.type(), one.codec(), one.defaultKind(), NULL)
+                    : one)
+        .toList();
   }
 
   /** A column's name as the table spells it, if it has the column. */
@@ -101,8 +122,10 @@ record TargetTable(TableName name, CreateTable create, List<ColumnDefinition> co
     return found;
   }
 
-  /** An array cannot be NULL, so it is empty by default. */
+  /** ClickHouse's {@code Array(T)} is empty by default. */
   static boolean needsValue(ColumnDefinition column) {
-    return column.expression().isEmpty() && column.type().canBecomeNullable();
+    return column.type().isArray()
+        ? column.expression().equals(NULL)
+        : column.expression().isEmpty() && column.type().canBecomeNullable();
   }
 }

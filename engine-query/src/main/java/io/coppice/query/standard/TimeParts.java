@@ -83,7 +83,8 @@ final class TimeParts {
   Value truncated(Value written, Value given) {
     String unit = unit(written);
     Value time = timestamp(given);
-    if (unit.matches("second|minute|hour|day|week|month|quarter|year")) {
+    if (unit.matches(
+        "second|minute|hour|day|week|month|quarter|(iso)?year|decade|century|millennium")) {
       return time.type().isWithoutZone()
           ? Calls.cast("CAST", start(unit, time), time.type())
           : startOfInstant(unit, time);
@@ -126,8 +127,20 @@ final class TimeParts {
               "subtractMonths",
               firstDay("day", time),
               calls.call("modulo", before("month", time), Value.of(3)));
+      case "isoyear" -> calls.call("subtractWeeks", firstDay("isodow", time), before("week", time));
+      case "decade" -> firstYear(time, 10);
+      case "century" -> firstYear(time, 100);
+      case "millennium" -> firstYear(time, 1000);
       default -> firstDay("doy", time);
     };
+  }
+
+  /** As in DuckDB, a century begins with a multiple of 100. */
+  private Value firstYear(Value time, int years) {
+    return calls.call(
+        "subtractYears",
+        firstDay("doy", time),
+        calls.call("modulo", field("year", time), Value.of(years)));
   }
 
   private Value before(String field, Value time) {

@@ -11,7 +11,9 @@ import io.coppice.language.parse.Parser;
 import io.coppice.language.rewrite.ExpressionRewriter;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
+import io.coppice.parts.expression.ExpressionCompiler;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -44,7 +46,7 @@ final class TryCasts {
     } else if (value.text().isPresent() || value.number().isPresent()) {
       try {
         Value converted = cast.apply(value);
-        if (converted.number().isPresent() || type.isDateOrInstant()) {
+        if (converted.number().isPresent() || type.isDateOrInstant() || type.isInterval()) {
           return conversions.exact(converted);
         }
       } catch (EngineException e) {
@@ -60,7 +62,8 @@ final class TryCasts {
     }
     // A text with a fraction is rounded, as a literal is.
     DataType decimal = new DataType.DecimalType(Types.WORKING_DIGITS, 1);
-    Value number = lenient(value, decimal, text -> Calls.cast("CAST", text, decimal));
+    Value number =
+        lenient(value, decimal, text -> Calls.cast("CAST", calls.call("trimBoth", text), decimal));
     return calls.call("coalesce", tried, lenient(number, type, cast));
   }
 
@@ -69,16 +72,16 @@ final class TryCasts {
     Expression strict = cast.apply(Value.of(OPERAND, operand.actual())).sql();
     DataType nullable = Types.nullable(type, true);
     return new Value(
-        Value.cast(lenient(strict, operand.sql()), nullable),
+        Value.cast(lenient(strict, operand), nullable),
         nullable,
         type,
         value.constant(),
         Optional.empty());
   }
 
-  private static Expression lenient(Expression strict, Expression operand) {
+  private static Expression lenient(Expression strict, Value operand) {
     if (strict.equals(OPERAND)) {
-      return operand;
+      return operand.sql();
     }
     Expression inner = ExpressionRewriter.withChildren(strict, child -> lenient(child, operand));
     if (!(inner instanceof FunctionCall call) || call.arguments().isEmpty()) {
@@ -91,11 +94,23 @@ final class TryCasts {
     } else if (call.name().matches("CAST|accurateCast")
         && arguments.get(1) instanceof Literal.StringLiteral name) {
       DataType type = Parser.type(name.value()).bare();
-      // To a Nullable type, ClickHouse's CAST of a bad text is NULL.
-      return call.name().equals("CAST")
-          ? Value.cast(arguments.get(0), Types.nullable(type, true))
-          : FunctionCall.of(
-              "accurateCastOrNull", arguments.get(0), new Literal.StringLiteral(type.text()));
+      Expression from = arguments.get(0);
+      // Between Nullable types, CAST makes a bad text NULL, except as a Bool or JSON.
+      if (call.name().equals("CAST") && type != PlainType.BOOL && !type.isJson()) {
+        return Value.cast(
+            type.isContainer() ? from : FunctionCall.of("toNullable", from),
+            Types.nullable(type, true));
+      }
+      // accurateCastOrNull fails for a decimal that is too large, but not for its text.
+      boolean isDecimal =
+          ExpressionCompiler.of(Map.of(OPERAND.name(), operand.actual()))
+              .typeOf(strict.children().get(0))
+              .bare()
+              .isDecimal();
+      return FunctionCall.of(
+          "accurateCastOrNull",
+          isDecimal ? FunctionCall.of("toString", from) : from,
+          new Literal.StringLiteral(type.text()));
     }
     return call;
   }

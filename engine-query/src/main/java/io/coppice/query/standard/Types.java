@@ -6,6 +6,7 @@ import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
 import java.math.BigInteger;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -29,8 +30,44 @@ final class Types {
           PlainType.INT256);
   private static final List<PlainType> UNSIGNED =
       List.of(PlainType.UINT8, PlainType.UINT16, PlainType.UINT32, PlainType.UINT64);
+  private static final Map<DataType, String> NAMES =
+      Map.ofEntries(
+          Map.entry(PlainType.NOTHING, "\"NULL\""),
+          Map.entry(PlainType.BOOL, "BOOLEAN"),
+          Map.entry(PlainType.INT8, "TINYINT"),
+          Map.entry(PlainType.INT16, "SMALLINT"),
+          Map.entry(PlainType.INT32, "INTEGER"),
+          Map.entry(PlainType.INT64, "BIGINT"),
+          Map.entry(PlainType.INT128, "HUGEINT"),
+          Map.entry(PlainType.UINT8, "UTINYINT"),
+          Map.entry(PlainType.UINT16, "USMALLINT"),
+          Map.entry(PlainType.UINT32, "UINTEGER"),
+          Map.entry(PlainType.UINT64, "UBIGINT"),
+          Map.entry(PlainType.UINT128, "UHUGEINT"),
+          Map.entry(PlainType.FLOAT32, "FLOAT"),
+          Map.entry(PlainType.FLOAT64, "DOUBLE"),
+          Map.entry(PlainType.STRING, "VARCHAR"),
+          Map.entry(PlainType.DATE, "DATE"),
+          Map.entry(PlainType.DATE32, "DATE"));
 
   private Types() {}
+
+  /** The name that DuckDB has for a type, or else ClickHouse's. */
+  static String name(DataType whole) {
+    DataType type = whole.bare();
+    if (type.isArray()) {
+      return name(type.children().get(0)) + "[]";
+    } else if (type.isMap()) {
+      return "MAP(" + name(type.children().get(0)) + ", " + name(type.children().get(1)) + ")";
+    } else if (type instanceof DataType.DecimalType decimal) {
+      return "DECIMAL(" + decimal.precision() + "," + decimal.scale() + ")";
+    } else if (type.isInstant()) {
+      return type.isWithoutZone() ? "TIMESTAMP" : "TIMESTAMP WITH TIME ZONE";
+    } else if (Intervals.isOne(type)) {
+      return "INTERVAL";
+    }
+    return type.isTimeOrTime64() ? "TIME" : NAMES.getOrDefault(type, type.text());
+  }
 
   /** The narrowest signed integer of at least so many bytes, or the widest. */
   static DataType signed(int bytes) {

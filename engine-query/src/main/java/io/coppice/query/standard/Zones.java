@@ -68,7 +68,7 @@ final class Zones {
     return calls.test("and", tests);
   }
 
-  private static boolean mayVary(Expression part) {
+  static boolean mayVary(Expression part) {
     return part instanceof Expression.Subquery
         || (part instanceof Expression.FunctionCall call
             && !call.name().matches("now(64)?|today")
