@@ -106,8 +106,15 @@ final class Conversions {
 
   /** Whether ClickHouse sorts a type otherwise. It begins with the second half of a UUID. */
   static boolean needsSortKey(DataType type) {
-    return type.contains(one -> one == PlainType.UUID || Intervals.hasParts(one))
-        && !type.isAggregate();
+    return hasNullElements(type)
+        || type.contains(one -> one == PlainType.UUID || Intervals.hasParts(one))
+            && !type.isAggregate();
+  }
+
+  /** The standard puts such an element last. In ClickHouse, its place depends on the operation. */
+  private static boolean hasNullElements(DataType type) {
+    return type.isArray()
+        && (type.children().get(0).nullable() || hasNullElements(type.children().get(0)));
   }
 
   /** A value that ClickHouse sorts as the standard sorts the given one. */
@@ -120,7 +127,12 @@ final class Conversions {
     } else if (Intervals.isOne(type)) {
       return new Intervals(calls).length(value);
     } else if (type.isArray()) {
-      return mapped(value, this::sortKey);
+      return mapped(
+          value,
+          element ->
+              element.nullable()
+                  ? calls.call("tuple", calls.test("isNull", element), sortKey(element))
+                  : sortKey(element));
     } else if (type.isTuple() && !value.nullable()) {
       return withEach(value, this::sortKey);
     }
