@@ -455,7 +455,7 @@ public final class FormatKeys {
       KEYS.flag(
               "coppice_require_values",
               false,
-              "A missing field is an error if its column has no DEFAULT, holds no NULL and is no container. It is on for an INSERT under standard_sql.")
+              "A missing field is an error if its column has no DEFAULT, holds no NULL and is no container, or is an array like TEXT[]. It is on for an INSERT under standard_sql.")
           .with(SettingKey.Trait.OWN);
 
   public static final SettingKey<Long> OUTPUT_FORMAT_PARQUET_DATA_PAGE_SIZE =

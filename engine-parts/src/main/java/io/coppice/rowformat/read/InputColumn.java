@@ -2,7 +2,10 @@ package io.coppice.rowformat.read;
 
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.language.expression.Expression.FunctionCall;
+import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.statement.Column.DefaultKind;
+import io.coppice.language.statement.CreateTable;
 import io.coppice.parts.table.ArrowMapping;
 import io.coppice.parts.table.ColumnDefinition;
 import io.coppice.parts.table.InputNames;
@@ -139,7 +142,7 @@ final class InputColumn {
     for (ColumnDefinition column : ordinary(table, options)) {
       if (column.expression().isEmpty()
           && !column.type().holdsNull()
-          && column.type().bare().canBecomeNullable()
+          && (column.type().bare().canBecomeNullable() || isNotNullArray(table, column))
           && missing.test(column.name())) {
         throw EngineException.of(
             ErrorCode.CANNOT_INSERT_NULL_IN_ORDINARY_COLUMN,
@@ -148,6 +151,14 @@ final class InputColumn {
             FormatSetting.REQUIRE_VALUES.text());
       }
     }
+  }
+
+  /** An array is empty in the place of NULL, unless a constraint says that it is NOT NULL. */
+  static boolean isNotNullArray(TableDefinition table, ColumnDefinition column) {
+    return column.type().isArray()
+        && table.constraints().stream()
+            .map(CreateTable.Constraint::expression)
+            .anyMatch(FunctionCall.of("isNotNull", Identifier.of(column.name()))::equals);
   }
 
   /** The error for a name that is no column's. */

@@ -246,11 +246,11 @@ public final class JsonCompactReader extends RowReader {
       return;
     }
     int column = place.get();
-    boolean lacks =
-        cursor.word("null")
-            && !columns.get(column).type().holdsNull()
-            && options.settings().is(FormatSetting.NULL_AS_DEFAULT);
-    if (lacks) {
+    boolean lacks = cursor.word("null") && !columns.get(column).type().holdsNull();
+    if (lacks && InputColumn.isNotNullArray(table, columns.get(column))) {
+      ValueParser.refuseNull(options.settings(), columns.get(column).type());
+    }
+    if (lacks && options.settings().is(FormatSetting.NULL_AS_DEFAULT)) {
       cursor.position += "null".length();
       batch.missing(column);
     } else if (parsing.skipsEmptyString(cursor)) {

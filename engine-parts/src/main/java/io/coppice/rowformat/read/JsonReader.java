@@ -343,11 +343,13 @@ public final class JsonReader extends RowReader {
       return;
     }
     cursor.skipSpace();
-    if (cursor.word("null")
-        && !nullable.get(index)
-        && options.settings().is(FormatSetting.NULL_AS_DEFAULT)) {
-      cursor.position += 4;
-      return; // stands for the default
+    if (cursor.word("null") && !nullable.get(index)) {
+      if (options.settings().is(FormatSetting.NULL_AS_DEFAULT)) {
+        cursor.position += 4;
+        return; // stands for the default
+      } else if (InputColumn.isNotNullArray(table, columns.get(index))) {
+        ValueParser.refuseNull(options.settings(), columns.get(index).type());
+      }
     }
     if (parsing.skipsEmptyString(cursor)) {
       return;

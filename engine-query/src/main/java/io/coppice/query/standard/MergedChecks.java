@@ -81,8 +81,9 @@ final class MergedChecks {
         .anyMatch(
             column ->
                 (column.ttl().isPresent() && !takesEmpty)
-                    || isRolledUp(column, several)
-                    || isMerged(column, several));
+                    || (!(ColumnBinder.isNotNull(check)
+                            && column.type().filter(DataType::isArray).isPresent())
+                        && (isRolledUp(column, several) || isMerged(column, several))));
   }
 
   private void collect(Expression expression, Set<Column> used) {
