@@ -340,13 +340,36 @@ abstract class CatalogWalk {
 
   /** A refusal is no difference, so a translation that always fails would pass without this. */
   private void requireAnswers() throws IOException {
-    if (isFull()) {
-      declared()
-          .filter(line -> !line.matches(".*\\) =( own.*| refused.*)?"))
-          .flatMap(CatalogWalk::names)
-          .filter(name -> refused.containsKey(name) && !answered.contains(name))
-          .forEach(name -> differ(name, name + " has a translation, but each call failed"));
+    for (String line : declared().filter(one -> !one.matches(".*\\) = (own|refused).*")).toList()) {
+      for (String name : names(line).filter(refused::containsKey).toList()) {
+        if (!answered.contains(name) && isFull()) {
+          check(name, "SELECT " + plainCall(name, line));
+          if (!answered.contains(name)) {
+            differ(name, name + " has a translation, but each call failed: " + coppice.lastError());
+          }
+        }
+      }
     }
+  }
+
+  /** A call of a line of functions.txt with arguments that are not awkward. */
+  private static String plainCall(String name, String line) {
+    String word =
+        WORDS.entrySet().stream()
+            .filter(words -> name.matches(words.getKey()))
+            .map(words -> words.getValue().get(0))
+            .min(String::compareTo)
+            .orElse("a");
+    return Stream.of(line.substring(line.indexOf('(') + 1, line.indexOf(") =")).split(", ", -1))
+        .map(
+            parameter ->
+                switch (parameter.substring(parameter.indexOf(' ') + 1)) {
+                  case "array" -> "ARRAY[1]";
+                  case "literal" -> "'" + word + "'";
+                  case "text", "timestamp" -> "'2024-02-29'";
+                  default -> "1";
+                })
+        .collect(Collectors.joining(", ", name + "(", ")"));
   }
 
   private static Stream<String> declared() throws IOException {

@@ -57,7 +57,8 @@ class StandardCatalogPeerTest extends CatalogWalk {
       coppice.setZone("UTC"); // the rows travel as text
       for (String table : List.of("awkward", "many")) {
         clickHouse.run(text("SHOW CREATE TABLE " + table));
-        clickHouse.run("INSERT INTO " + table + " VALUES " + text(ROWS + table));
+        String inTheirOrder = ROWS.replace("arraySort", "identity") + table;
+        clickHouse.run("INSERT INTO " + table + " VALUES " + text(inTheirOrder));
       }
       // Before 1970, ClickHouse cuts the digits of a time off towards the later second.
       // It also computes a constant operand of AND and OR that cannot matter.
