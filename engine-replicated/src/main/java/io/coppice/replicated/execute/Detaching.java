@@ -15,6 +15,7 @@ import io.coppice.replicated.log.MutationEntry;
 import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.AttachedBlocks;
+import io.coppice.replicated.replica.DetachRecord;
 import io.coppice.replicated.replica.DetachedNotes;
 import io.coppice.replicated.replica.LocalTable;
 import io.coppice.replicated.replica.LocalTable.Leaving;
@@ -94,6 +95,7 @@ public final class Detaching {
     while (!copyBetweenAlters(parts, until, origin)) {
       tenure.requireGoing();
     }
+    DetachRecord.noteCopied(tenure, origin);
   }
 
   /** Returns false, and leaves no copy, if the replica has followed an ALTER meanwhile. */

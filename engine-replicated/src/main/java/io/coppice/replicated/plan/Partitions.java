@@ -22,6 +22,7 @@ import io.coppice.replicated.queue.QueueEntry;
 import io.coppice.replicated.queue.ReplicationQueue;
 import io.coppice.replicated.queue.VirtualParts;
 import io.coppice.replicated.replica.BlockLocks;
+import io.coppice.replicated.replica.DetachRecord;
 import io.coppice.replicated.replica.PartRegistry;
 import io.coppice.replicated.replica.Peer;
 import io.coppice.replicated.replica.Quorums;
@@ -196,6 +197,9 @@ public final class Partitions {
           ops.addAll(SharedParts.removal(tenure, drop.range(), drop.detach()));
         }
       }
+      if (logged.get(0).action() instanceof Action.DropRange drop && drop.detach()) {
+        ops.addAll(DetachRecord.creation(tenure, ranges));
+      }
       int first = ops.size();
       logged.forEach(one -> ops.add(replica.append(one)));
       if (!(tenure.multiMarked(ops) instanceof Committed committed)) {
@@ -278,6 +282,9 @@ public final class Partitions {
                     ErrorCode.PART_IS_TEMPORARILY_LOCKED, "can't drop it now: %s", against.get());
               }
               ops.addAll(forgetting(tenure, part));
+              if (detach) {
+                ops.addAll(DetachRecord.creation(tenure, List.of(part)));
+              }
               Optional<Waiting.Logged> logged =
                   predicate.commit(tenure, ops, List.of(new Action.DropRange(part, detach)));
               logged.ifPresent(any -> DroppedIds.deleteAfter(tenure, ops));
@@ -289,6 +296,22 @@ public final class Partitions {
   /** Waits for what other replicas have attached: its copies leave this one's detached/ then. */
   public void awaitAttached() {
     awaitAttached(part -> false);
+  }
+
+  /** Also waits until this replica has run the DETACHes of some partitions. */
+  public void awaitDetached(Predicate<PartName> selected) {
+    awaitAttached();
+    Predicate<QueueEntry> awaited =
+        entry ->
+            entry.action() instanceof Action.DropRange drop
+                && drop.detach()
+                && selected.test(drop.range());
+    if (!tenures.await(
+        replica.progress(), Awaited.DEFAULT.limit(), tenure -> tenure.log().isThrough(awaited))) {
+      throw replica.error(
+          ErrorCode.TIMEOUT_EXCEEDED,
+          "nothing was attached: this replica has yet to run a DETACH of the partition; see system.replication_queue");
+    }
   }
 
   /** Also waits for the fetches of some parts: the formats of 18.16 log an ATTACH as an insert. */

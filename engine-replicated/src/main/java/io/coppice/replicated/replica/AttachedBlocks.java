@@ -41,6 +41,8 @@ public final class AttachedBlocks {
   private final String directory;
   private final List<PartName> attached = new ArrayList<>();
   private final List<PartName> newNames = new ArrayList<>();
+  private final List<PartName> recorded;
+  private final Map<String, Znode> children;
   private int next;
   private long firstZxid = Long.MAX_VALUE;
 
@@ -50,7 +52,9 @@ public final class AttachedBlocks {
     Coordinator session = tenure.session();
     String path = tenure.paths().of(directory);
     Znodes.each(session, List.of(Op.create(tenure.paths().of(NODE), ""), Op.create(path, "")));
-    for (Map.Entry<String, Znode> child : Znodes.data(session, path).entrySet()) {
+    recorded = session.get(path).map(DetachRecord::parts).orElse(List.of());
+    children = Znodes.data(session, path);
+    for (Map.Entry<String, Znode> child : children.entrySet()) {
       if (child.getKey().startsWith(PART)) {
         Znode node = child.getValue();
         String[] names = node.text().split(" ", 2);
@@ -76,6 +80,11 @@ public final class AttachedBlocks {
             .orElse(0L);
   }
 
+  /** The range or the part that a DETACH has named. */
+  static PartName range(String origin) {
+    return PartName.parse(origin.substring(0, origin.lastIndexOf('.')));
+  }
+
   /** Reads the detached name of an attached part; empty if none is recorded. */
   public static Optional<PartName> detachedName(Tenure tenure, PartName part) {
     String root = tenure.paths().of(NODE);
@@ -97,8 +106,29 @@ public final class AttachedBlocks {
         .toList();
   }
 
-  /** Whether every block of a copy was attached. A gap may be a part that a replica lacked. */
+  /** The parts that a replica has detached; empty if it has not recorded them. */
+  Optional<List<PartName>> copiesOf(String replica) {
+    return Optional.ofNullable(children.get(DetachRecord.COPIES + replica))
+        .map(DetachRecord::parts);
+  }
+
+  boolean isDone(String replica) {
+    return children.containsKey(DONE + replica);
+  }
+
+  /** Whether all rows of a copy were attached. */
   public boolean cover(PartName copy) {
+    return coverEachBlock(copy)
+        || children.entrySet().stream()
+            .filter(child -> !recorded.isEmpty() && child.getKey().startsWith(DetachRecord.COPIES))
+            .map(child -> DetachRecord.parts(child.getValue()))
+            .filter(copies -> DetachRecord.without(recorded, copies).isEmpty())
+            .map(copies -> copies.stream().filter(one -> !one.disjoint(copy)).toList())
+            .anyMatch(same -> !same.isEmpty() && attached.containsAll(same));
+  }
+
+  /** A gap may be a part that a replica lacked, unless that replica had all recorded parts. */
+  private boolean coverEachBlock(PartName copy) {
     long missing = copy.minBlock();
     for (PartName one : overlapping(copy)) {
       if (one.minBlock() <= missing) {
@@ -149,13 +179,7 @@ public final class AttachedBlocks {
     Set<String> held = replica.registry().notes().prune();
     List<String> paths =
         origins.stream().filter(one -> !held.contains(one)).map(one -> root + "/" + one).toList();
-    // Releases up to 0.4 lack this line of the mark. Like ClickHouse, they never say so.
-    List<String> awaited =
-        tenure.others().stream()
-            .filter(
-                peer -> peer.mark().filter(mark -> mark.droppedIds() && !mark.loader()).isPresent())
-            .map(peer -> DONE + peer.name())
-            .toList();
+    List<String> awaited = otherRecorders(tenure).stream().map(name -> DONE + name).toList();
     String own = DONE + replica.name();
     Znodes.each(
         session,
@@ -172,6 +196,14 @@ public final class AttachedBlocks {
         Znodes.answered(session.multi(ofParts.get(false)));
       }
     }
+  }
+
+  /** The other replicas that say when they are done. ClickHouse and releases up to 0.4 do not. */
+  static List<String> otherRecorders(Tenure tenure) {
+    return tenure.others().stream()
+        .filter(peer -> peer.mark().filter(mark -> mark.droppedIds() && !mark.loader()).isPresent())
+        .map(Peer::name)
+        .toList();
   }
 
   private static List<String> having(

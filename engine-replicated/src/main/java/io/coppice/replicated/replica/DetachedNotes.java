@@ -70,6 +70,14 @@ public final class DetachedNotes {
     return note;
   }
 
+  /** The parts that a DETACH has put here. Some may have left since. */
+  synchronized List<PartName> partsOf(String origin) throws IOException {
+    return read(AttachedBlocks.range(origin).partition()).entrySet().stream()
+        .filter(note -> note.getValue().origin().equals(origin))
+        .map(note -> PartName.parse(note.getKey().substring(0, note.getKey().indexOf('\t'))))
+        .toList();
+  }
+
   /** Ends an ATTACH. A replica runs one at a time. */
   public synchronized void release() {
     held.clear();

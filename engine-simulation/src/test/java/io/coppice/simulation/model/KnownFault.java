@@ -16,17 +16,13 @@ import java.util.stream.Stream;
  * {@code known-faults/}, which must still fail.
  */
 enum KnownFault {
-  /** A replica that lacks rows at a DETACH, or misses it and clones, attaches only what it has. */
-  ATTACH_OF_AN_INCOMPLETE_COPY(
+  /** A replica that misses a DETACH and clones sets its parts aside, also one that no other has. */
+  ONLY_COPY_ON_A_CLONE(
       at ->
           at.line.has("ATTACH PARTITION|ATTACH PART")
-              && ((at.line.has("DETACH PART.*") && !at.isCurrent())
-                  || (at.earlier("DETACH PART.*").findAny().isPresent() && at.mayHaveCloned())
-                  || at.earlier("DETACH PART.*")
-                      .anyMatch(past -> past.lacking().contains(at.line.machine())))),
-
-  /** ATTACH passes over a detached part whose name another detached part has or covers. */
-  DETACHED_PART_KNOWN_BY_NAME(at -> at.line.has("DETACH PART.*") && at.hasDetachedRows()),
+              && at.earlier("DETACH PART.*")
+                  .anyMatch(past -> past.lacking().contains(past.line().machine()))
+              && at.mayHaveCloned()),
 
   /** A pending mutation runs under a later definition, whose defaults it stores or renews. */
   MUTATION_UNDER_A_LATER_DEFAULT(
@@ -126,13 +122,6 @@ enum KnownFault {
                   .anyMatch(
                       drop ->
                           Inserts.columns(at.line.calls().get(0)).contains(drop.get("column")))),
-
-  /** A shared replica attaches parts before it has run their DETACH, and shows both for a while. */
-  ATTACH_BEFORE_THE_DETACH(
-      at ->
-          at.line.has("ATTACH PARTITION|ATTACH PART")
-              && at.run.machines.kind.storage() == Script.Storage.SHARED
-              && !at.isCurrent()),
 
   /** A target has other ids for a view that needs whole blocks, so it misses the retry. */
   RETRY_AFTER_MODIFY_QUERY(
@@ -239,16 +228,6 @@ enum KnownFault {
       return run.model.states().stream().flatMap(state -> state.tables.values().stream());
     }
 
-    boolean hasDetachedRows() {
-      return tables()
-          .flatMap(ModelTable::rows)
-          .anyMatch(
-              row ->
-                  row.place().startsWith(PartActions.DETACHED)
-                      && Integer.toString(row.partition())
-                          .contains(line.calls().get(0).partition()));
-    }
-
     /** Whether such an action has run since the machines last had no work. */
     boolean hasPending(String actions) {
       return run.pendingLines().stream().anyMatch(past -> past.has(actions));
@@ -263,11 +242,10 @@ enum KnownFault {
       return found;
     }
 
-    /** Whether the line's machine has been away from a log that is trimmed early. */
+    /** Whether a machine has been away from a log that is trimmed early. */
     boolean mayHaveCloned() {
       return run.lines.stream().anyMatch(one -> one.text().contains("max_replicated_logs_to_keep"))
-          && earlier("offline|cut off|STOP PULLING.*")
-              .anyMatch(past -> past.line().machine().equals(line.machine()));
+          && earlier("offline|cut off|STOP PULLING.*").findAny().isPresent();
     }
 
     boolean hasLostReplica() {

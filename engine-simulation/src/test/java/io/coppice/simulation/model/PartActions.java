@@ -251,6 +251,10 @@ final class PartActions {
         client.changed = true;
       }
     }
+    if (client.machines.kind.storage() == Script.Storage.REPLICATED) {
+      // A replica names only its own parts. This fails if another replica has more.
+      client.send(client.line.text().replace("PART 'each'", "PARTITION ALL"));
+    }
   }
 
   // Copies

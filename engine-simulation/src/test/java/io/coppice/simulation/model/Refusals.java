@@ -43,6 +43,9 @@ final class Refusals {
               "can't drop column .* depends on it",
               "Another part of the definition needs the column."),
           lasting("whose primary key is unique", "Whole parts would bypass the check of the key."),
+          lasting(
+              "nothing was attached: this replica lacked",
+              "Only another replica has all the detached rows."),
           lasting("^TABLE_ALREADY_EXISTS ", "The table is attached."),
           lasting(
               "needs a DEFAULT for what is NULL", "A NULL would have no value in the new type."),

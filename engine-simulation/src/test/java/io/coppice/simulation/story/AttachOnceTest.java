@@ -180,10 +180,12 @@ class AttachOnceTest extends TwoReplicas {
     copy(a, "detached/0_1_1_0", "detached/0_1_1_5");
     a.sql("OPTIMIZE TABLE t FINAL");
     a.sql(DETACH);
+    copy(a, "detached/0_0_2_1", "detached/0_0_2_2");
     a.sql("ALTER TABLE t DROP DETACHED PART '0_1_1_0' SETTINGS allow_drop_detached = 1");
+    a.sql("ALTER TABLE t DROP DETACHED PART '0_0_2_1' SETTINGS allow_drop_detached = 1");
 
     assertThat(refused(ErrorCode.BAD_DATA_PART_NAME, () -> a.sql(ATTACH)))
-        .contains("0_0_2_1 and 0_1_1_5", "ATTACH PART");
+        .contains("0_0_2_2 and 0_1_1_5", "ATTACH PART");
     a.sql("ALTER TABLE t ATTACH PART '0_1_1_5'");
     a.sql(ATTACH);
 

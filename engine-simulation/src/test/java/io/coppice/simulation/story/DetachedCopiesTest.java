@@ -3,6 +3,7 @@ package io.coppice.simulation.story;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.error.ErrorCode;
 import io.coppice.coordination.sim.SimEnsemble;
 import io.coppice.engine.storage.DiskConfig;
 import io.coppice.engine.storage.StorageConfig;
@@ -272,7 +273,8 @@ class DetachedCopiesTest extends TwoReplicas {
     insert(b, 1);
     a.sql(DETACH + " SETTINGS alter_sync = 2");
     world.everywhere("SYSTEM START FETCHES t");
-    a.sql(ATTACH);
+    assertThat(refused(ErrorCode.UNFINISHED, () -> a.sql(ATTACH)))
+        .contains("only some rows", "replica b");
     b.sql(ATTACH);
     endsWith(1, 1);
   }

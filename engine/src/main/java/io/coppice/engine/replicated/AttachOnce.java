@@ -1,17 +1,20 @@
 package io.coppice.engine.replicated;
 
 import io.coppice.base.disk.Disk;
+import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
+import io.coppice.engine.store.PartitionIds;
 import io.coppice.engine.table.PartitionCommands;
-import io.coppice.engine.table.ReplicaHooks;
 import io.coppice.engine.table.TableState;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.name.DetachedName;
 import io.coppice.parts.name.PartName;
 import io.coppice.replicated.insert.InsertCommit;
 import io.coppice.replicated.insert.NewPart;
 import io.coppice.replicated.replica.AttachedBlocks;
+import io.coppice.replicated.replica.DetachRecord;
 import io.coppice.replicated.replica.DetachedNotes;
 import io.coppice.replicated.replica.Replica;
 import io.coppice.replicated.restore.MissedAlters;
@@ -25,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -36,7 +40,12 @@ final class AttachOnce {
   private final TableState table;
   private final ReplicatedTable protocol;
   private final Replica replica;
+  private final PartitionId partition;
+  private final Predicate<PartName> selected;
+
+  /** Whether the statement names one part, which is then refused instead of skipped. */
   private final boolean named;
+
   private final Map<String, Literal> settings;
 
   /** By directory. They are read once, because the queue may delete a copy and its note. */
@@ -44,34 +53,48 @@ final class AttachOnce {
 
   private final Map<String, AttachedBlocks> byOrigin = new HashMap<>();
   private final Map<String, String> refusals = new TreeMap<>();
+  private List<DetachRecord.Gap> gaps = List.of();
   private int setAsideCount;
 
-  /**
-   * @param named whether the statement names one part, which is then refused instead of skipped
-   */
   AttachOnce(
-      TableState table, ReplicatedTable protocol, boolean named, Map<String, Literal> settings) {
+      TableState table,
+      ReplicatedTable protocol,
+      PartitionId partition,
+      Map<String, Literal> settings) {
     this.table = table;
     this.protocol = protocol;
     this.replica = protocol.tenures().replica();
-    this.named = named;
+    this.partition = partition;
+    this.named = partition instanceof PartitionId.Part;
+    this.selected =
+        partition instanceof PartitionId.Part one
+            ? name -> name.partition().equals(part(one.name()).partition())
+            : PartitionIds.meant(table.definition(), partition, table.allocator());
     this.settings = settings;
   }
 
+  /** Whether a range is in a partition of the statement. */
+  boolean isInPartition(PartName range) {
+    return selected.test(range);
+  }
+
   /** The directories to attach. One that is set aside may have covered others. */
-  List<String> choose(ReplicaHooks.Listing listing) throws IOException {
+  List<String> choose() throws IOException {
+    if (!named && !ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(settings)) {
+      gaps = protocol.tenures().during(tenure -> DetachRecord.gaps(tenure, selected));
+    }
+    // The rest of the rows may be merged with ours there, and could then not be attached.
+    for (DetachRecord.Gap gap : gaps) {
+      if (gap.superset()) {
+        throw incomplete(ErrorCode.NO_SUCH_DATA_PART, "nothing was attached", gap);
+      }
+    }
     List<String> chosen = new ArrayList<>();
     int before;
     do {
       before = setAsideCount;
       chosen.clear();
-      for (String detached : listing.directories()) {
-        notes.put(
-            detached,
-            replica
-                .registry()
-                .notes()
-                .hold(new DetachedNotes.Copy(part(detached), "detached/" + detached)));
+      for (String detached : PartitionCommands.attachable(table, partition, this::readOrigin)) {
         if (origin(detached).isEmpty() || admit(detached)) {
           chosen.add(detached);
         }
@@ -81,6 +104,27 @@ final class AttachOnce {
       chosen.forEach(one -> MissedAlters.requireHarmless(replica, one, notes.get(one)));
     }
     return chosen;
+  }
+
+  private String readOrigin(String detached) throws IOException {
+    notes.put(
+        detached,
+        replica
+            .registry()
+            .notes()
+            .hold(new DetachedNotes.Copy(part(detached), "detached/" + detached)));
+    return origin(detached);
+  }
+
+  private EngineException incomplete(ErrorCode code, String outcome, DetachRecord.Gap gap) {
+    return replica.error(
+        code,
+        "%s: this replica lacked %d of the parts at their DETACH, such as %s. Run the statement on replica %s, or attach only the parts that are here with %s = 1",
+        outcome,
+        gap.parts().size(),
+        gap.parts().get(0),
+        String.join(" or ", gap.replicas()),
+        ChangeKeys.COPPICE_ALLOW_ROW_LOSS);
   }
 
   /** Commits the part of a chosen directory; false if another replica was faster. */
@@ -119,7 +163,10 @@ final class AttachOnce {
   }
 
   /** Ends the statement, after all other parts are attached. */
-  void requireNoneRefused() {
+  void requireNoneLeft() {
+    if (!gaps.isEmpty() && refusals.isEmpty()) {
+      throw incomplete(ErrorCode.UNFINISHED, "only some rows are attached", gaps.get(0));
+    }
     if (!refusals.isEmpty()) {
       throw replica.error(
           ErrorCode.DUPLICATE_DATA_PART,

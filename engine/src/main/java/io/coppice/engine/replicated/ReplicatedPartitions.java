@@ -198,16 +198,16 @@ public final class ReplicatedPartitions {
   }
 
   /** Commits directories of detached/ as an insert would; each goes when it is known to be in. */
-  void attach(ReplicaHooks.Listing listing, boolean named, Map<String, Literal> settings) {
+  void attach(PartitionId partition, Map<String, Literal> settings) {
     attaching.take(
         () -> {
           try {
-            protocol.partitions().awaitAttached();
+            AttachOnce once = new AttachOnce(table, protocol, partition, settings);
+            protocol.partitions().awaitDetached(once::isInPartition);
             replica.shared().ifPresent(shared -> listSharedDetached());
-            AttachOnce once = new AttachOnce(table, protocol, named, settings);
-            attachEach(once.choose(listing), once, settings);
-            once.requireNoneRefused();
-            return listing;
+            attachEach(once.choose(), once, settings);
+            once.requireNoneLeft();
+            return once;
           } catch (IOException e) {
             throw replica.typed(e);
           } finally {

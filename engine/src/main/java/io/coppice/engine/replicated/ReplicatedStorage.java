@@ -1173,10 +1173,7 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
     } else if (command instanceof Alter.DetachPartition detach) {
       partitions.drop(detach.partition(), true, forced, awaited);
     } else if (command instanceof Alter.AttachPartition attach) {
-      partitions.attach(
-          () -> partitionCommands.attachable(table, attach.partition()),
-          attach.partition() instanceof PartitionId.Part,
-          settings);
+      partitions.attach(attach.partition(), settings);
     } else if (command instanceof Alter.ReplacePartition replace) {
       AbstractMergeTreeStorage from =
           AbstractMergeTreeStorage.of(context.tables().storage(replace.from()));

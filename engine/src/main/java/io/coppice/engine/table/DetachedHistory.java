@@ -30,16 +30,22 @@ import java.util.function.Function;
  * <pre>
  *   format version: 1
  *   part name TAB hash of its checksums.txt and columns.txt TAB command
+ *   detached_v1 part name TAB hash TAB DETACH
  * </pre>
  *
  * <p>Commands are in the order in which they were given. The hash tells a part from another that is
  * put there later under the same name. Lines of parts that have left are dropped at the next ALTER.
- * A table without the file has no such parts. Immutable.
+ * A table without the file has no such parts.
+ *
+ * <p>A line of the second kind marks a part whose name shared blocks with another detached part at
+ * its DETACH. The two have different rows. Earlier releases ignore such lines, and drop them at an
+ * ALTER. Immutable.
  */
 public final class DetachedHistory {
   static final String FILE = "detached_history.txt";
 
   private static final String HEAD = "format version: 1";
+  private static final String DETACHED = "detached_v1 ";
   private static final int LIMIT_BYTES = 256 << 20;
 
   private final Disk directory;
@@ -108,7 +114,7 @@ public final class DetachedHistory {
       return Map.of();
     }
     Map<String, List<String>> lines = read(table.directory()).linesOf(detached);
-    lines.values().forEach(own -> own.addAll(texts(kept)));
+    lines.forEach((key, own) -> own.addAll(key.startsWith(DETACHED) ? List.of() : texts(kept)));
     return file(lines);
   }
 
@@ -125,6 +131,33 @@ public final class DetachedHistory {
     return file(lines);
   }
 
+  /** The file to write with the DETACH of a plain table's parts; none if names tell enough. */
+  static Map<String, String> detaching(TableState table, Map<PartName, Disk> parts)
+      throws IOException {
+    List<String> detached = table.partSet().detached();
+    List<PartName> present = detached.stream().flatMap(one -> name(one).stream()).toList();
+    List<String> marks = new ArrayList<>();
+    for (Map.Entry<PartName, Disk> part : parts.entrySet()) {
+      if (!present.stream().allMatch(part.getKey()::disjoint)) {
+        marks.add(DETACHED + key(part.getKey(), part.getValue()));
+      }
+    }
+    if (marks.isEmpty()) {
+      return Map.of();
+    }
+    Map<String, List<String>> lines = read(table.directory()).linesOf(detached);
+    marks.forEach(mark -> lines.put(mark, List.of("DETACH")));
+    return file(lines);
+  }
+
+  /** The origin of a plain table's detached part; see {@link PartitionCommands.Origins}. */
+  String origin(String detached) throws IOException {
+    return !missed.isEmpty()
+            && key(detached).filter(key -> missed.containsKey(DETACHED + key)).isPresent()
+        ? detached
+        : "";
+  }
+
   /** What the commands of some ALTERs compute again, under the columns' names after the last. */
   public static List<Command> recomputing(List<Command> commands) {
     List<Command> kept = new ArrayList<>(PartAdaptation.recomputing(commands));
@@ -136,8 +169,12 @@ public final class DetachedHistory {
   private Map<String, List<String>> linesOf(List<String> detached) throws IOException {
     Map<String, List<String>> lines = new TreeMap<>();
     for (String name : detached) {
-      key(name)
-          .ifPresent(key -> lines.put(key, new ArrayList<>(missed.getOrDefault(key, List.of()))));
+      Optional<String> key = key(name);
+      if (key.isPresent()) {
+        for (String one : List.of(key.get(), DETACHED + key.get())) {
+          lines.put(one, new ArrayList<>(missed.getOrDefault(one, List.of())));
+        }
+      }
     }
     return lines;
   }
@@ -187,14 +224,19 @@ public final class DetachedHistory {
   }
 
   /** The prefix of a directory is left out: an operator removes it before attaching the part. */
+  private static Optional<PartName> name(String detached) {
+    return DetachedName.tryParse(detached)
+        .or(() -> DetachedName.tryParseWithDays(detached))
+        .map(DetachedName::part);
+  }
+
   private Optional<String> key(String detached) throws IOException {
-    Optional<DetachedName> name =
-        DetachedName.tryParse(detached).or(() -> DetachedName.tryParseWithDays(detached));
+    Optional<PartName> name = name(detached);
     Disk part = directory.within("detached/" + detached);
     if (name.isEmpty() || !part.exists(ColumnsFile.NAME)) {
       return Optional.empty();
     }
-    return Optional.of(key(name.get().part(), part));
+    return Optional.of(key(name.get(), part));
   }
 
   private static String key(PartName name, Disk part) throws IOException {

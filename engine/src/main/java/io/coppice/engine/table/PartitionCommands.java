@@ -1,6 +1,7 @@
 package io.coppice.engine.table;
 
 import io.coppice.base.check.Threshold;
+import io.coppice.base.disk.Disk;
 import io.coppice.base.duty.Cancellation;
 import io.coppice.base.error.EngineException;
 import io.coppice.base.error.ErrorCode;
@@ -37,6 +38,7 @@ import io.coppice.parts.table.TableDefinition;
 import io.coppice.parts.write.EmptyPart;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -163,8 +165,8 @@ public final class PartitionCommands {
       return name;
     }
 
-    /** A copy goes to {@code detached/}. */
-    void detach(TableState table, Part part) throws IOException {
+    /** A copy goes to {@code detached/}. Returns its files. */
+    Disk detach(TableState table, Part part) throws IOException {
       new PartCopier(table).requireNoPatches(part);
       PartSet.Clone clone = table.partSet().cloneToDetached(part);
       temporary.add(new Directory(table, clone.path()));
@@ -177,7 +179,7 @@ public final class PartitionCommands {
           new PartCopier(table).copy(part, table, followed);
           table.directory().deleteRecursively(clone.path());
           renames.put(path(table, followed), path(table, clone.wanted()));
-          return;
+          return table.directory().within(followed);
         } catch (EngineException e) {
           if (e.code().kind() != ErrorCode.Kind.CORRUPTION) {
             throw e.within(
@@ -193,6 +195,7 @@ public final class PartitionCommands {
         }
       }
       renames.put(path(table, clone.path()), path(table, clone.wanted()));
+      return table.directory().within(clone.path());
     }
 
     /** Drops parts with a few bytes for each, instead of a covering part. */
@@ -404,11 +407,16 @@ public final class PartitionCommands {
             change.dropByList(table, parts.stream().map(Part::name).toList());
             return;
           }
+          Map<PartName, Disk> detached = new LinkedHashMap<>();
           for (Part part : parts) {
             if (detach) {
-              change.detach(table, part);
+              detached.put(part.name(), change.detach(table, part));
             }
             change.drop(table, part);
+          }
+          if (detach) {
+            DetachedHistory.detaching(table, detached)
+                .forEach((file, text) -> change.files.put(change.path(table, file), text));
           }
         });
   }
@@ -630,7 +638,7 @@ public final class PartitionCommands {
         : DetachedName.tryParse(directory);
   }
 
-  private List<String> detached(TableState table, PartitionId partition, boolean anyReason)
+  private static List<String> detached(TableState table, PartitionId partition, boolean anyReason)
       throws IOException {
     List<String> there = table.partSet().detached();
     if (partition instanceof PartitionId.Part named) {
@@ -648,19 +656,41 @@ public final class PartitionCommands {
         .filter(
             directory ->
                 detachedName(table, directory)
-                    .filter(n -> anyReason || n.reason().isEmpty() && n.attempt() == 0)
+                    .filter(n -> anyReason || n.reason().isEmpty())
                     .filter(n -> meant.test(n.part()))
                     .isPresent())
         .toList();
   }
 
-  public List<String> attachable(TableState table, PartitionId partition) throws IOException {
-    List<String> found = detached(table, partition, false);
+  /** Tells where the directories of {@code detached/} come from. */
+  public interface Origins {
+    /** A text that is equal for parts whose names can be compared; empty if nothing is known. */
+    String of(String directory) throws IOException;
+  }
+
+  /** The directories that an ATTACH takes. A part hides only those of its own origin. */
+  public static List<String> attachable(TableState table, PartitionId partition, Origins origins)
+      throws IOException {
+    boolean named = partition instanceof PartitionId.Part;
+    Map<String, Map<String, String>> byOrigin = new LinkedHashMap<>();
+    for (String directory : detached(table, partition, false)) {
+      String origin = origins.of(directory);
+      String name = detachedPart(table, directory).text();
+      if (named || !origin.isEmpty() || directory.equals(name)) {
+        byOrigin.computeIfAbsent(origin, any -> new LinkedHashMap<>()).putIfAbsent(name, directory);
+      }
+    }
+    List<String> found = new ArrayList<>();
+    byOrigin
+        .values()
+        .forEach(parts -> uncovered(parts.keySet()).forEach(name -> found.add(parts.get(name))));
+    found.sort(Comparator.comparing(directory -> detachedPart(table, directory)));
     Set<String> partitions =
         found.stream().map(one -> detachedPart(table, one).partition()).collect(Collectors.toSet());
     for (String directory : detached(table, new PartitionId.All(), false)) {
       PartName part = detachedPart(table, directory);
       if (part.patch()
+          && directory.equals(part.text())
           && (found.contains(directory)
               || part.patchedPartition().filter(partitions::contains).isPresent())) {
         throw EngineException.of(
@@ -671,11 +701,11 @@ public final class PartitionCommands {
             directory);
       }
     }
-    return partition instanceof PartitionId.Part ? found : uncovered(found);
+    return found;
   }
 
   /** A merge passes over the blocks of a detached part, so detached parts may intersect. */
-  private static List<String> uncovered(List<String> detached) {
+  private static List<String> uncovered(Set<String> detached) {
     return ActiveParts.of(
             detached,
             Optional.empty(),
@@ -722,7 +752,8 @@ public final class PartitionCommands {
       throws IOException {
     table.exclusively(
         () -> {
-          List<String> chosen = attachable(table, partition);
+          List<String> chosen =
+              attachable(table, partition, DetachedHistory.read(table.directory())::origin);
           // A user may have made detached/ itself, and a start needs it to finish the journal.
           table.directory().syncDirectory("");
           change(
