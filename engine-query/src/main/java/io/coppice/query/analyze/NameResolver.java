@@ -855,6 +855,9 @@ public final class NameResolver {
       try {
         set = set(arguments.get(1), left);
       } catch (OuterNames.Correlated e) {
+        if (subqueries.isForShards()) {
+          throw e; // the query is planned again, to run on this server
+        }
         if (!(arguments.get(1).bare() instanceof Subquery rows)
             || !Memberships.isIn(call)
             || subqueries.isRewritten()) {
@@ -968,6 +971,9 @@ public final class NameResolver {
   /** The set after IN, if it is a query or a table. */
   private Optional<Expression> set(Expression right, Expression left) {
     if (right.bare() instanceof Subquery subquery && !subquery.exists()) {
+      if (subqueries.isForShards() && namesOwnTable(subquery)) {
+        throw new OuterNames.Correlated(); // a shard knows the table by another name
+      }
       subqueries.dependOnStatement();
       return Optional.of(
           scoped(
@@ -989,6 +995,43 @@ public final class NameResolver {
       }
     }
     return Optional.empty();
+  }
+
+  /** Whether a subquery has a column behind the name of a table that only this SELECT has. */
+  private boolean namesOwnTable(Subquery subquery) {
+    Set<String> inner = new HashSet<>();
+    Set<String> used = new HashSet<>();
+    new QueryRewriter() {
+      @Override
+      protected Select.Source source(Select.Source source, NameScope scope) {
+        inner.addAll(namesOf(source));
+        return super.source(source, scope);
+      }
+
+      @Override
+      public Expression expression(Expression part, NameScope scope) {
+        if (part instanceof Identifier name
+            && name.parts().size() > 1
+            && column(name).isPresent()) {
+          used.add(name.parts().get(0));
+        }
+        return super.expression(part, scope);
+      }
+    }.expression(subquery, NameScope.of(any -> Optional.empty()));
+    used.removeAll(inner);
+    if (source instanceof DistributedSource shards
+        && shards.table().remote() instanceof Select.Source.Table remote) {
+      used.remove(remote.name().table()); // each shard can run the subquery
+    }
+    return tables.stream().flatMap(one -> namesOf(one).stream()).anyMatch(used::contains);
+  }
+
+  private static List<String> namesOf(Select.Source source) {
+    List<String> names = new ArrayList<>(source.alias().stream().toList());
+    if (source instanceof Select.Source.Table table) {
+      names.add(table.name().table());
+    }
+    return names;
   }
 
   private Optional<Identifier> column(Identifier identifier) {

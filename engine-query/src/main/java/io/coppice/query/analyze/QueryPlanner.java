@@ -135,6 +135,10 @@ public final class QueryPlanner {
     return new QueryPlanner(context, queries, steps, outer, values.unhidden(), nested, kept);
   }
 
+  WithQueries queries() {
+    return queries;
+  }
+
   WithValues values() {
     return values;
   }

@@ -22,6 +22,7 @@ import io.coppice.query.clause.InSubqueries;
 import io.coppice.query.clause.JoinedRelation;
 import io.coppice.query.clause.KeyTypes;
 import io.coppice.query.clause.RandomColumns;
+import io.coppice.query.clause.RandomQueries;
 import io.coppice.query.clause.RepeatedNames;
 import io.coppice.query.clause.SelectClauses;
 import io.coppice.query.clause.WindowAnalyzer;
@@ -103,6 +104,7 @@ final class SelectAnalyzer {
   /** Empty if the SELECT must run on this server. */
   private Optional<PlanNode> onShards(DistributedSource shards) throws IOException {
     if (planner.isRecursive()
+        || RandomQueries.areUsedBy(select, planner.queries(), analysis.shared()::isRepeated)
         || ShardGuards.runsHere(context, shards, select)
         || select.sources().stream().anyMatch(Select.Source::lateral)
         || ShardJoins.needAllRows(context, shards, select, new JoinedTables()::selfContained)

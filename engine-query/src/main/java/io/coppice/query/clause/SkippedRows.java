@@ -31,9 +31,12 @@ public final class SkippedRows {
     }
     List<Expression> arguments = new ArrayList<>(call.arguments());
     List<Expression> tests = new ArrayList<>();
-    for (int i = 0; i < arguments.size() && !call.name().contains("State"); i++) {
+    // A state keeps its type, unless it skips the rows already, as it does in a shard's SELECT.
+    boolean isState = call.name().contains("State");
+    for (int i = 0; i < arguments.size(); i++) {
       Expression choice = CorrectedCalls.withoutNullCheck(arguments.get(i));
       if (!choice.equals(arguments.get(i))
+          && (!isState || skipsNull(call, choice))
           && calls.typeOf(choice).filter(DataType::isTuple).isPresent()) {
         arguments.set(i, choice);
         tests.add(FunctionCall.of("isNotNull", choice));
@@ -45,7 +48,10 @@ public final class SkippedRows {
     }
     FunctionCall skipping = withLazySeconds(VariantNulls.onlyIf(plain, tests), calls);
     Optional<DataType> type = calls.typeOf(skipping);
-    if (NEVER_NULL.matcher(call.name()).matches() || type.isEmpty() || type.get().nullable()) {
+    if (isState
+        || NEVER_NULL.matcher(call.name()).matches()
+        || type.isEmpty()
+        || type.get().nullable()) {
       return skipping;
     }
     Expression condition = skipping.arguments().get(skipping.arguments().size() - 1);
@@ -61,6 +67,12 @@ public final class SkippedRows {
     return type.get().isTuple()
         ? calls.one(choice)
         : (FunctionCall) ExpressionCompiler.stored(choice, type.get());
+  }
+
+  private static boolean skipsNull(FunctionCall call, Expression value) {
+    return VariantNulls.CONDITIONAL.matcher(call.name()).matches()
+        && Expressions.operands("and", call.arguments().get(call.arguments().size() - 1))
+            .contains(FunctionCall.of("isNotNull", value));
   }
 
   private static Expression isPositive(Expression count) {
