@@ -34,6 +34,7 @@ import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.setting.PartKeys;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.CreateTable;
+import io.coppice.language.statement.PartitionId;
 import io.coppice.language.statement.TableName;
 import io.coppice.merge.mutate.MutationOptions;
 import io.coppice.merge.mutate.MutationTask;
@@ -826,12 +827,13 @@ final class ReplicaStore implements LocalTable {
       }
       between.run();
       // The parts are the replica's own, and follow conversions that were accepted before.
-      storage
-          .partitions()
-          .attach(
-              () -> detached,
-              /* named= */ false,
-              Map.of(ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.name(), Literal.IntegerLiteral.of(1)));
+      for (String directory : detached) {
+        storage
+            .partitions()
+            .attach(
+                new PartitionId.Part(directory),
+                Map.of(ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.name(), Literal.IntegerLiteral.of(1)));
+      }
     }
   }
 
