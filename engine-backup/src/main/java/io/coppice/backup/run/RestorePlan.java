@@ -182,9 +182,7 @@ final class RestorePlan {
     for (TablePlan one : unchecked) {
       try {
         Optional<String> replicaOf = target.check(one.table(), coming);
-        if (!one.parts().isEmpty()) {
-          target.checkUniqueKey(one.table());
-        }
+
         tables.add(
             new TablePlan(one.source(), one.table(), replicaOf, one.parts(), one.producers()));
       } catch (EngineException e) {

@@ -182,9 +182,6 @@ public interface RestoreTarget {
   /** Throws if a table exists, and has a CHECK that its definition in the backup lacks. */
   default void requireChecks(CreateTable stored) {}
 
-  /** Throws if parts could give a table with a unique key two rows with one key. */
-  default void checkUniqueKey(Wanted table) {}
-
   /**
    * Refuses to add parts again that were removed from a table in use, unless it was emptied. That
    * could undo half of a DELETE, or put old rows beside those that replaced them.

@@ -1,7 +1,5 @@
 package io.coppice.query.standard;
 
-import io.coppice.engine.table.AddedChecks;
-import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.table.UnstoredColumns;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Expression.Identifier;
@@ -38,6 +36,7 @@ final class UncheckedCommands {
           Alter.ApplyDeletedMask.class,
           Alter.ApplyPatches.class,
           Alter.CommentColumn.class,
+          Alter.DetachPartition.class,
           Alter.DropPartition.class,
           Alter.FetchPartition.class,
           Alter.ForgetPartition.class,
@@ -61,14 +60,17 @@ final class UncheckedCommands {
       Set.of(
           Alter.AddColumn.class,
           Alter.AddConstraint.class,
+          Alter.AttachPartition.class,
           Alter.Delete.class,
           Alter.DropElement.class,
           Alter.MaterializeTtl.class,
           Alter.ModifyColumn.class,
           Alter.ModifyQuery.class,
           Alter.ModifyTtl.class,
+          Alter.MovePartitionToTable.class,
           Alter.RemoveProperty.class,
           Alter.RenameColumn.class,
+          Alter.ReplacePartition.class,
           Alter.Update.class);
 
   private final Context context;
@@ -141,17 +143,6 @@ final class UncheckedCommands {
           && isChecked(again.name())) {
         throw Refusals.unsupported("MATERIALIZE COLUMN of a computed column with a CHECK");
       }
-    } else if (command instanceof Alter.DetachPartition) {
-      if (!checks.isEmpty() || UniqueKey.holds(before.create())) {
-        throw Refusals.unsupported(
-            "detaching parts that a CHECK, a VARCHAR(n) or a unique key would keep from being attached again");
-      }
-    } else if (command instanceof Alter.AttachPartition) {
-      AddedChecks.requirePassed(before.create(), List.of());
-    } else if (command instanceof Alter.ReplacePartition copy) {
-      AddedChecks.requirePassed(before.create(), TargetTable.of(context, copy.from()).checks());
-    } else if (command instanceof Alter.MovePartitionToTable move) {
-      AddedChecks.requirePassed(TargetTable.of(context, move.to()).create(), before.checks());
     } else if (!HARMLESS.contains(command.getClass())
         && !CHECKED_ELSEWHERE.contains(command.getClass())) {
       throw Refusals.unsupported(command.text() + ", which has no rule,");

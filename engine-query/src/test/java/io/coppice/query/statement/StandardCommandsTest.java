@@ -48,10 +48,9 @@ class StandardCommandsTest {
       MODIFY COLUMN a INT MATERIALIZED -k, MATERIALIZE COLUMN a => MATERIALIZE COLUMN
       MODIFY TTL d + INTERVAL 1 DAY GROUP BY k SET a = min(-a) => a TTL computes
       MODIFY QUERY SELECT 1 AS k => NOT NULL
-      DETACH PARTITION tuple() => attached again
-      ATTACH PARTITION tuple() => may violate
-      REPLACE PARTITION tuple() FROM loose => may violate
-      MOVE PARTITION tuple() TO TABLE strict => may violate
+      (DETACH PARTITION tuple()), (ATTACH PARTITION tuple())
+      REPLACE PARTITION tuple() FROM loose => different columns
+      MOVE PARTITION tuple() TO TABLE strict => different columns
       MOVE PARTITION tuple() TO DISK 'none' => none
       MOVE PARTITION tuple() TO SHARD '/other' => replicated
       FETCH PARTITION tuple() FROM '/other' => replicated

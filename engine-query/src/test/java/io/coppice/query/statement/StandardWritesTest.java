@@ -132,12 +132,17 @@ class StandardWritesTest {
         "CREATE VIEW v AS SELECT b * b AS square FROM t",
         "ALTER TABLE t ALTER COLUMN c SET DATA TYPE DECIMAL(12, 6)");
     assertFails("ALTER TABLE t ALTER COLUMN a SET DATA TYPE DECIMAL(12, 6)", "a CHECK");
-    assertFails("ALTER TABLE t ALTER COLUMN b SET DATA TYPE DECIMAL(12, 6)", "a view");
-    run("DROP VIEW v", "ALTER TABLE t ALTER COLUMN b SET DATA TYPE DECIMAL(12, 6)");
+    run(
+        "ALTER TABLE t ALTER COLUMN b SET DATA TYPE DECIMAL(12, 6)",
+        "INSERT INTO t VALUES (1, 100000.5, 1)");
+    assertThat(
+            session.query(String.class, "SELECT CAST(square = 10000100000.25 AS VARCHAR) FROM v"))
+        .containsExactly("true");
     run(
         "CREATE TABLE u (n INT NOT NULL)",
         "CREATE VIEW w AS SELECT 1 NOT IN (SELECT n FROM u) AS x");
-    assertFails("ALTER TABLE u MODIFY COLUMN n INT NULL", "a view");
+    run("ALTER TABLE u MODIFY COLUMN n INT NULL", "INSERT INTO u VALUES (NULL)");
+    assertThat(numbers("SELECT count(*) FROM w WHERE x IS NULL")).containsExactly(1);
   }
 
   @Test
@@ -174,7 +179,7 @@ class StandardWritesTest {
   }
 
   @Test
-  void partsComeOnlyFromATableWithTheSameChecks() throws IOException {
+  void thePartsOfAnotherTableAreChecked() throws IOException {
     run(
         "CREATE TABLE t (a INT CHECK (a > 0))",
         "CREATE TABLE twin AS t",
@@ -182,9 +187,15 @@ class StandardWritesTest {
         "INSERT INTO twin VALUES (1)",
         "INSERT INTO loose VALUES (-1)",
         "ALTER TABLE t ATTACH PARTITION tuple() FROM twin");
-    assertFails("ALTER TABLE t ATTACH PARTITION tuple() FROM loose", "may violate");
-    assertFails("ALTER TABLE loose MOVE PARTITION tuple() TO TABLE t", "may violate");
-    assertFails("ALTER TABLE t ATTACH PARTITION tuple()", "may violate");
+    assertFails("ALTER TABLE t ATTACH PARTITION tuple() FROM loose", "violates");
+    assertFails("ALTER TABLE loose MOVE PARTITION tuple() TO TABLE t", "violates");
+    run("BEGIN");
+    assertFails("ALTER TABLE t REPLACE PARTITION tuple() FROM loose", "violates");
+    run(
+        "ROLLBACK",
+        "ALTER TABLE loose DETACH PARTITION tuple()",
+        "ALTER TABLE loose ADD CONSTRAINT c CHECK (a > 0)");
+    assertFails("ALTER TABLE loose ATTACH PARTITION tuple()", "violates its constraint c");
     assertThat(numbers("SELECT a FROM t")).containsExactly(1);
   }
 
@@ -208,7 +219,7 @@ class StandardWritesTest {
           "INSERT INTO t (n) SELECT length(substring('a', 1, -n)) FROM source", " in row 1 of ");
     }
     assertThat(numbers("SELECT CAST(d * 100 AS INT) FROM t")).containsExactly(200, 200);
-    assertFails("ALTER TABLE t ALTER COLUMN d SET DATA TYPE DECIMAL(9, 4)", "a view");
+    assertFails("ALTER TABLE t ALTER COLUMN d SET DATA TYPE DECIMAL(9, 4)", "would cut the values");
     run("CREATE VIEW typed (n SMALLINT) AS SELECT n * 100000 AS n FROM source");
     assertThatThrownBy(() -> numbers("SELECT n FROM typed")).hasMessageContaining("Int16");
   }
@@ -523,10 +534,16 @@ class StandardWritesTest {
     fails(ErrorCode.VIOLATED_CONSTRAINT, "ALTER TABLE t ADD COLUMN c VARCHAR(1) MATERIALIZED s");
     String add = "ALTER TABLE t ADD COLUMN r BIGINT DEFAULT rand()";
     run("SET additional_table_filters = {'t': 'k > 9'}");
-    assertFails(add, "would differ at each read");
+    assertFails(add, "whose default is not constant");
     Session ann = user("ALL ON t");
     run("CREATE ROW POLICY p ON t USING k > 9 TO ann");
-    assertThatThrownBy(() -> ann.update(add)).hasMessageContaining("a row policy may hide");
+    ann.update(add);
+    assertThatThrownBy(() -> ann.update("ALTER TABLE t ADD COLUMN n INT NOT NULL"))
+        .hasMessageContaining("a row policy may hide");
+    run("DROP ROW POLICY p ON t", "SET additional_table_filters = {}");
+    assertThat(session.query(Long.class, "SELECT r FROM t"))
+        .hasSize(1)
+        .isEqualTo(session.query(Long.class, "SELECT r FROM t"));
   }
 
   @Test
@@ -675,11 +692,10 @@ class StandardWritesTest {
     for (List<String> race :
         List.of(
             List.of("ADD COLUMN z INT NOT NULL", insert, "NOT NULL"),
-            List.of("ADD COLUMN z BIGINT DEFAULT rand()", insert, "not constant"),
             List.of("ADD COLUMN z INT DEFAULT a", insert, "not constant"),
             List.of("ADD COLUMN z VARCHAR(2) MATERIALIZED a", insert, "length_of_z"),
             List.of("CLEAR COLUMN a", check, "translated for"),
-            List.of("ATTACH PARTITION tuple() FROM loose", check, "may violate"))) {
+            List.of("ATTACH PARTITION tuple() FROM loose", check, "violates"))) {
       run("CREATE OR REPLACE TABLE t (a INT, b INT)");
       String alter =
           "ALTER TABLE t " + race.get(0) + ", DELETE WHERE 1 = (SELECT meanwhile(n) FROM one)";
@@ -800,7 +816,7 @@ class StandardWritesTest {
     run("CREATE TABLE t (a INT)", "INSERT INTO t VALUES (0), (NULL)");
     assertFails("ALTER TABLE t ADD COLUMN z INT MATERIALIZED 1 / a", "division by zero");
     assertFails("ALTER TABLE t ADD COLUMN z INT NOT NULL MATERIALIZED a", "NULL");
-    assertFails("ALTER TABLE t ADD COLUMN z BIGINT MATERIALIZED rand()", "at each read");
+    assertFails("ALTER TABLE t ADD COLUMN z BIGINT MATERIALIZED rand()", "or varies");
     run("ALTER TABLE t ADD COLUMN z INT MATERIALIZED a + 1", "OPTIMIZE TABLE t FINAL");
     assertThat(numbers("SELECT max(z) FROM t")).containsExactly(1);
   }
@@ -828,17 +844,15 @@ class StandardWritesTest {
   }
 
   @Test
-  void onlyPartsThatCanComeBackAreDetached() throws IOException {
-    for (String column : List.of("INT PRIMARY KEY", "INT CHECK (a > 0)", "VARCHAR(3)")) {
-      run("CREATE OR REPLACE TABLE t (a " + column + ")");
-      assertFails("ALTER TABLE t DETACH PARTITION tuple()", "attached again");
+  void checkedPartsComeBack() throws IOException {
+    for (String column : List.of("INT", "INT PRIMARY KEY", "INT CHECK (a > 0)", "VARCHAR(3)")) {
+      run(
+          "CREATE OR REPLACE TABLE t (a " + column + ")",
+          "INSERT INTO t VALUES (1)",
+          "ALTER TABLE t DETACH PARTITION tuple()",
+          "ALTER TABLE t ATTACH PARTITION tuple()");
+      assertThat(numbers("SELECT CAST(a AS INT) FROM t")).containsExactly(1);
     }
-    run(
-        "CREATE TABLE u (a INT)",
-        "INSERT INTO u VALUES (1)",
-        "ALTER TABLE u DETACH PARTITION tuple()",
-        "ALTER TABLE u ATTACH PARTITION tuple()");
-    assertThat(numbers("SELECT a FROM u")).containsExactly(1);
   }
 
   @Test

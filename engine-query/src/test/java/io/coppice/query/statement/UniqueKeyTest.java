@@ -88,9 +88,7 @@ class UniqueKeyTest {
     plain.update("TRUNCATE TABLE parted");
     standard.update("CREATE OR REPLACE TABLE t (id INT PRIMARY KEY, v INT)");
     String restore = "RESTORE TABLE parted, TABLE t FROM " + backup;
-    assertThatThrownBy(() -> plain.update(restore)).hasMessageContaining("another definition");
-    assertThat(plain.query(Integer.class, "SELECT id FROM parted")).isEmpty();
-    plain.update("DROP TABLE t");
+
     assertThatThrownBy(() -> plain.update(restore)).hasMessageContaining("halt");
     plain.update("ALTER TABLE parted DROP PARTITION 2");
     assertThatThrownBy(() -> plain.update("INSERT INTO parted VALUES (2, 3)"))
@@ -331,12 +329,14 @@ class UniqueKeyTest {
   }
 
   @Test
-  void waysOfWritingWithoutACheckAreRefused() throws IOException {
+  void wholePartsAreCheckedToo() throws IOException {
     standard.update("INSERT INTO t VALUES (1, 1)");
     plain.update("CREATE TABLE other (id Int32, v Nullable(Int32)) ENGINE = MergeTree ORDER BY id");
     plain.update("INSERT INTO other VALUES (1, 1), (1, 2)");
     String backup = "File('" + directory.resolve("backup").toString().replace('\\', '/') + "')";
     plain.update("BACKUP TABLE t, TABLE other TO " + backup);
+    standard.update("ALTER TABLE t DETACH PARTITION tuple()");
+    standard.update("INSERT INTO t VALUES (1, 3)");
     for (String statement :
         List.of(
             "ALTER TABLE t ATTACH PARTITION ALL",
@@ -344,15 +344,30 @@ class UniqueKeyTest {
             "ALTER TABLE t REPLACE PARTITION tuple() FROM other",
             "ALTER TABLE t REPLACE PARTITION tuple() FROM other SETTINGS implicit_transaction = 1",
             "ALTER TABLE other MOVE PARTITION tuple() TO TABLE t",
-            "ALTER TABLE other ADD CONSTRAINT coppice_unique_primary_key ASSUME 1",
             "RESTORE TABLE t FROM " + backup + " SETTINGS allow_non_empty_tables = 1")) {
-      assertThatThrownBy(() -> plain.update(statement), statement).hasMessageContaining("unique");
+      assertThatThrownBy(() -> plain.update(statement), statement)
+          .hasMessageContaining("two rows with the primary key");
     }
+    assertThatThrownBy(
+            () ->
+                plain.update(
+                    "ALTER TABLE other ADD CONSTRAINT coppice_unique_primary_key ASSUME 1"))
+        .hasMessageContaining("unique");
     assertThat(ids()).containsExactly(1);
+
+    plain.update("DELETE FROM other WHERE v = 2");
+    plain.update("ALTER TABLE t REPLACE PARTITION tuple() FROM other");
+    plain.update(
+        "ALTER TABLE t REPLACE PARTITION tuple() FROM other SETTINGS implicit_transaction = 1");
+    plain.update("INSERT INTO t VALUES (2, 2)");
+    plain.update("DELETE FROM t WHERE id = 1");
+    plain.update("ALTER TABLE t ATTACH PARTITION ALL");
+    assertThat(ids()).containsExactly(1, 2);
+    plain.update("DELETE FROM t WHERE id = 1");
+    plain.update("RESTORE TABLE t FROM " + backup + " SETTINGS allow_non_empty_tables = 1");
+    assertThat(ids()).containsExactly(1, 2);
+
     plain.update("DROP TABLE t");
-    String beside = "RESTORE TABLE t FROM " + backup + " SETTINGS allow_non_empty_tables = 1";
-    assertThatThrownBy(() -> plain.update(beside)).hasMessageContaining("unique");
-    assertThat(plain.query(String.class, "SHOW TABLES")).doesNotContain("t");
     plain.update("RESTORE TABLE t FROM " + backup);
     assertDuplicate(() -> plain.update("INSERT INTO t VALUES (1, 2)"));
   }

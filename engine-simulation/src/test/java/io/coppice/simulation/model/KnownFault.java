@@ -45,10 +45,6 @@ enum KnownFault {
   /** A merge that has begun before an ALIAS changes stores the defaults of the earlier ALIAS. */
   MERGE_UNDER_AN_EARLIER_ALIAS(at -> at.line.has("MODIFY an ALIAS") && at.run.machines.hasTasks()),
 
-  /** The rows within imported parts are not checked for a unique key. */
-  IMPORT_WITHOUT_THE_UNIQUE_KEY(
-      at -> at.line.has("PartImport.*") && at.tables().anyMatch(table -> table.uniqueKey)),
-
   /** The id of deleted rows drops the equal partition or block of a different insert. */
   ID_OF_DELETED_ROWS(
       at ->

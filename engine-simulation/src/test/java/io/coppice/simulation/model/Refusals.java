@@ -42,7 +42,6 @@ final class Refusals {
           lasting(
               "can't drop column .* depends on it",
               "Another part of the definition needs the column."),
-          lasting("whose primary key is unique", "Whole parts would bypass the check of the key."),
           lasting(
               "nothing was attached: this replica lacked",
               "Only another replica has all the detached rows."),

@@ -105,15 +105,11 @@ record RestoreChecks(TableRestores restores) {
         .toList();
   }
 
-  static void checkUniqueKey(CreateTable table, Wanted wanted) {
-    if (!wanted.mustBeEmpty()
-        || !UniqueKey.holds(wanted.create())
-        || !wanted.create().primaryKey().equals(table.primaryKey())) {
-      UniqueKey.refuse(
-          table,
-          wanted.create().name(),
-          "a RESTORE beside other rows, or from another definition,");
-    }
+  /** Whether the parts of a backup can give a table no key twice, so that they need no check. */
+  static boolean keepsKeysUnique(CreateTable table, Wanted wanted) {
+    return wanted.mustBeEmpty()
+        && UniqueKey.holds(wanted.create())
+        && wanted.create().primaryKey().equals(table.primaryKey());
   }
 
   void checkRemovedParts(Wanted wanted, Set<String> parts) throws IOException {

@@ -170,13 +170,6 @@ record TableRestores(
   }
 
   @Override
-  public void checkUniqueKey(Wanted wanted) {
-    RestoreChecks.checkUniqueKey(
-        existing(wanted).map(one -> one.storage().state().create()).orElse(wanted.create()),
-        wanted);
-  }
-
-  @Override
   public void checkRemovedParts(Wanted wanted, Set<String> parts) throws IOException {
     new RestoreChecks(this).checkRemovedParts(wanted, parts);
   }
@@ -392,7 +385,7 @@ record TableRestores(
       throws IOException {
     TableState table = storage.state();
     table.refuseIfReadOnly("restore");
-    RestoreChecks.checkUniqueKey(table.create(), wanted);
+
     Runnable requireNoMutation = RestoreChecks.againstMutations(storage);
     if (wanted.mustBeEmpty() || table.isClosedByRestore()) {
       RestoreChecks.requireFillable(
@@ -425,6 +418,7 @@ record TableRestores(
                   }
                   storage.forgetIdsBeforeRestore(
                       ready.keySet(), named(wanted), wanted.partial(), ReplicaWaits.FETCH_LIMIT);
+                  return !resuming && RestoreChecks.keepsKeysUnique(table.create(), wanted);
                 };
             storage.restoring(() -> storage.restored(wanted.key()).add(ready, admission));
           } finally {

@@ -607,17 +607,17 @@ public final class MergeTreeStorage extends AbstractMergeTreeStorage {
           command instanceof Alter.DetachPartition);
       deleteOrCoverListed();
     } else if (command instanceof Alter.AttachPartition attach) {
-      UniqueKey.refuse(table, "attaching parts");
+
       partitionCommands.attach(table, attach.partition(), settings);
     } else if (command instanceof Alter.ReplacePartition replace) {
-      UniqueKey.refuse(table, "copying a partition");
+
       AbstractMergeTreeStorage from =
           AbstractMergeTreeStorage.of(context.tables().storage(replace.from()));
       from.awaitMutated(replace.partition(), settings);
       partitionCommands.replace(table, from.table, replace, settings);
     } else if (command instanceof Alter.MovePartitionToTable move) {
       TableState target = moveTarget(move, MergeTreeStorage.class).table;
-      UniqueKey.refuse(target, "moving a partition");
+
       partitionCommands.move(table, target, move, settings);
     } else {
       throw EngineException.of(

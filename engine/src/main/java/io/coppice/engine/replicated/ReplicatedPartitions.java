@@ -479,15 +479,20 @@ public final class ReplicatedPartitions {
   }
 
   /** REPLACE and ATTACH PARTITION FROM. */
-  void copy(TableState from, Alter.ReplacePartition command, boolean forced, Awaited awaited)
+  void copy(
+      TableState from,
+      Alter.ReplacePartition command,
+      Map<String, Literal> settings,
+      Awaited awaited)
       throws IOException {
+    boolean forced = ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(settings);
 
     for (String partition :
         PartitionCommands.source(from, table, command).stream()
             .map(part -> part.name().partition())
             .distinct()
             .toList()) {
-      try (Copies copies = new Copies(from)) {
+      try (Copies copies = new Copies(from, settings)) {
         protocol
             .partitions()
             .withForced(forced)
@@ -497,11 +502,16 @@ public final class ReplicatedPartitions {
   }
 
   /** MOVE PARTITION TO TABLE. */
-  void move(PartitionId partition, ReplicatedPartitions to, boolean forced, Awaited awaited)
+  void move(
+      PartitionId partition,
+      ReplicatedPartitions to,
+      Map<String, Literal> settings,
+      Awaited awaited)
       throws IOException {
+    boolean forced = ChangeKeys.COPPICE_ALLOW_ROW_LOSS.in(settings);
     String id = id(partition);
     requireMutated(partition, awaited);
-    try (Copies copies = to.new Copies(table)) {
+    try (Copies copies = to.new Copies(table, settings)) {
       protocol.partitions().withForced(forced).move(id, to.protocol.partitions(), copies, awaited);
     }
   }
@@ -519,7 +529,7 @@ public final class ReplicatedPartitions {
     if (dryRun) {
       move.check();
     } else {
-      try (Copies copies = new Copies(table)) {
+      try (Copies copies = new Copies(table, Map.of())) {
         move.run(copies);
       }
     }
@@ -529,10 +539,12 @@ public final class ReplicatedPartitions {
   private final class Copies implements Partitions.Copying, Closeable {
 
     private final TableState from;
+    private final Map<String, Literal> settings;
     private final List<String> directories = new ArrayList<>();
 
-    Copies(TableState from) {
+    Copies(TableState from, Map<String, Literal> settings) {
       this.from = from;
+      this.settings = settings;
     }
 
     @Override
@@ -547,7 +559,7 @@ public final class ReplicatedPartitions {
             directories.add(directory);
             new PartCopier(from).requireNoPatches(part);
             new PartCopier(from).copy(part, table, directory);
-            new PartAdaptation(table).copied(from, directory, part.name());
+            new PartAdaptation(table, settings).copied(from, directory, part.name());
             parts.add(
                 taken(directory, PartitionCommands.copiedName(from, part.name(), table), false));
           }

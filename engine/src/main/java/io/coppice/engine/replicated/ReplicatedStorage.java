@@ -1181,14 +1181,14 @@ public final class ReplicatedStorage extends AbstractMergeTreeStorage implements
           .using(
               () -> {
                 from.awaitMutated(replace.partition(), settings);
-                AddedChecks.checkCopy(from.state(), table, settings);
-                partitions.copy(from.state(), replace, forced, awaited);
+
+                partitions.copy(from.state(), replace, settings, awaited);
               });
     } else if (command instanceof Alter.MovePartitionToTable move) {
       ReplicatedStorage to = moveTarget(move, ReplicatedStorage.class);
       if (to != this) {
-        AddedChecks.checkCopy(table, to.table, settings);
-        to.table.using(() -> partitions.move(move.partition(), to.partitions, forced, awaited));
+
+        to.table.using(() -> partitions.move(move.partition(), to.partitions, settings, awaited));
       }
     } else if (command instanceof Alter.FetchPartition fetch) {
       partitions.fetch(fetch, forced);

@@ -20,7 +20,6 @@ import io.coppice.parts.table.ColumnDefinition;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -81,23 +80,6 @@ public final class AddedChecks {
         .map(Expression::text)
         .toList()
         .containsAll(conditions(target).stream().map(Expression::text).toList());
-  }
-
-  /** Refuses parts for a table unless their rows have passed each of its CHECKs. */
-  public static void requirePassed(CreateTable target, List<Expression> passed) {
-    if (!havePassed(target, passed)) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "adding parts whose rows may violate a CHECK of table %s is not supported with standard_sql",
-          target.name().text());
-    }
-  }
-
-  /** As {@link #requirePassed}, if a translated statement copies or moves parts. */
-  public static void checkCopy(TableState from, TableState to, Map<String, Literal> settings) {
-    if (TranslationBasis.isIn(settings)) {
-      requirePassed(to.create(), conditions(from.create()));
-    }
   }
 
   /** Throws if an UPDATE was translated before a constraint of its columns was added. */

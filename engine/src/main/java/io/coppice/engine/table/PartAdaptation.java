@@ -9,6 +9,7 @@ import io.coppice.engine.alter.EnumChanges;
 import io.coppice.engine.store.ReplicaSchema;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.setting.ChangeKeys;
+import io.coppice.language.setting.QueryKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.Alter.Command;
 import io.coppice.language.statement.Column;
@@ -68,7 +69,7 @@ public final class PartAdaptation {
   /** For a statement, whose settings may let a conversion change values. */
   public PartAdaptation(TableState table, Map<String, Literal> settings) throws IOException {
     this.allowsLoss = ChangeKeys.COPPICE_ALLOW_VALUE_LOSS.in(settings);
-    this.standard = TranslationBasis.isIn(settings);
+    this.standard = TranslationBasis.isIn(settings) || QueryKeys.STANDARD_SQL.in(settings);
     this.table = table;
     this.definition = table.definition();
     this.history = DetachedHistory.read(table.directory());
@@ -93,23 +94,20 @@ public final class PartAdaptation {
     try {
       LoadedPart part = open(from, name, definition);
       List<Command> commands = commands(part, missed);
-      if (standard) {
-        AddedChecks.requirePassed(table.create(), List.of());
-      }
+
       if (!allowsLoss) {
         requireValuesKept(part, commands);
       }
       commands.addAll(dropRowIds(part.columns().keySet()));
       boolean copied = table.disks().syncOrCopy(definition, from, to);
-      if (commands.isEmpty()) {
-        return copied;
-      }
-      if (copied) {
+      if (!commands.isEmpty() && copied) {
         replace(to, name, commands, definition);
-      } else {
+      } else if (!commands.isEmpty()) {
         rewrite(part, from, to, commands, definition);
       }
-      return true;
+      boolean written = copied || !commands.isEmpty();
+      requireChecks(written ? to : from, name);
+      return written;
     } catch (EngineException e) {
       throw e.within("can't attach " + from);
     }
@@ -129,6 +127,25 @@ public final class PartAdaptation {
     }
     adopted(directory, name);
     redefined(source.create(), source.definition(), directory, name);
+    requireChecks(directory, name);
+  }
+
+  /** With {@code standard_sql} a CHECK holds for all rows. ClickHouse checks only inserts. */
+  private void requireChecks(String directory, PartName name) throws IOException {
+    for (CreateTable.Constraint constraint : table.create().constraints()) {
+      if (standard
+          && !constraint.assume()
+          && AddedChecks.hasRow(
+              table,
+              Scan.of(open(directory, name, definition)).table(definition),
+              AddedChecks.violated(constraint.expression()))) {
+        throw EngineException.of(
+            ErrorCode.VIOLATED_CONSTRAINT,
+            "a row for table %s violates its constraint %s; use INSERT SELECT for the other rows",
+            table.name().text(),
+            constraint.name());
+      }
+    }
   }
 
   /** Marks without row counts are read by the index_granularity of the table that has the part. */

@@ -39,6 +39,7 @@ import io.coppice.parts.write.EmptyPart;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -102,6 +103,14 @@ public final class PartitionCommands {
     private final List<Directory> temporary = new ArrayList<>();
     private final List<Directory> replaced = new ArrayList<>();
 
+    /** The directories of the parts that bring rows from elsewhere, by their new names. */
+    private final Map<TableState, Map<PartName, String>> arriving = new LinkedHashMap<>();
+
+    private final Map<TableState, Set<PartName>> leaving = new LinkedHashMap<>();
+
+    /** Whether the arriving rows are known to have no key that would be there twice. */
+    private boolean unique;
+
     private String path(TableState table, String directory) {
       return Layout.store(table.uuid()) + "/" + directory;
     }
@@ -114,12 +123,28 @@ public final class PartitionCommands {
       return part;
     }
 
+    /** A part from elsewhere gets a name. Every route into a plain table ends here. */
+    private void admit(TableState table, String directory, PartName name) throws IOException {
+      place(table, directory, name);
+      arriving.computeIfAbsent(table, any -> new LinkedHashMap<>()).put(name, directory);
+    }
+
+    private void checkKeys() throws IOException {
+      for (Map.Entry<TableState, Map<PartName, String>> parts : arriving.entrySet()) {
+        TableState table = parts.getKey();
+        if (!unique && UniqueKey.holds(table.create())) {
+          UniqueKey.checkNow(
+              table, parts.getValue(), Map.of(), leaving.getOrDefault(table, Set.of()));
+        }
+      }
+    }
+
     /** Attaches a directory with the table's next block number. */
     PartName attach(TableState table, String directory, PartName old) throws IOException {
       long block = table.nextBlock();
       PartName name =
           new PartName(old.partition(), block, block, attachedLevel(table, old), 0, old.days());
-      place(table, directory, name);
+      admit(table, directory, name);
       return name;
     }
 
@@ -134,10 +159,10 @@ public final class PartitionCommands {
         return;
       }
       attach(table, adapted, old);
-      Directory leaving = new Directory(table, "detached/deleting_" + detached);
-      leaving.delete();
-      renames.put(path(table, "detached/" + detached), path(table, leaving.name()));
-      replaced.add(leaving);
+      Directory original = new Directory(table, "detached/deleting_" + detached);
+      original.delete();
+      renames.put(path(table, "detached/" + detached), path(table, original.name()));
+      replaced.add(original);
     }
 
     /** The active part goes: a part without rows takes its place. */
@@ -147,10 +172,12 @@ public final class PartitionCommands {
       temporary.add(new Directory(table, directory));
       writeEmpty(table, part, directory);
       place(table, directory, name).noteDrop();
+      leaving.computeIfAbsent(table, any -> new HashSet<>()).add(part.name());
     }
 
     /** A copy of another table's part comes, under the next number. */
-    PartName copy(TableState from, Part part, TableState to) throws IOException {
+    PartName copy(TableState from, Part part, TableState to, Map<String, Literal> settings)
+        throws IOException {
       long block = to.nextBlock();
       PartName old = copiedName(from, part.name(), to);
       requireGranularityFits(part, to);
@@ -160,8 +187,8 @@ public final class PartitionCommands {
       to.directory().deleteRecursively(directory);
       new PartCopier(from).requireNoPatches(part);
       new PartCopier(from).copy(part, to, directory);
-      new PartAdaptation(to).copied(from, directory, name);
-      place(to, directory, name);
+      new PartAdaptation(to, settings).copied(from, directory, name);
+      admit(to, directory, name);
       return name;
     }
 
@@ -360,6 +387,7 @@ public final class PartitionCommands {
     boolean filled = false;
     try {
       filling.fill(change);
+      change.checkKeys();
       Cancellation.current().check();
       filled = true;
     } finally {
@@ -779,11 +807,15 @@ public final class PartitionCommands {
   /**
    * Gives a table parts that lie durably in directories of its own, all or none. The caller has the
    * table exclusively.
+   *
+   * @param unique whether the parts are known to give the table no key twice
    */
-  void adopt(TableState table, Map<PartName, String> parts, Receipt receipt) throws IOException {
+  void adopt(TableState table, Map<PartName, String> parts, boolean unique, Receipt receipt)
+      throws IOException {
     change(
         List.of(table),
         change -> {
+          change.unique = unique;
           Map<PartName, PartName> names = new LinkedHashMap<>();
           PartAdaptation adaptation = new PartAdaptation(table);
           for (Map.Entry<PartName, String> part : parts.entrySet()) {
@@ -906,7 +938,6 @@ public final class PartitionCommands {
         table,
         from,
         () -> {
-          AddedChecks.checkCopy(from, table, settings);
           List<Part> source = source(from, table, replace);
           change(
               from == table ? List.of(table) : List.of(table, from),
@@ -919,7 +950,7 @@ public final class PartitionCommands {
                   }
                 }
                 for (Part part : source) {
-                  PartName name = change.copy(from, part, table);
+                  PartName name = change.copy(from, part, table, settings);
                   if (replace.replace()) {
                     table.refills().note(name);
                   }
@@ -935,9 +966,10 @@ public final class PartitionCommands {
             change(
                 List.of(table),
                 change -> {
+                  change.unique = true;
                   for (Part part : withRows(table, name -> partitions.contains(name.partition()))) {
                     change.drop(table, part);
-                    table.refills().note(change.copy(table, part, table));
+                    table.refills().note(change.copy(table, part, table, Map.of()));
                   }
                 }));
   }
@@ -956,14 +988,14 @@ public final class PartitionCommands {
         to,
         () -> {
           checkAlike(table, to);
-          AddedChecks.checkCopy(table, to, settings);
+
           // An insert whose parts are hidden comes after the move.
           List<Part> source = table.publisher().visible(leaving(table, move.partition()));
           change(
               List.of(table, to),
               change -> {
                 for (Part part : source) {
-                  change.copy(table, part, to);
+                  change.copy(table, part, to, settings);
                 }
                 change.dropCancelled(table, meant(table, move.partition()));
                 for (Part part : source) {

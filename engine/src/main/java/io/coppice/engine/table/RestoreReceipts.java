@@ -76,16 +76,15 @@ public record RestoreReceipts(TableState table, PartitionCommands commands, Stri
     table.exclusively(
         () -> {
           Set<String> added = added().keySet();
-          admission.check(!added.isEmpty());
+          boolean unique = admission.check(!added.isEmpty());
           Map<PartName, String> missing = new LinkedHashMap<>(parts);
           missing.keySet().removeIf(part -> added.contains(part.text()));
           if (!missing.isEmpty()) {
-            if (!added.isEmpty() && UniqueKey.holds(table.create())) {
-              checkKeys(missing);
-            }
+
             commands.adopt(
                 table,
                 missing,
+                unique,
                 names -> {
                   // The rows of a transaction that reloads these partitions would stay beside them.
                   names.values().forEach(table.refills()::note);
@@ -93,16 +92,6 @@ public record RestoreReceipts(TableState table, PartitionCommands commands, Stri
                 });
           }
         });
-  }
-
-  /** The table may have taken inserts between two runs. */
-  private void checkKeys(Map<PartName, String> parts) throws IOException {
-    Map<PartName, String> numbered = new LinkedHashMap<>();
-    for (Map.Entry<PartName, String> part : parts.entrySet()) {
-      long block = table.nextBlock();
-      numbered.put(new PartName(part.getKey().partition(), block, block, 0), part.getValue());
-    }
-    UniqueKey.checkNow(table, numbered, Map.of(), Set.of());
   }
 
   private Map<String, String> receipt(Map<PartName, PartName> names) {

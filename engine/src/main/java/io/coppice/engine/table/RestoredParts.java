@@ -15,8 +15,12 @@ import java.util.function.Predicate;
 public interface RestoredParts {
   /** Throws if the table may not get the parts. */
   interface Admission {
-    /** Is told whether the table has parts of an earlier run. */
-    void check(boolean resuming) throws IOException;
+    /**
+     * Returns whether the keys of the parts are known to be unique in the table.
+     *
+     * @param resuming whether the table has parts of an earlier run
+     */
+    boolean check(boolean resuming) throws IOException;
   }
 
   /**

@@ -11,7 +11,6 @@ import io.coppice.language.expression.Expression.Identifier;
 import io.coppice.language.expression.Literal;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.CreateTable;
-import io.coppice.language.statement.TableName;
 import io.coppice.language.text.ByteText;
 import io.coppice.language.type.DataType;
 import io.coppice.language.type.PlainType;
@@ -88,22 +87,6 @@ public final class UniqueKey {
             || type.isDateOrInstant()
             || type.isEnum()
             || type == PlainType.UUID);
-  }
-
-  /** Refuses a way of adding rows that does not check their keys. */
-  public static void refuse(TableState table, String what) {
-    refuse(table.create(), table.name(), what);
-  }
-
-  /** The same for a table that need not exist yet. */
-  public static void refuse(CreateTable table, TableName name, String what) {
-    if (holds(table)) {
-      throw EngineException.of(
-          ErrorCode.NOT_IMPLEMENTED,
-          "%s is not supported for table %s, whose primary key is unique; use INSERT … SELECT",
-          what,
-          name.text());
-    }
   }
 
   /** Refuses an UPDATE that may bring deleted rows back, because others may have their keys. */

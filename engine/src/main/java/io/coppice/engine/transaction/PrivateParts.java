@@ -181,12 +181,13 @@ final class PrivateParts {
   }
 
   /** Copies a part that another table has as it reads. */
-  Part copy(PrivateParts from, Part part, PartName name) throws IOException {
+  Part copy(PrivateParts from, Part part, PartName name, Map<String, Literal> settings)
+      throws IOException {
     PartitionCommands.requireGranularityFits(part, table);
     String copy = table.temporary();
     try {
       table.disks().copy(schema.definition(), from.table.disks(), from.directory(part), copy);
-      new PartAdaptation(table).copied(from.table, copy, name);
+      new PartAdaptation(table, settings).copied(from.table, copy, name);
     } catch (IOException | RuntimeException | Error e) {
       table.deleteTemporary(copy);
       throw e;

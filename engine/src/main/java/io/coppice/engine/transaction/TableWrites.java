@@ -15,10 +15,12 @@ import io.coppice.engine.table.RowPlaces;
 import io.coppice.engine.table.TableContents;
 import io.coppice.engine.table.TableMutations;
 import io.coppice.engine.table.TableState;
+import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.expression.compile.Effects;
 import io.coppice.language.expression.Expression;
 import io.coppice.language.expression.Literal;
+import io.coppice.language.setting.ChangeKeys;
 import io.coppice.language.statement.Alter;
 import io.coppice.language.statement.PartitionId;
 import io.coppice.parts.expression.Aliases;
@@ -41,6 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.arrow.vector.BaseVariableWidthVector;
 import org.apache.arrow.vector.VectorSchemaRoot;
 
@@ -382,7 +385,8 @@ final class TableWrites {
   }
 
   /** Runs REPLACE PARTITION. */
-  void replace(TableWrites from, PartitionId partition, boolean mayBeEmpty) throws IOException {
+  void replace(TableWrites from, PartitionId partition, Map<String, Literal> settings)
+      throws IOException {
     PartitionCommands.refuseAll(partition, "REPLACE");
     PartitionCommands.checkAlike(from.table, table);
     Predicate<PartName> meant = meant(partition);
@@ -393,19 +397,36 @@ final class TableWrites {
         if (!part.name().patch() && rows(part) > 0 && meant.test(part.name())) {
           Part whole = from.asRead(part, from.files.surroundings());
           PartName name = PartitionCommands.copiedName(from.table, part.name(), table);
-          copies.add(files.copy(from.files, whole, added.numbered(name)));
+          copies.add(files.copy(from.files, whole, added.numbered(name), settings));
           if (!whole.equals(part)) {
             from.files.discard(whole);
           }
         }
       }
     }
-    if (copies.isEmpty() && !mayBeEmpty) {
+    if (copies.isEmpty() && !ChangeKeys.ALLOW_REPLACE_PARTITION_FROM_EMPTY_SOURCE.in(settings)) {
       throw PartitionCommands.emptySource(from.table, table, partition);
+    }
+    if (UniqueKey.holds(table.create())) {
+      checkKeys(copies, meant);
     }
     drop(partition);
     for (Part copy : copies) {
       added.add(copy);
+    }
+  }
+
+  /** The statement fails for a key that the transaction sees. The commit checks the others. */
+  private void checkKeys(List<Part> copies, Predicate<PartName> replaced) throws IOException {
+    Map<PartName, String> directories = new LinkedHashMap<>();
+    copies.forEach(copy -> directories.put(copy.name(), files.directory(copy)));
+    try (HeldTable rows = hold()) {
+      UniqueKey.check(
+          table,
+          rows,
+          directories,
+          Map.of(),
+          rows.storedParts().stream().map(Part::name).filter(replaced).collect(Collectors.toSet()));
     }
   }
 

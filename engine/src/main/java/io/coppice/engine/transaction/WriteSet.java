@@ -20,7 +20,6 @@ import io.coppice.engine.snapshot.LaterAccess;
 import io.coppice.engine.snapshot.SnapshotSource;
 import io.coppice.engine.table.HeldTable;
 import io.coppice.engine.table.RowPlaces;
-import io.coppice.engine.table.UniqueKey;
 import io.coppice.engine.version.VersionStore;
 import io.coppice.engine.view.ManagedStorage;
 import io.coppice.engine.view.MemoryStorage;
@@ -404,13 +403,10 @@ public final class WriteSet {
           writes.drop(drop.partition());
         } else if (command instanceof Alter.ReplacePartition copy) {
           context.ddl().gate().admitParts(name);
-          UniqueKey.refuse(writes.table, "copying a partition");
+
           TableWrites from = writes(changeable(copy.from()));
           requireReadable(from);
-          writes.replace(
-              from,
-              copy.partition(),
-              ChangeKeys.ALLOW_REPLACE_PARTITION_FROM_EMPTY_SOURCE.in(settings));
+          writes.replace(from, copy.partition(), settings);
         } else {
           try (EngineSnapshot before = snapshot()) {
             before.parts(table); // a DIRECT dictionary must not see it half changed
